@@ -15,7 +15,7 @@ command_flags="-Xmx64m -XX:TieredStopAtLevel=1 -Djdk.reflect.useNativeAccessorOn
 # The JVM looks for monitors and interned strings to clean up every 5 and 10 s, not four times a second and once: there are
 # few, and an idle daemon sleeps. Another Java may not know these two options.
 # One report of a crash, in the directory that the daemon runs in: the next one replaces it.
-daemon_flags="-Xms16m -Xmn4m -Xmx256m -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=30 -XX:-ShrinkHeapInSteps
+daemon_flags="-Xms16m -Xmn4m -Xmx256m -XX:MinHeapFreeRatio=5 -XX:MaxHeapFreeRatio=10 -XX:-ShrinkHeapInSteps
     -XX:TrimNativeHeapInterval=10000 -XX:+IgnoreUnrecognizedVMOptions
     -XX:AsyncDeflationInterval=5000 -XX:ServiceThreadCleanupInterval=10000 -XX:ErrorFile=meshd-crash.log"
 

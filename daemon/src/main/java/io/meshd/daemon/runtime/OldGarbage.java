@@ -9,8 +9,9 @@ import java.util.function.LongSupplier;
  * though a daemon seldom needs 20.
  */
 final class OldGarbage {
-    /** A collection stops all threads for some 30 ms, so it must be worth it. */
-    private static final long WORTH_BYTES = 12L << 20;
+    /** A collection stops all threads for some 30 ms, so it must be worth this much, and an eighth of the heap. */
+    private static final long WORTH_BYTES = 2L << 20;
+    private static final int WORTH_DIVISOR = 8;
 
     private final LongSupplier heapBytes;
     private final Runnable collection;
@@ -34,7 +35,7 @@ final class OldGarbage {
 
     /** Collects if the heap has grown much since the last time. */
     void look() {
-        if (heapBytes.getAsLong() - afterLast >= WORTH_BYTES) {
+        if (heapBytes.getAsLong() - afterLast >= Math.max(WORTH_BYTES, afterLast / WORTH_DIVISOR)) {
             collection.run();
             afterLast = heapBytes.getAsLong();
         }

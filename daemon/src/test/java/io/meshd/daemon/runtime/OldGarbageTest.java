@@ -17,18 +17,18 @@ class OldGarbageTest {
             heap = 24 * MEGABYTE;
         });
         garbage.look();
-        heap = 27 * MEGABYTE;
+        heap = 17 * MEGABYTE;
         garbage.look();
         assertThat(collections).isZero();
 
-        heap = 28 * MEGABYTE;
+        heap = 18 * MEGABYTE;
         garbage.look();
         garbage.look();
-        heap = 35 * MEGABYTE;
+        heap = 26 * MEGABYTE;
         garbage.look();
         assertThat(collections).isEqualTo(1);
 
-        heap = 36 * MEGABYTE;
+        heap = 27 * MEGABYTE;
         garbage.look();
         assertThat(collections).isEqualTo(2);
     }
