@@ -2,6 +2,7 @@ package io.meshd.discovery;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Capability;
+import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.NodeRecord;
 import io.scalecube.cluster.Member;
@@ -102,6 +103,8 @@ final class MemberEntry {
     /** The run that last pinged this node or answered it, and when. */
     private long heardEpoch = -1;
     private long heardNanos;
+    /** When this node last pinged it in turn. */
+    long pingedNanos = Deadlines.NEVER;
     private final List<InetSocketAddress> lastGood = new ArrayList<>();
     /** The runs that the owner itself stated, the latest last. */
     private final List<Long> runs = new ArrayList<>();
@@ -126,6 +129,12 @@ final class MemberEntry {
     /** Whether this run was heard within the last {@code withinNanos}. */
     boolean wasHeard(long run, long withinNanos, long nowNanos) {
         return heardEpoch == run && nowNanos - heardNanos < withinNanos;
+    }
+
+    /** Whether this node has pinged it within the last {@code withinNanos}, or has not wanted to for longer. */
+    boolean wasPinged(long withinNanos, long nowNanos) {
+        pingedNanos = pingedNanos == Deadlines.NEVER ? nowNanos : pingedNanos;
+        return nowNanos - pingedNanos < withinNanos;
     }
 
     /** The library's address for a key: the peer id, and a port without meaning. */

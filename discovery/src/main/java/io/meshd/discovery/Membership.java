@@ -16,6 +16,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -131,6 +132,16 @@ public final class Membership {
     /** Whether the receiver of this frame must answer at once, so that silence after it indicates a failure. */
     public static boolean expectsAnswer(Frame.Membership frame) {
         return SwimCodec.expectsAnswer(frame.body().toArray());
+    }
+
+    /** Passes on the correlation id of each ping in a frame. */
+    public static void pings(Frame.Membership frame, LongConsumer cids) {
+        SwimCodec.pings(frame.body().toArray(), cids);
+    }
+
+    /** Passes on the correlation id of each ack in a frame, which is that of its ping. */
+    public static void acks(Frame.Membership frame, LongConsumer cids) {
+        SwimCodec.acks(frame.body().toArray(), cids);
     }
 
     /** Handles a membership frame from the session with {@code from}. */

@@ -38,6 +38,8 @@ final class Probes {
      * pings at once when it wakes up.
      */
     private static final long FRESH_NANOS = 5_000 * MILLI;
+    /** Of two members, the same one may always ping first. The other one still wants to know the round trip. */
+    private static final long MEASURE_NANOS = 45_000 * MILLI;
     private static final long[] REPEATS_NANOS = {150 * MILLI, 300 * MILLI};
     private static final long HELPERS_AFTER_NANOS = ScalecubeCluster.PING_TIMEOUT_MILLIS * MILLI;
     /** After this time a probe counts as unanswered: just after the library's own timeout. */
@@ -171,10 +173,12 @@ final class Probes {
                 }
             }
             if (scalecubeCluster != null && (isOther || (target.suspicion == null
-                    && target.wasHeard(epoch, FRESH_NANOS, timers.callersNanos())))) {
+                    && target.wasHeard(epoch, FRESH_NANOS, timers.callersNanos())
+                    && target.wasPinged(MEASURE_NANOS, timers.callersNanos())))) {
                 sink.success(scalecubeCluster.ack(MemberEntry.member(target.key, epoch), cid, false));
                 return;
             }
+            target.pingedNanos = timers.callersNanos();
             Probe probe = open(new Probe(target, epoch, cid, null));
             if (probe != null) {
                 await(probe, sink);

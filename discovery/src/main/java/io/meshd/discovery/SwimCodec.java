@@ -8,6 +8,7 @@ import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.NodeRecordCodec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -208,6 +209,28 @@ final class SwimCodec {
             reader.skip(reader.count(reader.remaining()));
         }
         return false;
+    }
+
+    /** Passes on the cid of each ping in a body. */
+    static void pings(byte[] body, LongConsumer cids) {
+        cids(body, PING, cids);
+    }
+
+    /** Passes on the cid of each ack in a body. */
+    static void acks(byte[] body, LongConsumer cids) {
+        cids(body, ACK, cids);
+    }
+
+    private static void cids(byte[] body, int wanted, LongConsumer cids) {
+        SwimReader reader = new SwimReader(body, 0, body.length);
+        while (reader.remaining() > 0) {
+            int type = reader.u8();
+            int length = reader.count(reader.remaining());
+            if (type == wanted && length <= reader.remaining()) {
+                cids.accept(new SwimReader(body, reader.position(), length).varint());
+            }
+            reader.skip(length);
+        }
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.meshd.node;
 
+import io.meshd.discovery.Membership;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.PeerPaths;
@@ -91,7 +92,10 @@ final class FrameDispatcher {
                 decisions.handleHello(nowNanos, key, record, digest, outbox);
                 renewals.handleHello(nowNanos, key, record, outbox);
             }
-            case Frame.Membership message -> discovery.handle(nowNanos, key, message, outbox);
+            case Frame.Membership message -> {
+                Membership.acks(message, cid -> neighbour.pings.acked(arrivedNanos, cid));
+                discovery.handle(nowNanos, key, message, outbox);
+            }
             case Frame.Leave leave -> discovery.handle(nowNanos, key, leave, outbox);
             case Frame.TrustEnded _ -> outbox.emit(new Event.TrustEnded(key));
             case Frame.EchoRequest(int id, int sequence, Bytes payload) ->

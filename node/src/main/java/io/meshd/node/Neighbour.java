@@ -70,6 +70,7 @@ final class Neighbour {
 
     /** Whether packets to it are lost. */
     final PathLoss loss = new PathLoss();
+    final PingTimes pings = new PingTimes();
     final RepeatBudget repeatBudget = new RepeatBudget();
     /** Finds its lost messages. Used only by {@link TrafficCollector}. */
     final LossDetector lossDetector;
@@ -105,6 +106,8 @@ final class Neighbour {
     /** The last path in this session or an earlier one. */
     @Nullable
     Endpoint lastPath;
+    /** How often that has become another one. */
+    long pathChanges;
     /** When this node last answered its repeated hello. Used only by {@link RecordAnnouncer}. */
     long answeredNanos = Deadlines.NEVER;
     /** When this node last knocked for it. Used only by {@link MappedPorts}. */
@@ -291,6 +294,9 @@ final class Neighbour {
     }
 
     void memberState(MemberState state) {
+        if (state == MemberState.ALIVE && memberState != MemberState.ALIVE) {
+            pings.pathChanged();
+        }
         memberState = state;
         if (state == MemberState.DEAD || state == MemberState.LEFT) {
             hasSentHello = false;
@@ -424,7 +430,8 @@ final class Neighbour {
                 paths == null ? List.of() : paths.decisions(),
                 paths == null ? null : nullIfNever(paths.relayedSinceNanos()), paths == null ? null : paths.mtuBytes(),
                 tunnel.cipher(nowNanos), tunnel.hasHybridKeys(nowNanos),
-                tunnel.bytesReceived(), tunnel.bytesSent(), packets(), relayedBytes.sum());
+                tunnel.bytesReceived(), tunnel.bytesSent(), packets(), relayedBytes.sum(), pings.view(nowNanos),
+                pathChanges);
     }
 
     private MemberState state(boolean hasSession, @Nullable MemberSnapshot member) {

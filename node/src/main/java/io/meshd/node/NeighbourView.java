@@ -30,13 +30,14 @@ import org.jspecify.annotations.Nullable;
  * @param txBytes           bytes of datagrams made for it
  * @param packets           how many packets for this host have come from it
  * @param relayedBytes      bytes of messages that this node forwarded to others for it
+ * @param pathChanges       how often its packets have moved to another path
  */
 public record NeighbourView(PeerGrant grant, MemberState state, @Nullable MemberSnapshot member,
         @Nullable NodeRecord record, boolean hasSession, @Nullable Long lastHandshakeNanos,
         @Nullable Long lastHeardNanos, PathClass pathClass, @Nullable Endpoint endpoint, List<PathView> candidates,
         List<Decision> decisions, @Nullable Long relayedSinceNanos, @Nullable Integer mtuBytes,
         @Nullable CipherSuite cipher, boolean postQuantum, long rxBytes, long txBytes,
-        long packets, long relayedBytes) {
+        long packets, long relayedBytes, PingView pings, long pathChanges) {
     public NeighbourView {
         candidates = List.copyOf(candidates);
         decisions = List.copyOf(decisions);
@@ -45,6 +46,11 @@ public record NeighbourView(PeerGrant grant, MemberState state, @Nullable Member
     /** The networks that it claims and this host does not grant, without default routes. */
     public List<Prefix> ungranted() {
         return record == null ? List.of() : RoutePlan.ungranted(grant, record);
+    }
+
+    /** Returns whether its path is a TCP connection, whichever side has opened it. */
+    public boolean isByStream() {
+        return pathClass != PathClass.NONE && endpoint instanceof Endpoint.Direct direct && direct.isByStream();
     }
 
     /** Returns whether this host had to connect to it over TCP because UDP does not reach it. */

@@ -131,6 +131,9 @@ final class Sessions {
             if (!probe) {
                 neighbour.paths.frameSent(nowNanos, asks);
             }
+            if (asks && frame instanceof Frame.Membership message) {
+                Membership.pings(message, cid -> neighbour.pings.sent(nowNanos, cid));
+            }
             frameTransport.sendNow(nowNanos, neighbour, via, frame, outbox);
             if (asks || (frame instanceof Frame.PathProbe && via != null && via.equals(neighbour.chosen()))) {
                 tunnel.awaitAnswer(nowNanos, neighbour.tunnel, outbox);
@@ -336,6 +339,7 @@ final class Sessions {
             return;
         }
         neighbour.loss.pathChanged(nowNanos);
+        neighbour.pings.pathChanged();
         // While the path changes, there may be none for a moment.
         if (to != null) {
             PathClass now = neighbour.paths.label(to);
@@ -345,6 +349,7 @@ final class Sessions {
             } else if (now.compareTo(before) < 0) {
                 counters.upgradeTransitions.increment();
             }
+            neighbour.pathChanges += neighbour.lastPath == null || neighbour.lastPath.equals(to) ? 0 : 1;
             neighbour.lastPath = to;
         }
         followPaths(nowNanos, neighbour, outbox);
