@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Grants a host the networks that it claims: here, and if this is an administrator, on all who follow one. */
 final class ApproveCommand implements Command {
+    private static final String PREFIX = "prefix";
     private static final int LOOKS = 8;
     private static final long LOOK_MILLIS = 250;
 
@@ -27,6 +28,7 @@ final class ApproveCommand implements Command {
                         "which offers wait. On an administrator of the mesh, the approval applies to all hosts that",
                         "follow one. To use an exit node, run `meshd exit NAME` instead.")
                 .reporting()
+                .with(CommandSpec.values(PREFIX, "CIDR", "approve only this network of the offer"))
                 .example("sudo meshd approve office", "all members can reach the LAN behind office")
                 .example("sudo meshd approve office --json", "also print which networks these are");
     }
@@ -59,7 +61,14 @@ final class ApproveCommand implements Command {
         String name = files.nameOf(invocation.peer());
         TrustEntry present = files.entries().stream().filter(entry -> entry.key().name().equals(name)).findFirst()
                 .orElseThrow(() -> CommandException.failed("there is no host " + name + ": see `meshd peers`"));
-        List<Prefix> offered = offered(invocation, name);
+        List<Prefix> chosen = invocation.prefixes(PREFIX);
+        List<Prefix> all = offered(invocation, name);
+        if (!all.containsAll(chosen)) {
+            throw CommandException.failed("the offer of " + name + " that waits is "
+                    + (all.isEmpty() ? "empty" : Texts.list(all.stream().map(Prefix::toString).toList()))
+                    + ": give only such networks with --prefix");
+        }
+        List<Prefix> offered = chosen.isEmpty() ? all : chosen;
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
         boolean isAdministrator = administrators != null && administrators.includesThisHost();
         if (!offered.isEmpty() && present.key() instanceof AuthorizedKey.Member member) {
