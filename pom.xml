@@ -47,6 +47,7 @@
     <commonmark.version>0.29.0</commonmark.version>
     <json-schema.version>2.0.8</json-schema.version>
     <prometheus.version>1.10.0</prometheus.version>
+    <uplot.version>1.6.30</uplot.version>
     <zxing.version>3.5.4</zxing.version>
     <jline.version>4.4.3</jline.version>
     <jackson.version>2.22.4</jackson.version>
@@ -198,6 +199,11 @@
         <groupId>commons-cli</groupId>
         <artifactId>commons-cli</artifactId>
         <version>${commons-cli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.zxing</groupId>

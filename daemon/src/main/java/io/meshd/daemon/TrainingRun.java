@@ -157,7 +157,8 @@ public final class TrainingRun {
         }
         beta.run(List.of("ping", "-c", PINGS, "alpha"));
         beta.run(List.of("why", "alpha"));
-        for (String report : List.of("status", "peers", "routes", "sessions", "counters", "netcheck", "doctor")) {
+        for (String report : List.of("status", "peers", "routes", "sessions", "counters", "netcheck", "doctor",
+                "history")) {
             beta.run(List.of(report));
             if (beta.detaches) {
                 beta.run(List.of(report, "--json"));

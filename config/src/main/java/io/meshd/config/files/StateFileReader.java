@@ -1,8 +1,16 @@
 package io.meshd.config.files;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 
 /**
  * Reads files that the daemon and its commands write for themselves in {@code state/}. If another user has put
@@ -12,6 +20,23 @@ import java.nio.file.Path;
  */
 public final class StateFileReader {
     private StateFileReader() {}
+
+    /**
+     * Opens a file that is too large to be read at once, or that is changed in place. It must not be a link.
+     *
+     * @throws java.nio.file.NoSuchFileException if the file does not exist
+     */
+    public static FileChannel open(Path file, OpenOption... options) throws IOException {
+        if (!Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS).isRegularFile()) {
+            throw new FileException(file + " is not a file: move it away");
+        }
+        StrictModes.requireFile(file, "state file");
+        Set<OpenOption> all = new HashSet<>(List.of(options));
+        all.add(LinkOption.NOFOLLOW_LINKS);
+        try (Directory directory = Directory.open(Objects.requireNonNull(file.toAbsolutePath().getParent()))) {
+            return directory.open(file.getFileName(), all);
+        }
+    }
 
     /**
      * Returns the whole content.

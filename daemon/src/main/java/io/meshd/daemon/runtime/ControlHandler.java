@@ -19,6 +19,8 @@ import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.CountersReport;
 import io.meshd.operator.control.ExitsReport;
+import io.meshd.operator.control.HistoryReport;
+import io.meshd.operator.control.HistoryRequest;
 import io.meshd.operator.control.InviteReport;
 import io.meshd.operator.control.InviteRequest;
 import io.meshd.operator.control.LogFeed;
@@ -36,6 +38,7 @@ import io.meshd.operator.control.SessionsReport;
 import io.meshd.operator.control.SnapshotReport;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.control.TrustReport;
+import io.meshd.operator.control.WatchReport;
 import io.meshd.operator.control.WhyReport;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Meeting;
@@ -95,6 +98,7 @@ final class ControlHandler implements NodeControl {
             case ControlRequest.Why(String peer) -> why(peer);
             case PingRequest ping -> ping(ping);
             case LogRequest log -> daemon.logBuffer().last(log);
+            case HistoryRequest history -> history(history);
             case InviteRequest invite -> invite(invite);
             case AdministratorRequest change -> daemon.invitations().administrators(change);
             case ControlRequest.CancelInvitation(String target) -> daemon.invitations().cancel(target);
@@ -119,6 +123,7 @@ final class ControlHandler implements NodeControl {
             case RELOAD -> daemon.reload();
             case INVITATIONS -> daemon.invitations().invitations();
             case TRUST_ENTRIES -> TrustReport.of(daemon.snapshot().setup().store().entries());
+            case WATCH -> ask(this::watch);
             // The server calls stop() when the client has this answer.
             case STOP -> Map.of("stopping", true);
         };
@@ -191,8 +196,12 @@ final class ControlHandler implements NodeControl {
     }
 
     private ExitsReport exits(MeshNode node, ReportBuilder reportBuilder) {
+        return exits(node, reportBuilder, peers(node, reportBuilder));
+    }
+
+    private ExitsReport exits(MeshNode node, ReportBuilder reportBuilder, PeersReport peers) {
         PublicKey exit = daemon.snapshot().config().gateway().exit();
-        return ExitNodes.report(node.neighbours(reportBuilder.nowNanos()), peers(node, reportBuilder), node.routes(),
+        return ExitNodes.report(node.neighbours(reportBuilder.nowNanos()), peers, node.routes(),
                 exit == null ? null : daemon.snapshot().setup().store().present(exit));
     }
 
@@ -212,6 +221,31 @@ final class ControlHandler implements NodeControl {
     private SnapshotReport snapshot(MeshNode node, ReportBuilder reportBuilder) {
         return new SnapshotReport(status(node, reportBuilder), peers(node, reportBuilder), routes(node, reportBuilder),
                 sessions(node, reportBuilder), counters(node, reportBuilder));
+    }
+
+    private WatchReport watch(MeshNode node, ReportBuilder reportBuilder) {
+        PeersReport peers = peers(node, reportBuilder);
+        return new WatchReport(clock.instant(), status(node, reportBuilder), peers, routes(node, reportBuilder),
+                exits(node, reportBuilder, peers));
+    }
+
+    /** Adds the present state to the history. Node thread. */
+    void sample(MeshNode node, long nowNanos) {
+        ReportBuilder reportBuilder = reports(nowNanos);
+        daemon.history().sample(nowNanos, node.neighbours(nowNanos),
+                new OverviewBuilder(reportBuilder, new WhyReportBuilder(node, reportBuilder))::isReached);
+    }
+
+    private HistoryReport history(HistoryRequest request) throws ControlException, InterruptedException {
+        String target = request.target();
+        NeighbourView peer = target == null
+                ? null
+                : ask((node, reportBuilder) -> find(node.neighbours(reportBuilder.nowNanos()), target));
+        HistoryReport report = daemon.history().report(request, peer == null ? null : peer.grant());
+        if (report == null) {
+            throw noPeer(String.valueOf(target));
+        }
+        return report;
     }
 
     private NetcheckReport netcheck() throws ControlException, InterruptedException {

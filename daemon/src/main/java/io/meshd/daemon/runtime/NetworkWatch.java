@@ -110,6 +110,9 @@ final class NetworkWatch implements Part {
         /** Reports the claimed networks to which this host has no way now. */
         void lost(Set<Prefix> claimed);
 
+        /** The host's addresses outside the mesh, with the lengths of their networks, and its default routers. */
+        default void attached(List<HostAddress> addresses, List<Gateway> routers) {}
+
         /** Missing addresses or routes of the daemon were restored. */
         void restored();
     }
@@ -262,7 +265,9 @@ final class NetworkWatch implements Part {
             listener.restored();
         }
         Set<Integer> mesh = listener.meshInterfaces();
-        List<InetSocketAddress> now = endpoints(mesh);
+        List<HostAddress> hosts = HostAddresses.endpoints(netlink, mesh).stream()
+                .filter(host -> overlayRanges.stream().noneMatch(range -> range.contains(ip(host)))).toList();
+        List<InetSocketAddress> now = endpoints(hosts);
         HostRouteTable table = new HostRouteTable();
         ClaimedNetworks claimed = new ClaimedNetworks(listener.claims(), reached);
         List<Route> routes = HostNetworks.routes(netlink, route -> {
@@ -280,6 +285,7 @@ final class NetworkWatch implements Part {
         gateways = routers;
         listener.endpoints(now);
         listener.gateways(routers);
+        listener.attached(hosts, routers);
         listener.links(links(mesh));
         List<LocalAddress> addresses = netlink.addresses();
         List<Route> beside = HostRouteTable.beside(netlink);
@@ -365,9 +371,7 @@ final class NetworkWatch implements Part {
                 : address);
     }
 
-    private List<InetSocketAddress> endpoints(Set<Integer> mesh) throws IOException {
-        List<HostAddress> hosts = HostAddresses.endpoints(netlink, mesh).stream()
-                .filter(host -> overlayRanges.stream().noneMatch(range -> range.contains(ip(host)))).toList();
+    private List<InetSocketAddress> endpoints(List<HostAddress> hosts) {
         return HostAddresses.outsideTunnels(hosts).stream()
                 .sorted(Comparator.comparing((HostAddress host) -> host.address().isTemporary())
                         .thenComparing(host -> ip(host).isV6()))

@@ -45,7 +45,7 @@ final class OverviewBuilder {
     }
 
     /** A living peer without a path counts as reached if nothing is wrong: a path is found when it is needed. */
-    private boolean isReached(NeighbourView view) {
+    boolean isReached(NeighbourView view) {
         return switch (view.state()) {
             case ALIVE -> view.pathClass() != PathClass.NONE || why.whyNot(view) == null;
             case SUSPECT -> view.pathClass() != PathClass.NONE;

@@ -93,7 +93,10 @@ final class ReportBuilder {
                         .toList(),
                 view.state(), moments.of(lastSeen(view)), view.grant().relayCapable(), path(view),
                 moments.of(view.lastHandshakeNanos()), view.rxBytes(), view.txBytes(), view.relayedBytes(),
-                key != null && newcomers.test(key) ? PeersReport.Source.OPEN : PeersReport.Source.TRUST, whyNot);
+                key != null && newcomers.test(key) ? PeersReport.Source.OPEN : PeersReport.Source.TRUST, whyNot,
+                view.pings().recentLoss() == null
+                        ? null
+                        : new PeersReport.RecentPings(view.pings().lastRttMillis(), view.pings().recentLoss()));
     }
 
     /** When a peer was last heard, directly or by membership; null if never. */
@@ -113,7 +116,8 @@ final class ReportBuilder {
         }
         PathView chosen = view.candidates().stream().filter(PathView::chosen).findFirst().orElse(null);
         return new PeersReport.Path(pathClass, address(view.endpoint()), relay(view.endpoint()),
-                chosen == null ? null : chosen.rttMillis(), chosen == null ? null : chosen.loss(), isByKernel(view));
+                chosen == null ? null : chosen.rttMillis(), chosen == null ? null : chosen.loss(), isByKernel(view),
+                view.isByStream());
     }
 
     /** Whether the kernel's own WireGuard carries a peer's packets. */

@@ -10,6 +10,7 @@ import io.meshd.nat.lan.LanLink;
 import io.meshd.nat.mapping.Gateway;
 import io.meshd.nat.mapping.MappedPort;
 import io.meshd.netio.BootClock;
+import io.meshd.netio.HostAddress;
 import io.meshd.netio.Netlink;
 import io.meshd.netio.PromptThreads;
 import io.meshd.netio.TunDevice;
@@ -69,6 +70,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private final InvitationHandler invitations;
     private final KeyRenewalHandler renewals;
     private final StateWriter memory;
+    private final HistoryKeeper history;
     private final NodeCiphers ciphers;
     private final HostIo hostIo;
     private final NodeFactory nodeFactory;
@@ -121,6 +123,8 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         cleanup.add(updates::close);
         this.memory = new StateWriter(context.state(), log, faults);
         cleanup.add(memory::close);
+        this.history = new HistoryKeeper(context.home().state(), startedNanos, context.clock(), log, memory::history);
+        cleanup.add(history::stop);
         EventLoopGroup group = port.group();
         this.lan = new LanSockets(group.next(), inbox, port.number(), faults);
         cleanup.add(lan::close);
@@ -295,6 +299,9 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         context.notifier().nodeLives(now, () -> ReportBuilder.line(node.neighbours(now)));
         nodeFactory.followClock(node, now);
         lookup.startLookups(node);
+        if (history.isDue(now)) {
+            control.sample(node, now);
+        }
         if (Deadlines.isDue(rememberNanos, now)) {
             rememberNanos = now + REMEMBER_NANOS;
             remember(node);
@@ -330,6 +337,8 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         try {
             thread.ask((node, now) -> {
                 remember(node);
+                control.sample(node, now);
+                history.stop();
                 node.leave(now);
                 return true;
             }, LEAVE_MILLIS_MAX);
@@ -393,6 +402,10 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     @Nullable
     MeshInterface device() {
         return device;
+    }
+
+    HistoryKeeper history() {
+        return history;
     }
 
     KeyRenewalHandler renewals() {
@@ -565,6 +578,11 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
             port.mapper().gateways(gateways);
         }
         offload.gateways(gateways);
+    }
+
+    @Override
+    public void attached(List<HostAddress> addresses, List<Gateway> routers) {
+        history.surroundings().follow(addresses, routers);
     }
 
     @Override

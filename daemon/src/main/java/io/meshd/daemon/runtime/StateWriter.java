@@ -83,6 +83,11 @@ final class StateWriter {
         peers.put(known);
     }
 
+    /** Runs the work of saving the history. */
+    void history(Runnable save) {
+        thread.execute(faults.guarded("writing the history", save));
+    }
+
     /** Writes what still waits, for a second at most, so that a disk that hangs does not delay the end. */
     void close() throws InterruptedException {
         thread.shutdown();

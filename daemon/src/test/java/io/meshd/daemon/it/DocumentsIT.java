@@ -135,6 +135,8 @@ class DocumentsIT {
         start(typed, "alpha");
         typed.follow(STARTED, BY_INVITATION::equals);
 
+        typed.follow(Page.of("docs/history.md"));
+
         typed.where("KEY", "/O/zvkUBNzRZYnZjrT9OVpYwpVFLZNVHWCXWLQAmlz4=").follow(Page.of("docs/devices.md"));
         assertThat(typed.type("alpha", "cat router.conf").out()).contains("Endpoint = vpn.example:51821");
 

@@ -3,12 +3,14 @@ package io.meshd.daemon.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
+import io.meshd.operator.lab.LabHost;
 import io.meshd.operator.lab.MeshdHost;
 import io.meshd.operator.lab.SystemCommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -81,7 +83,9 @@ class GroupIT {
         Map<String, String> files = new TreeMap<>();
         try (Stream<Path> all = Files.walk(home)) {
             for (Path file : all.filter(Files::isRegularFile)
-                    .filter(file -> !file.endsWith("known_peers.json") && !file.endsWith("meshd.log")).toList()) {
+                    .filter(file -> !file.endsWith("known_peers.json") && !file.endsWith("meshd.log")
+                            && !file.endsWith("history"))
+                    .toList()) {
                 files.put(file.toString(), Files.getLastModifiedTime(file).toString());
             }
         }
@@ -100,7 +104,7 @@ class GroupIT {
             assertThat(result.err()).isEmpty();
         }
         for (String command : List.of("status", "counters", "snapshot", "why beta", "netcheck", "daemon status",
-                "doctor")) {
+                "doctor", "history beta")) {
             asMember(command.split(" ")).orThrow();
         }
         assertThat(asMember("ping", "-c", "1", "beta").out()).contains("1 sent");
@@ -125,6 +129,19 @@ class GroupIT {
         }
         assertThat(files()).isEqualTo(before);
         assertThat(node.json("status").get("phase").asText()).isEqualTo("running");
+    }
+
+    @Test
+    void thePageOfAMemberOnlyLooks() {
+        List<String> command = new ArrayList<>(
+                List.of("setpriv", "--reuid", USER, "--regid", USER, "--groups=" + GROUP));
+        command.addAll(node.command("web"));
+
+        Process web = node.host().start("../web.log", command.toArray(String[]::new));
+
+        assertThat(LabHost.await(Duration.ofSeconds(20), () -> node.host().log("../web.log").contains("only to look")))
+                .isTrue();
+        web.destroy();
     }
 
     @Test

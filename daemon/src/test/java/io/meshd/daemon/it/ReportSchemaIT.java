@@ -77,6 +77,7 @@ class ReportSchemaIT {
         lines.put("approve", "approve gone");
         lines.put("ping", "ping -c 2 -i 0.2 beta");
         lines.put("why", "why beta");
+        lines.put("history", "history beta");
         lines.put("log", "log --level debug");
         lines.put("invite", "invite --name tablet --prefix 10.79.1.0/24");
         lines.put("invite list", "invite list");

@@ -25,6 +25,8 @@ final class Commands {
         commands.add(new NetcheckCommand());
         commands.add(new LogCommand());
         commands.add(new TopCommand());
+        commands.add(new HistoryCommand());
+        commands.add(new WebCommand(runner));
         commands.add(new DoctorCommand(new HostView()));
         commands.add(new TrustCommand());
         commands.add(new TrustListCommand());

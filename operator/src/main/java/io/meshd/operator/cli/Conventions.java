@@ -1,6 +1,7 @@
 package io.meshd.operator.cli;
 
 import io.meshd.config.files.Home;
+import io.meshd.operator.history.HistoryFile;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -62,6 +63,7 @@ final class Conventions {
         meanings.put(home.revoked().toString(),
                 "Keys that were untrusted. No introducer and no older invitation can admit them again.");
         meanings.put(home.knownPeers().toString(), "Names and keys of newcomers that an open node admitted.");
+        meanings.put(home.state().resolve(HistoryFile.NAME).toString(), "What `meshd history` shows; always 8 MiB.");
         meanings.put(home.log().toString(), "The log of a daemon started with --detach.");
         meanings.put(home.socket().toString(), "The control socket of the running daemon.");
         meanings.put(home.pidFile().toString(), "The process ID of the daemon.");

@@ -24,6 +24,7 @@ import io.meshd.netio.exit.InternetAccess;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.PeersReport;
+import io.meshd.operator.history.HistoryFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -54,7 +55,7 @@ final class Leaving {
     /** What the daemon remembers of a mesh. */
     private static final List<String> MEMORIES = List.of("known_peers.json", "known_peers", "invitations.json",
             "introduced", "last_trusted", "decisions", "recovery", "renewed_keys", InternetAccess.BOOT_FILE,
-            "exit_dns");
+            "exit_dns", HistoryFile.NAME);
     /** What the daemon remembers of its key. */
     private static final List<String> OF_KEY = List.of("epoch", "timestamp");
     /** The daemon reads trust files again within 4 s. */

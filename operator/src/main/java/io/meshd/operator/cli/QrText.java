@@ -11,6 +11,7 @@ import com.google.zxing.qrcode.decoder.ErrorCorrectionLevel;
 import com.google.zxing.qrcode.detector.Detector;
 import com.google.zxing.qrcode.encoder.QRCode;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -58,6 +59,11 @@ final class QrText {
             drawn.append(coloured ? END : "\n");
         }
         return drawn.toString();
+    }
+
+    /** Returns the rows of a QR code with this text, with 1 for a dark module and 0 for a light one. */
+    static List<String> rows(String text) {
+        return encode(text).toString("1", "0").lines().toList();
     }
 
     /**

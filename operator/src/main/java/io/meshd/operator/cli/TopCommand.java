@@ -96,7 +96,7 @@ final class TopCommand implements Command {
     }
 
     /** Whether the locale's characters are UTF-8 (locale(7)). */
-    private static boolean isUnicode(CommandEnvironment environment) {
+    static boolean isUnicode(CommandEnvironment environment) {
         for (String variable : List.of("LC_ALL", "LC_CTYPE", "LANG")) {
             String value = environment.variables().getOrDefault(variable, "");
             if (!value.isEmpty()) {

@@ -17,14 +17,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles one client: reads one request line, answers it on a virtual thread, and closes the connection.
  *
- * <p>Runs on the server's event loop, except {@link #work} and {@link #follow}, which run on virtual threads.
- * {@link #work} passes its result back to the loop.
+ * <p>Runs on the server's event loop, except {@link #work}, {@link #follow} and {@link #watch}, which run on
+ * virtual threads. {@link #work} passes its result back to the loop.
  */
 final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
     private static final System.Logger LOG = System.getLogger("io.meshd.control");
@@ -34,8 +35,12 @@ final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
     // After the end of a client's output, Netty reports neither that the client is gone nor that its socket has room.
     private static final Duration PRESENCE_INTERVAL = Duration.ofSeconds(1);
     private static final Duration ROOM_INTERVAL = Duration.ofMillis(5);
+    /** Time between the reports to a client that watches: a second in a small mesh, three with 100 peers. */
+    private static final long WATCH_MILLIS_MIN = 1_000;
+    private static final long WATCH_BYTES_PER_MILLI = 50;
 
     private final NodeControl node;
+    private final Semaphore watchers;
     private final Duration patience;
     private final boolean isOperator;
     private final @Nullable ControlException refusal;
@@ -47,12 +52,15 @@ final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
     /**
      * Creates the handler for one client.
      *
+     * @param watchers   has a permit for each further client that may watch
      * @param patience   time limit for each step
      * @param isOperator whether the client may ask everything, not only what changes nothing
      * @param refusal    the error to send without reading the request; null to handle the request
      */
-    Connection(NodeControl node, Duration patience, boolean isOperator, @Nullable ControlException refusal) {
+    Connection(NodeControl node, Semaphore watchers, Duration patience, boolean isOperator,
+            @Nullable ControlException refusal) {
         this.node = node;
+        this.watchers = watchers;
         this.patience = patience;
         this.isOperator = isOperator;
         this.refusal = refusal;
@@ -89,6 +97,18 @@ final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
                     .start(() -> follow(context, log));
             return;
         }
+        if (request == ControlRequest.Simple.WATCH) {
+            if (!watchers.tryAcquire()) {
+                answer(context, ControlError.of(new ControlException(Code.BUSY,
+                        "too many programs watch the daemon: end another `meshd web`")), () -> {});
+                return;
+            }
+            cancelLimit();
+            context.channel().closeFuture().addListener(_ -> watchers.release());
+            worker = Thread.ofVirtual().name("watch-" + context.channel().id().asShortText())
+                    .start(() -> watch(context));
+            return;
+        }
         isReload = request == ControlRequest.Simple.RELOAD;
         Duration time = patience.plus(request.ownTime());
         limit(context, time, "no answer within " + time.toSeconds() + " s");
@@ -120,18 +140,40 @@ final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
      */
     private void follow(ChannelHandlerContext context, LogRequest request) {
         try (LogFeed feed = node.follow(request)) {
-            while (true) {
-                byte[] line = (Json.line(feed.next()) + "\n").getBytes(StandardCharsets.UTF_8);
-                var written = context.writeAndFlush(Unpooled.wrappedBuffer(line)).await();
-                if (!written.isSuccess()) {
-                    return;
-                }
+            boolean isRead = true;
+            while (isRead) {
+                isRead = push(context, Json.lineBytes(feed.next()));
             }
         } catch (ControlException e) {
             context.executor().execute(() -> answer(context, ControlError.of(e), () -> {}));
         } catch (InterruptedException _) {
             // The client has disconnected, or the daemon stops.
         }
+    }
+
+    /** Sends reports until the client or the daemon ends. Larger ones come less often, so that they cost no more. */
+    private void watch(ChannelHandlerContext context) {
+        try {
+            while (true) {
+                byte[] line = Json.lineBytes(node.answer(ControlRequest.Simple.WATCH));
+                if (!push(context, line)) {
+                    return;
+                }
+                TimeUnit.MILLISECONDS.sleep(WATCH_MILLIS_MIN + line.length / WATCH_BYTES_PER_MILLI);
+            }
+        } catch (ControlException e) {
+            context.executor().execute(() -> answer(context, ControlError.of(e), () -> {}));
+        } catch (InterruptedException _) {
+            // The client has disconnected, or the daemon stops.
+        } catch (RuntimeException e) {
+            LOG.log(System.Logger.Level.ERROR, "control request failed", e);
+            var _ = context.close();
+        }
+    }
+
+    /** Sends one of many answers, and waits until it is written. Returns false if the client is gone. */
+    private static boolean push(ChannelHandlerContext context, byte[] line) throws InterruptedException {
+        return context.writeAndFlush(Unpooled.wrappedBuffer(line, new byte[]{'\n'})).await().isSuccess();
     }
 
     /**

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.MeshdGroup;
-import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -12,11 +11,9 @@ import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,15 +62,40 @@ public final class ControlClient {
 
     /** Reads the log as it is written, until the daemon ends or {@code reader} returns false. */
     public void follow(LogRequest request, Predicate<JsonNode> reader) throws IOException, ControlException {
+        stream(request, line -> reader.test(Json.parse(line)));
+    }
+
+    /** Takes one answer of many. */
+    public interface Reader {
+        /** Returns whether more are wanted. */
+        boolean read(byte[] document) throws IOException;
+    }
+
+    /** Reads the answers to a request that has many, until the daemon ends or {@code reader} returns false. */
+    public void stream(ControlRequest request, Reader reader) throws IOException, ControlException {
         try (SocketChannel channel = connect()) {
             ByteBuffer line = ByteBuffer.wrap(JsonStream.request(request));
             while (line.hasRemaining()) {
                 channel.write(line);
             }
-            BufferedReader answers = new BufferedReader(Channels.newReader(channel, StandardCharsets.UTF_8));
-            for (String text = answers.readLine(); text != null; text = answers.readLine()) {
-                if (!reader.test(Json.parse(report(text.getBytes(StandardCharsets.UTF_8))))) {
-                    return;
+            ByteArrayOutputStream answer = new ByteArrayOutputStream();
+            ByteBuffer buffer = ByteBuffer.allocate(64 * 1024);
+            while (channel.read(buffer.clear()) >= 0) {
+                byte[] bytes = buffer.array();
+                int from = 0;
+                for (int at = 0, end = buffer.position(); at < end; at++) {
+                    if (bytes[at] == '\n') {
+                        answer.write(bytes, from, at - from);
+                        if (!reader.read(report(answer.toByteArray()))) {
+                            return;
+                        }
+                        answer.reset();
+                        from = at + 1;
+                    }
+                }
+                answer.write(bytes, from, buffer.position() - from);
+                if (answer.size() > ANSWER_MAX_BYTES) {
+                    throw new IOException("the answer of the daemon does not end: see its log");
                 }
             }
         } catch (SocketException e) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ControlRequest permits AdministratorRequest, ControlRequest.Simple, ControlRequest.Admit,
         ControlRequest.CancelInvitation, ControlRequest.Meet, ControlRequest.RenewKey, ControlRequest.StartNetwork,
         ControlRequest.Why,
-        InviteRequest, LogRequest, PingRequest, PlanRequest {
+        HistoryRequest, InviteRequest, LogRequest, PingRequest, PlanRequest {
     /** Longest time for a test of the network. */
     Duration LOOK_MAX = Duration.ofSeconds(3);
 
@@ -38,12 +38,13 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
     default boolean isLook() {
         return switch (this) {
             case Simple simple -> switch (simple) {
-                case STATUS, PEERS, ROUTES, EXITS, SESSIONS, COUNTERS, SNAPSHOT, NETCHECK, INVITATIONS, TRUST_ENTRIES ->
+                case STATUS, PEERS, ROUTES, EXITS, SESSIONS, COUNTERS, SNAPSHOT, NETCHECK, INVITATIONS, TRUST_ENTRIES,
+                        WATCH ->
                     true;
                 case RELOAD, STOP -> false;
             };
             case AdministratorRequest request -> request.action() == AdministratorRequest.Action.LIST;
-            case Why _,PingRequest _,LogRequest _ -> true;
+            case Why _,PingRequest _,LogRequest _,HistoryRequest _ -> true;
             // The daemon would read files for a user who may not read them.
             case PlanRequest plan -> plan.config() == null && plan.trust() == null;
             case InviteRequest _,CancelInvitation _,Meet _,Admit _,RenewKey _,StartNetwork _ -> false;
@@ -74,6 +75,8 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
         INVITATIONS,
         /** Asks for a {@link TrustReport}. */
         TRUST_ENTRIES,
+        /** Asks for a {@link WatchReport} now and every few seconds, until the client closes the connection. */
+        WATCH,
         /** Stops the network, and the daemon if it is the first one. */
         STOP;
 
@@ -245,6 +248,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
             case "why" -> new Why(arguments.text("target"));
             case "ping" -> PingRequest.read(arguments);
             case "log" -> LogRequest.read(arguments);
+            case "history" -> HistoryRequest.read(arguments);
             case "invite" -> InviteRequest.read(arguments);
             case "cancel_invitation" -> new CancelInvitation(arguments.text("target"));
             case "plan" -> PlanRequest.read(arguments);

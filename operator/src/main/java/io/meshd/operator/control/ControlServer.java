@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 
@@ -44,6 +45,8 @@ public final class ControlServer implements AutoCloseable {
     private static final long SHUTDOWN_MAX_MS = 1000;
     /** The most connections of members of the group, so that operators always find a free one. */
     private static final int LOOKS_MAX = ControlProtocol.CONNECTIONS_MAX / 2;
+    /** The most operators that watch, and the most others. Each keeps a connection, and costs processor time. */
+    private static final int WATCHERS_MAX = 3;
 
     private final Path socket;
     private final EventLoopGroup loop;
@@ -153,6 +156,8 @@ public final class ControlServer implements AutoCloseable {
         private final Clients allowed;
         private final Duration patience;
         private final ChannelGroup clients;
+        private final Semaphore watchingOperators = new Semaphore(WATCHERS_MAX);
+        private final Semaphore watchingOthers = new Semaphore(WATCHERS_MAX);
         private int operators;
         private int others;
 
@@ -187,7 +192,8 @@ public final class ControlServer implements AutoCloseable {
                 refusal = new ControlException(Code.BUSY, "too many requests at a time: try again");
             }
             client.pipeline().addLast(new LineBasedFrameDecoder(ControlProtocol.REQUEST_MAX_BYTES, true, true),
-                    new Connection(node, patience, isOperator, refusal));
+                    new Connection(node, isOperator ? watchingOperators : watchingOthers, patience, isOperator,
+                            refusal));
         }
     }
 }

@@ -41,6 +41,15 @@ public final class Json {
         }
     }
 
+    /** The same in UTF-8. */
+    public static byte[] lineBytes(Object value) {
+        try {
+            return MAPPER.writeValueAsBytes(value);
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException("no JSON form of " + value.getClass(), e);
+        }
+    }
+
     /** Writes a value as indented text, without a final line end. */
     public static String pretty(Object value) {
         try {
@@ -60,7 +69,7 @@ public final class Json {
      *
      * @throws IOException if the bytes are not valid JSON
      */
-    static JsonNode parse(byte[] text) throws IOException {
+    public static JsonNode parse(byte[] text) throws IOException {
         return MAPPER.readTree(text);
     }
 

@@ -5,8 +5,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Asks for the last lines of the log: for a {@link LogReport}, or to follow the log, which is the only request with more
- * than one answer.
+ * Asks for the last lines of the log: for a {@link LogReport}, or to follow the log, with one answer for each line.
  *
  * @param lines  number of lines, counted from the end
  * @param level  the lowest level to include

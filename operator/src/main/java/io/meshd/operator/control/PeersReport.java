@@ -36,16 +36,25 @@ public record PeersReport(List<Peer> peers) {
      * @param source        why it is admitted
      * @param why           why it is not reached directly and what would change that; null if it is, or if nothing was
      *                      sent to it
+     * @param pings         what the last pings of membership showed; null without recent ones
      */
     public record Peer(String name, @Nullable String peerId, @Nullable String fingerprint, List<String> prefixes,
             List<String> addresses, MemberState state, @Nullable Instant lastSeen, boolean relayCapable, Path path,
             @Nullable Instant lastHandshake, long rxBytes, long txBytes, long relayedBytes, Source source,
-            @Nullable String why) {
+            @Nullable String why, @Nullable RecentPings pings) {
         public Peer {
             prefixes = List.copyOf(prefixes);
             addresses = List.copyOf(addresses);
         }
     }
+
+    /**
+     * The last pings to a peer on its present path.
+     *
+     * @param rttMs the last round trip in milliseconds; null if none was measured
+     * @param loss  share of those of about the last minute without an answer, 0 to 1
+     */
+    public record RecentPings(@Nullable Double rttMs, double loss) {}
 
     /** Why a peer is admitted. */
     public enum Source {
@@ -64,17 +73,18 @@ public record PeersReport(List<Peer> peers) {
      * @param rttMs     smoothed round trip time in milliseconds; null when not measured
      * @param loss      share of probes lost, 0 to 1; null when not measured
      * @param kernel    whether the kernel's own WireGuard carries the packets
+     * @param tcp       whether the endpoint is reached over TCP
      */
     public record Path(@JsonProperty("class") PathClass pathClass, @Nullable String endpoint,
             @Nullable String relay,
-            @Nullable Double rttMs, @Nullable Double loss, boolean kernel) {
+            @Nullable Double rttMs, @Nullable Double loss, boolean kernel, boolean tcp) {
         /** No path. */
         public static final Path NONE = new Path(PathClass.NONE, null, null, null, null);
 
-        /** Creates a path whose packets the daemon itself carries. */
+        /** Creates a path whose packets the daemon itself carries over UDP. */
         public Path(PathClass pathClass, @Nullable String endpoint, @Nullable String relay,
                 @Nullable Double rttMs, @Nullable Double loss) {
-            this(pathClass, endpoint, relay, rttMs, loss, false);
+            this(pathClass, endpoint, relay, rttMs, loss, false, false);
         }
     }
 }

@@ -67,8 +67,8 @@ final class NarrowTerminalTest {
             peers.add(new PeersReport.Peer(NAMES.get(i), "b".repeat(52), "SHA256:" + "x".repeat(43), prefixes(i),
                     List.of(), i == 1 ? MemberState.DEAD : MemberState.ALIVE, NOW.minusSeconds(1000L * i * i * i), true,
                     new PeersReport.Path(by, by == PathClass.RELAY || by == PathClass.NONE ? null : endpoint(i),
-                            by == PathClass.RELAY ? NAMES.getFirst() : null, 123.4 / (i + 1), 0.01 * i, i == 4),
-                    NOW, 123_456_789L * i, 987_654_321L, 0, PeersReport.Source.TRUST, null));
+                            by == PathClass.RELAY ? NAMES.getFirst() : null, 123.4 / (i + 1), 0.01 * i, i == 4, false),
+                    NOW, 123_456_789L * i, 987_654_321L, 0, PeersReport.Source.TRUST, null, null));
         }
         return new PeersReport(peers);
     }

@@ -3,6 +3,9 @@ package io.meshd.operator.control;
 import io.meshd.config.Config;
 import io.meshd.config.Invited;
 import io.meshd.identity.HostPort;
+import io.meshd.operator.history.HistoryFile;
+import io.meshd.operator.history.SeriesId;
+import io.meshd.operator.history.Timeline;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
@@ -110,7 +113,7 @@ public final class FakeNode implements NodeControl {
     public void willKnow(String name, String peerId) {
         known = new PeersReport.Peer(name, peerId, "SHA256:" + "y".repeat(43), List.of(), List.of(), MemberState.ALIVE,
                 THEN, false, new PeersReport.Path(PathClass.DIRECT, "198.51.100.1:51821", null, 1.5, 0.0), THEN,
-                0, 0, 0, PeersReport.Source.TRUST, null);
+                0, 0, 0, PeersReport.Source.TRUST, null, null);
     }
 
     /** Sets the status report. */
@@ -126,6 +129,10 @@ public final class FakeNode implements NodeControl {
             case ControlRequest.Why(String peer) -> why(peer);
             case PingRequest ping -> ping(ping);
             case LogRequest log -> log(log);
+            case HistoryRequest history -> {
+                note("history " + history.target());
+                yield Timeline.report(HistoryFile.Content.NONE, history.target(), SeriesId.LINE, history, THEN, true);
+            }
             case InviteRequest invite -> invite(invite);
             case ControlRequest.CancelInvitation(String target) -> cancelInvitation(target);
             case PlanRequest plan -> plan(plan);
@@ -149,6 +156,7 @@ public final class FakeNode implements NodeControl {
             case RELOAD -> reload();
             case INVITATIONS -> invitations();
             case TRUST_ENTRIES -> new TrustReport(List.of());
+            case WATCH -> new WatchReport(THEN, status(), peers(), routes(), exits());
             case STOP -> Map.of("stopping", true);
         };
     }
@@ -177,9 +185,9 @@ public final class FakeNode implements NodeControl {
                 new PeersReport.Peer("beta", "b".repeat(52), "SHA256:" + "x".repeat(43), List.of("10.42.1.0/24"),
                         List.of("10.42.1.1"), MemberState.ALIVE, THEN, true,
                         new PeersReport.Path(PathClass.DIRECT, "203.0.113.9:51821", null, 12.5, 0.0), THEN,
-                        2048, 1024, 4096, PeersReport.Source.TRUST, null),
+                        2048, 1024, 4096, PeersReport.Source.TRUST, null, null),
                 new PeersReport.Peer("phone", null, null, List.of("10.42.9.0/24"), List.of(), MemberState.UNKNOWN, null,
-                        false, PeersReport.Path.NONE, null, 0, 0, 0, PeersReport.Source.TRUST, null)));
+                        false, PeersReport.Path.NONE, null, 0, 0, 0, PeersReport.Source.TRUST, null, null)));
     }
 
     /** The routes that this node reports. */

@@ -54,6 +54,8 @@ public final class NotTyped {
                     "sudo meshd join meshd://AbQx7mT…")),
             "does not end by itself; ObservabilityIT reads the first lines",
             Map.of(LOGS, Set.of("sudo meshd log -f --level debug")),
+            "does not end by itself; WebIT opens its address",
+            Map.of("docs/web.md", Set.of("sudo meshd web")),
             "needs an SSH server; build/newcomer.sh has one",
             Map.of("README.md", Set.of("ssh beta.mesh")),
             "an example of the notation",

@@ -20,6 +20,7 @@ import org.commonmark.node.AbstractVisitor;
 import org.commonmark.node.FencedCodeBlock;
 import org.commonmark.node.Heading;
 import org.commonmark.node.HtmlBlock;
+import org.commonmark.node.Image;
 import org.commonmark.node.Link;
 import org.commonmark.renderer.html.HtmlRenderer;
 
@@ -42,7 +43,8 @@ final class Site {
         Page.all().forEach(page -> pages.put(page.path(), page));
         group("Start", INDEX, "docs/getting-started.md", "docs/trust.md", "docs/coming-from.md");
         group("Set up", "docs/relays.md", "docs/devices.md", "docs/gateways.md");
-        group("Run", "docs/operations.md", "docs/monitoring/README.md", "docs/monitoring/logs.md",
+        group("Run", "docs/operations.md", "docs/web.md", "docs/history.md", "docs/monitoring/README.md",
+                "docs/monitoring/logs.md",
                 "docs/troubleshooting.md");
         group("Look up", "docs/cli.md", "docs/configuration.md", "authorized_keys.example/README.md",
                 "docs/security.md", "docs/control.md", "docs/schema/README.md", "docs/performance.md");
@@ -71,7 +73,8 @@ final class Site {
             if (Files.isDirectory(companion)) {
                 put(copy, listing(companion));
             } else {
-                put(copy, Files.readString(companion));
+                Files.createDirectories(Objects.requireNonNull(copy.getParent()));
+                Files.write(copy, Files.readAllBytes(companion));
             }
         }
     }
@@ -198,6 +201,11 @@ final class Site {
                     link.setDestination(up + moved(page, target));
                 }
                 visitChildren(link);
+            }
+
+            @Override
+            public void visit(Image image) {
+                image.setDestination(up + moved(page, image.getDestination()));
             }
         });
     }

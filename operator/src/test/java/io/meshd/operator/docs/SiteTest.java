@@ -78,7 +78,9 @@ final class SiteTest {
             Set<String> ids = new HashSet<>();
             assertThat(ID.matcher(html).results().map((MatchResult id) -> id.group(1)).filter(id -> !ids.add(id)))
                     .as(file.toString()).isEmpty();
-            assertThat(html).doesNotContain("<script", "<img", "src=", "@import").contains("<title>", "viewport");
+            assertThat(html).doesNotContain("<script", "@import").contains("<title>", "viewport");
+            assertThat(Pattern.compile("src=\"([^\"]*)").matcher(html).results())
+                    .allSatisfy(source -> assertThat(file.resolveSibling(source.group(1))).isRegularFile());
             assertThat(Pattern.compile("<link[^>]*href=\"(?!data:|[./a-z]*site\\.css)").matcher(html).find()).isFalse();
         }
         assertThat(Files.readString(FOLDER.resolve("site.css"))).doesNotContain("url(", "@import");

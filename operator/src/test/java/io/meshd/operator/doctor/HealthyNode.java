@@ -141,7 +141,7 @@ final class HealthyNode {
     static PeersReport.Peer peer(MemberState state, PeersReport.Path path, @Nullable String why) {
         return new PeersReport.Peer("beta", BETA.peerId(), BETA.fingerprint(), List.of("10.42.1.0/24"), List.of(),
                 state, NOW, false, path, state == MemberState.UNKNOWN ? null : NOW, 0, 0, 0, PeersReport.Source.TRUST,
-                why);
+                why, null);
     }
 
     static NetcheckReport look(boolean usable, List<NetcheckReport.Mapping> mappings,

@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# Checks the format of the page's scripts and style sheet, and lints them. With --write, it formats them.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+# Each version formats a little differently. Debian has none.
+version=2.4.10
+folder=$PWD/.build/biome-$version
+if [ ! -x "$folder/bin/biome" ] && ! micromamba create -q -y -p "$folder" -c conda-forge "biome=$version" >/dev/null 2>&1; then
+    echo "test: micromamba is missing or cannot install Biome $version, so the scripts of the page are not linted" >&2
+    exit 0
+fi
+exec "$folder/bin/biome" check --error-on-warnings --config-path build/biome.json "$@" \
+    operator/src/main/resources/io/meshd/operator/web/*.{js,css}

@@ -1,0 +1,206 @@
+package io.meshd.daemon.it;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.meshd.operator.lab.LabHost;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Scanner;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+import static io.meshd.operator.lab.LabHost.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Drives a headless Chromium on a host of the lab by the DevTools protocol. The protocol runs over pipes, because the
+ * browser's loopback is in another network namespace than the test.
+ */
+final class Chromium implements AutoCloseable {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final long ANSWER_SECONDS = 120;
+
+    private final Process process;
+    private final Map<Integer, CompletableFuture<JsonNode>> asked = new ConcurrentHashMap<>();
+    private final List<JsonNode> events = new CopyOnWriteArrayList<>();
+    private int lastId;
+
+    Chromium(LabHost host, Path folder, String... options) throws IOException {
+        List<String> command = new ArrayList<>(List.of("ip", "netns", "exec", host.namespace(), "sh", "-c",
+                "exec chromium \"$@\" 3<&0 4>&1 </dev/null >&2", "sh", "--headless", "--remote-debugging-pipe",
+                // The lab needs root, and Chromium has no sandbox for root.
+                "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+                "--disable-component-update", "--disable-sync", "--no-proxy-server", "--disable-dev-shm-usage",
+                "--user-data-dir=" + Files.createTempDirectory(folder, "chromium")));
+        command.addAll(List.of(options));
+        process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+        Thread.ofPlatform().daemon(true).start(this::read);
+    }
+
+    private void read() {
+        try (Scanner messages = new Scanner(process.getInputStream(), StandardCharsets.UTF_8).useDelimiter("\0")) {
+            while (messages.hasNext()) {
+                JsonNode message = JSON.readTree(messages.next());
+                if (message.has("id")) {
+                    asked.remove(message.get("id").asInt()).complete(message);
+                } else {
+                    events.add(message);
+                }
+            }
+        } catch (IOException _) {
+            // The browser has ended within a message.
+        }
+    }
+
+    private synchronized JsonNode call(String session, String method, Map<String, ?> parameters) {
+        CompletableFuture<JsonNode> answer = new CompletableFuture<>();
+        asked.put(++lastId, answer);
+        Map<String, Object> message = new HashMap<>(Map.of("id", lastId, "method", method, "params", parameters));
+        if (!session.isEmpty()) {
+            message.put("sessionId", session);
+        }
+        try {
+            process.getOutputStream().write((JSON.writeValueAsString(message) + "\0").getBytes(StandardCharsets.UTF_8));
+            process.getOutputStream().flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException("chromium has ended, or is not installed", e);
+        }
+        return answer.orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS).join();
+    }
+
+    /** Opens an address in a new window. */
+    Tab open(String address) {
+        String target = call("", "Target.createTarget", Map.of("url", "about:blank", "newWindow", true))
+                .at("/result/targetId").asText();
+        Tab tab = new Tab(call("", "Target.attachToTarget", Map.of("targetId", target, "flatten", true))
+                .at("/result/sessionId").asText());
+        tab.send("Runtime.enable", Map.of());
+        tab.send("Log.enable", Map.of());
+        tab.send("Emulation.setFocusEmulationEnabled", Map.of("enabled", true));
+        tab.screen(1_440, 900, false).send("Page.navigate", Map.of("url", address));
+        return tab;
+    }
+
+    @Override
+    public void close() {
+        List<ProcessHandle> all = Stream.concat(process.descendants(), Stream.of(process.toHandle())).toList();
+        all.forEach(ProcessHandle::destroyForcibly);
+        process.onExit().join();
+    }
+
+    /** One page. Its methods do what a user would, by events of mouse and keyboard. */
+    final class Tab implements AutoCloseable {
+        private final String session;
+
+        private Tab(String session) {
+            this.session = session;
+        }
+
+        JsonNode send(String method, Map<String, ?> parameters) {
+            return call(session, method, parameters).path("result");
+        }
+
+        Tab screen(int width, int height, boolean isDark) {
+            send("Emulation.setDeviceMetricsOverride",
+                    Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
+            send("Emulation.setEmulatedMedia",
+                    Map.of("features",
+                            List.of(Map.of("name", "prefers-color-scheme", "value", isDark ? "dark" : "light"))));
+            return this;
+        }
+
+        /** Returns the value of an expression, in which %s stands for each argument; a missing node if it fails. */
+        JsonNode evaluate(String expression, String... arguments) {
+            String text = expression.formatted(Stream.of(arguments).map(JSON::valueToTree).toArray());
+            return send("Runtime.evaluate", Map.of("expression", text, "awaitPromise", true, "returnByValue", true))
+                    .at("/result/value");
+        }
+
+        /** The visible text of all elements that match. */
+        String text(String selector) {
+            return evaluate("[...document.querySelectorAll(%s)].filter(one => one.checkVisibility())"
+                    + ".map(one => one.innerText).join('\\n')", selector).asText();
+        }
+
+        Tab awaitText(String selector, String text) {
+            boolean _ = await(SOON, () -> text(selector).contains(text));
+            assertThat(text(selector))
+                    .as("%s, on a page with %s and %s", selector, text("dialog, #problem, #details"), errors())
+                    .contains(text);
+            return this;
+        }
+
+        Tab awaitTrue(String expression, String... arguments) {
+            assertThat(await(SOON, () -> evaluate(expression, arguments).asBoolean()))
+                    .as("%s %s, on a page with %s and %s", expression, List.of(arguments),
+                            text("dialog, #problem, #details"), errors())
+                    .isTrue();
+            return this;
+        }
+
+        /** Clicks the first element that matches and whose text begins so. */
+        Tab click(String selector, String text) {
+            awaitText(selector, text);
+            JsonNode place = evaluate("""
+                    (() => {
+                      const one = [...document.querySelectorAll(%s)]
+                        .find(each => each.checkVisibility() && each.innerText.startsWith(%s));
+                      one.scrollIntoView({ block: 'nearest' });
+                      return one.getBoundingClientRect().toJSON();
+                    })()""", selector, text);
+            double x = place.get("x").asDouble() + place.get("width").asDouble() / 2;
+            double y = place.get("y").asDouble() + place.get("height").asDouble() / 2;
+            return mouse("mousePressed", x, y).mouse("mouseReleased", x, y);
+        }
+
+        Tab mouse(String type, double x, double y) {
+            send("Input.dispatchMouseEvent", Map.of("type", type, "x", x, "y", y, "button", "left", "clickCount", 1));
+            return this;
+        }
+
+        Tab type(String text) {
+            send("Input.insertText", Map.of("text", text));
+            return this;
+        }
+
+        Tab press(String key) {
+            int code = Map.of("Tab", 9, "Enter", 13, "Escape", 27, "ArrowLeft", 37, "ArrowRight", 39).get(key);
+            for (String type : List.of("keyDown", "keyUp")) {
+                send("Input.dispatchKeyEvent", Map.of("type", type, "key", key, "windowsVirtualKeyCode", code, "text",
+                        key.equals("Enter") ? "\r" : ""));
+            }
+            return this;
+        }
+
+        byte[] picture() {
+            evaluate("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))");
+            return Base64.getDecoder().decode(send("Page.captureScreenshot", Map.of()).get("data").asText());
+        }
+
+        /** Exceptions that no script has caught, and what the content security policy has refused. */
+        List<String> errors() {
+            return events.stream().filter(event -> event.path("sessionId").asText().equals(session))
+                    .filter(event -> event.get("method").asText().equals("Runtime.exceptionThrown")
+                            || event.at("/params/entry/source").asText().equals("security"))
+                    .map(JsonNode::toString).toList();
+        }
+
+        @Override
+        public void close() {
+            send("Page.close", Map.of());
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package io.meshd.daemon.it;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.config.files.Home;
+import io.meshd.operator.Schemas;
+import io.meshd.operator.control.ControlClient;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.HistoryRequest;
+import io.meshd.operator.lab.Lab;
+import io.meshd.operator.lab.LabHost;
+import io.meshd.operator.lab.MeshdHost;
+import io.meshd.operator.lab.NatKind;
+import io.meshd.operator.lab.NetworkImpairment;
+import io.meshd.operator.lab.Router;
+import io.meshd.operator.lab.SystemCommands;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+import static io.meshd.operator.lab.LabHost.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** The history of real daemons stays readable, and names what happened to them. HistoryTest has the longer times. */
+@NeedsLab
+class HistoryIT {
+    /** Some samples, and the end of a minute. */
+    private static final Duration SOON = Duration.ofSeconds(90);
+
+    @AutoClose
+    private final Lab lab = Lab.open();
+
+    private static JsonNode history(MeshdHost host, String... peer) {
+        JsonNode report = host
+                .json(Stream.concat(Stream.of("history", "--since", "1h"), Stream.of(peer)).toArray(String[]::new));
+        Schemas.requireValid("history", report.toString());
+        return report;
+    }
+
+    /** Asks without starting the program, and not more often than there is news. */
+    private static void awaitHistory(MeshdHost host, String peer, Predicate<JsonNode> condition) {
+        ControlClient client = new ControlClient(Home.at(host.host().home()).socket());
+        assertThat(await(SOON, () -> {
+            LabHost.pause(Duration.ofSeconds(1));
+            try {
+                return condition.test(client.report(new HistoryRequest(peer, 600, 0, 10)));
+            } catch (IOException | ControlException _) {
+                return false;
+            }
+        })).as(() -> host.meshd("history", peer, "--since", "10m").toString()).isTrue();
+    }
+
+    private static boolean has(JsonNode report, String field) {
+        return report.get("points").findValues(field).stream().anyMatch(value -> value.asDouble() > 0);
+    }
+
+    @Test
+    void failuresOfLineAndRouterAreToldApartAndOutliveTheDaemon() {
+        Router router = lab.router("home", NatKind.MASQUERADE);
+        MeshdHost alpha = new MeshdHost(router.host("alpha"), "");
+        for (String name : List.of("beta", "gamma")) {
+            MeshdHost peer = new MeshdHost(lab.host(name), "");
+            peer.trust(alpha);
+            alpha.trust(peer, "--seed", peer.seed());
+            peer.up();
+        }
+        alpha.up();
+        awaitHistory(alpha, "beta", report -> has(report, "direct_seconds") && has(report, "rtt_ms"));
+
+        router.impairment().cut(NetworkImpairment.Way.BOTH);
+        awaitHistory(alpha, "beta", report -> report.at("/outages/0/cause").asText().equals("line"));
+        alpha.host().run("sh", "-c", "nft 'add table arp off;"
+                + " add chain arp off input { type filter hook input priority 0; policy drop; }' && ip neigh flush dev eth0")
+                .orThrow();
+        awaitHistory(alpha, "beta", report -> has(report, "no_router_seconds"));
+        alpha.host().run("ip", "link", "set", "eth0", "down").orThrow();
+        awaitHistory(alpha, "beta", report -> has(report, "no_network_seconds"));
+        alpha.meshd("down").orThrow();
+        LabHost.pause(Duration.ofSeconds(3));
+
+        JsonNode stored = history(alpha, "beta");
+        assertThat(has(stored, "silent_seconds") && has(stored, "no_network_seconds")).isTrue();
+        assertThat(stored.findValuesAsText("reason")).containsExactly("not_recorded", "stopped");
+    }
+
+    @Test
+    void aCrashAClockSetBackAndAFullDiskAreNamed() throws IOException {
+        MeshdHost alpha = new MeshdHost(lab.host("alpha"), "");
+        alpha.trust(new MeshdHost(lab.host("beta"), ""));
+        Path state = Files.createDirectories(alpha.host().home().resolve("state"));
+        Path clock = lab.folder().resolve("clock");
+        // The first minute, which is saved at once, then ends soon.
+        long ahead = Math.floorMod(50 - Instant.now().getEpochSecond(), 60);
+        Files.writeString(clock, "+" + ahead + "\n");
+        SystemCommands.run(List.of("mount", "-t", "tmpfs", "-o", "size=20m,mode=700", "none", state.toString()))
+                .orThrow();
+        try {
+            Path filler = Files.write(state.resolve("filler"), new byte[19 << 20]);
+            start(alpha, clock);
+            assertThat(await(SOON,
+                    () -> alpha.json("status").get("warnings").toString().contains("cannot save the history")))
+                    .isTrue();
+            awaitHistory(alpha, "beta", report -> has(report, "idle_seconds"));
+
+            Files.writeString(clock, ahead - 7_200 + "\n");
+            awaitHistory(alpha, "beta", report -> Math.abs(report.at("/clock_changes/0/seconds").asInt() + 7_200) < 3);
+            Files.delete(filler);
+            alpha.meshd("down").orThrow();
+            assertThat(state.resolve("history")).hasSize(8 << 20);
+
+            // Now the file has its space.
+            SystemCommands.run(List.of("sh", "-c", "cat /dev/zero > \"$0\"", filler.toString()));
+            FileTime saved = Files.getLastModifiedTime(state.resolve("history"));
+            LabHost.pause(Duration.ofSeconds(3));
+            start(alpha, clock);
+            assertThat(await(SOON, () -> state.resolve("history").toFile().lastModified() > saved.toMillis())).isTrue();
+            alpha.kill9();
+            LabHost.pause(Duration.ofSeconds(3));
+            start(alpha, clock);
+
+            awaitHistory(alpha, "beta",
+                    report -> report.findValuesAsText("reason").equals(List.of("not_recorded", "stopped", "crashed")));
+            assertThat(history(alpha, "beta").get("clock_changes")).hasSize(1);
+            alpha.kill9();
+        } finally {
+            SystemCommands.run(List.of("umount", "--lazy", state.toString()));
+        }
+    }
+
+    /** Starts the daemon with a wall clock that differs from that of the machine by the seconds in a file. */
+    private static void start(MeshdHost host, Path clock) {
+        List<String> command = new ArrayList<>(List.of("faketime", "-m", "--exclude-monotonic", "-f", "+0", "env", "-u",
+                "FAKETIME", "FAKETIME_TIMESTAMP_FILE=" + clock, "FAKETIME_CACHE_DURATION=1",
+                "FAKETIME_FORCE_MONOTONIC_FIX=0"));
+        command.addAll(host.command("up"));
+        host.host().start("daemon.log", command.toArray(String[]::new));
+        assertThat(await(SOON, host::isRunning)).as(host.host().log("daemon.log")).isTrue();
+    }
+}

@@ -1,0 +1,155 @@
+// Starts the page, and shows the view that the address names: #map, #table or #checks, then /peer/NAME or /line.
+
+import { addPhone, approve, invite } from './actions.js';
+import { begin, watch } from './api.js';
+import { runChecks } from './checks.js';
+import { Details } from './details.js';
+import { announce, byId, element, prose, replace, setText, update } from './dom.js';
+import { count } from './format.js';
+import { prepareMap, showMap } from './map.js';
+import { describe, matching } from './mesh.js';
+import { prepareTable, showTable } from './table.js';
+
+const VIEWS = ['map', 'table', 'checks'];
+/** More are folded, or they would push the map out of sight. */
+const NOTICES_MAX = 2;
+
+let session;
+let mesh = null;
+let details = null;
+let shownView = null;
+
+function route() {
+  const [view, ...rest] = location.hash.slice(1).split('/');
+  const isKnown = VIEWS.includes(view) && !(view === 'checks' && session.role === 'peer');
+  return { view: isKnown ? view : 'map', selected: rest.join('/') };
+}
+
+function closeDetails() {
+  const { hash } = location;
+  history.pushState(null, '', `#${route().view}`);
+  show();
+  [...document.querySelectorAll('#views a')].find(link => link.hash === hash)?.focus();
+}
+
+function showHeader(view) {
+  const { name, network, overview } = mesh.status;
+  const hosts = [...mesh.peers.values()].filter(peer => !peer.isDevice);
+  const devices = mesh.peers.size - hosts.length;
+  document.title = `${name} – meshd`;
+  setText(byId('host'), network ? `${name} in ${network}` : name);
+  setText(
+    byId('summary'),
+    [
+      hosts.length
+        ? `${hosts.filter(peer => peer.kind !== 'down').length} of ${count(hosts.length, 'host')} reached`
+        : 'no hosts yet',
+      devices && count(devices, 'device'),
+      overview.exit_node &&
+        `internet through ${overview.exit_node.name}${overview.exit_node.available ? '' : ', which is down'}`,
+    ]
+      .filter(Boolean)
+      .join(' · '),
+  );
+  document
+    .querySelectorAll('nav a')
+    .forEach(link => link.setAttribute('aria-current', link.hash === `#${view}` && 'page'));
+}
+
+function showNotices() {
+  const { warnings, overview } = mesh.status;
+  const offers = () =>
+    overview.offers.map(({ peer, prefixes }) =>
+      element(
+        'li',
+        {},
+        element('span', {}, `${peer} offers ${prefixes.join(', ')}`),
+        session.role === 'operator' &&
+          element('button', { click: () => approve(session, { name: peer, offered: prefixes }) }, 'Approve'),
+      ),
+    );
+  const faults = () => warnings.map(text => element('li', { class: 'warn' }, element('span', {}, prose(text))));
+  const open = byId('notices').querySelector('details')?.open ?? false;
+  const list = (items, thing) =>
+    items.length > 0 &&
+    (items.length > NOTICES_MAX
+      ? element('details', { open }, element('summary', {}, count(items.length, thing)), element('ul', {}, items))
+      : element('ul', {}, items));
+  update(byId('notices'), [warnings, overview.offers], () => [list(offers(), 'offer'), list(faults(), 'warning')]);
+}
+
+function showDetails(selected) {
+  const name = selected === 'line' ? null : selected.match(/^peer\/(.+)/)?.[1];
+  if (details?.name !== name) {
+    details?.close();
+    details = name === undefined ? null : new Details(name, mesh, session, closeDetails);
+  }
+  details?.show(mesh);
+}
+
+function show() {
+  if (!mesh) {
+    return;
+  }
+  const { view, selected } = route();
+  document.querySelector('main').hidden = false;
+  VIEWS.forEach(one => byId(one).toggleAttribute('hidden', one !== view));
+  showHeader(view);
+  showNotices();
+  showDetails(selected);
+  const peers = matching(mesh, byId('filter').value);
+  if (view === 'map') {
+    showMap(mesh, peers, selected);
+  } else if (view === 'table') {
+    showTable(mesh, peers);
+  } else if (shownView !== view) {
+    runChecks(session);
+  }
+  shownView = view;
+}
+
+function showProblem(problem) {
+  update(byId('problem'), problem, () => prose(problem));
+  document.body.classList.toggle('stale', problem !== '');
+}
+
+function take(report) {
+  showProblem(report.problem ?? '');
+  if (report.problem) {
+    return;
+  }
+  const before = mesh;
+  mesh = describe(report, before);
+  session.clockAheadMs = Date.parse(report.at) - Date.now();
+  const lost = [...mesh.peers.values()].filter(
+    peer => peer.kind === 'down' && before?.peers.has(peer.name) && before.peers.get(peer.name).kind !== 'down',
+  );
+  if (lost.length) {
+    announce(`${lost.length > 3 ? count(lost.length, 'host') : lost.map(peer => peer.name).join(', ')} not reached`);
+  }
+  show();
+}
+
+async function start() {
+  // A new key may be pasted into a tab whose session has ended.
+  addEventListener('hashchange', () => (location.hash.startsWith('#key=') ? location.reload() : show()));
+  session = await begin();
+  document.querySelectorAll('[data-only-for], [data-not-for]').forEach(node => {
+    node.hidden = (node.dataset.onlyFor ?? session.role) !== session.role || node.dataset.notFor === session.role;
+  });
+  document.querySelector('nav').hidden = false;
+  byId('tools').hidden = false;
+  prepareMap();
+  prepareTable(show);
+  byId('filter').addEventListener('input', show);
+  byId('invite').addEventListener('click', () => invite(session));
+  byId('phone').addEventListener('click', () => addPhone(session));
+  addEventListener('resize', show);
+  addEventListener(
+    'keydown',
+    event => event.key === 'Escape' && details && !document.querySelector('dialog').open && closeDetails(),
+  );
+  watch(take);
+}
+
+start().catch(error => replace(byId('problem'), prose(error.message)));
