@@ -153,17 +153,29 @@ final class Chromium implements AutoCloseable {
 
         /** Clicks the first element that matches and whose text begins so. */
         Tab click(String selector, String text) {
-            awaitText(selector, text);
-            JsonNode place = evaluate("""
+            // Reports move elements while the mouse is on its way, so a click that hits another one is held back.
+            String aim = """
                     (() => {
                       const one = [...document.querySelectorAll(%s)]
                         .find(each => each.checkVisibility() && each.innerText.startsWith(%s));
                       one.scrollIntoView({ block: 'nearest' });
+                      window.isHit = false;
+                      window.guard && removeEventListener('click', guard, true);
+                      window.guard = event => {
+                        isHit = one.contains(event.target);
+                        isHit || (event.stopPropagation(), event.preventDefault());
+                      };
+                      addEventListener('click', guard, { capture: true, once: true });
                       return one.getBoundingClientRect().toJSON();
-                    })()""", selector, text);
-            double x = place.get("x").asDouble() + place.get("width").asDouble() / 2;
-            double y = place.get("y").asDouble() + place.get("height").asDouble() / 2;
-            return mouse("mousePressed", x, y).mouse("mouseReleased", x, y);
+                    })()""";
+            assertThat(await(SOON, () -> {
+                JsonNode place = evaluate(aim, selector, text);
+                double x = place.path("x").asDouble() + place.path("width").asDouble() / 2;
+                double y = place.path("y").asDouble() + place.path("height").asDouble() / 2;
+                return place.has("x")
+                        && mouse("mousePressed", x, y).mouse("mouseReleased", x, y).evaluate("isHit").asBoolean();
+            })).as("%s in %s, on a page with %s", text, selector, text("dialog, #problem, #details")).isTrue();
+            return this;
         }
 
         Tab mouse(String type, double x, double y) {

@@ -212,7 +212,7 @@ class WebIT {
                 .isTrue();
         office.host().impairment().end();
 
-        page.click(".node", "office").click(".periods button", "1 h")
+        page.click(".node", "office").awaitText(".verdict", "office").click(".periods button", "1 h")
                 .awaitText(".past .events", "it was the peer or the way")
                 .awaitTrue("document.querySelectorAll('.plot canvas').length === 3")
                 .awaitTrue("document.querySelector('.band rect.down') !== null");

@@ -5,6 +5,8 @@ import { element, replace, shape } from './dom.js';
 import { moment, ms, percent, rate } from './format.js';
 
 const AXIS_WIDTH = 68;
+/** For the last label of the axis. The bands in style.css have the same margins. */
+const PADDING = 18;
 const HEIGHT = 104;
 
 const colour = name => () => getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
@@ -68,7 +70,7 @@ function plot(parent, report, { title, unit, least, series }, zoom) {
     {
       width: parent.clientWidth,
       height: HEIGHT,
-      padding: [8, 0, 0, 0],
+      padding: [8, PADDING, 0, 0],
       cursor: { y: false, sync: { key: 'history' }, drag: { setScale: false } },
       hooks: {
         setSelect: [
