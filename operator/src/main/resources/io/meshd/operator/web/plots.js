@@ -22,6 +22,12 @@ const lineState = one =>
   (one.silent_seconds + one.no_router_seconds + one.no_network_seconds && 'down') ||
   (one.up_seconds >= one.unknown_seconds ? 'direct' : 'idle');
 
+/** The seconds that a step has figures for. The last one, and one at a gap, have fewer than its length. */
+const recorded = one =>
+  Object.keys(one)
+    .filter(field => field.endsWith('_seconds'))
+    .reduce((sum, field) => sum + one[field], 0) || 1;
+
 function band(label, report, stateOf, isChange = () => false) {
   const runs = [];
   report.points.forEach((point, index) => {
@@ -122,7 +128,7 @@ export function drawHistory(parent, report, zoom) {
       { label: 'own line', tone: 'faint', dash: [4, 3], value: point => point.line?.[field] },
       report.peer && { label: 'peer', tone: 'accent', value: point => point.peer?.[field] },
     ].filter(Boolean);
-  const perSecond = field => point => subject(point) && subject(point)[field] / report.step_seconds;
+  const perSecond = field => point => subject(point) && subject(point)[field] / recorded(subject(point));
   replace(
     parent,
     report.peer &&
