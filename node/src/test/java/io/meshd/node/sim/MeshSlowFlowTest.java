@@ -49,7 +49,8 @@ class MeshSlowFlowTest {
 
             for (int i = 0; i < 50; i++) {
                 ping.run();
-                network.run(410 * MILLI);
+                network.in(60 * MILLI, ping);
+                network.run(610 * MILLI);
             }
 
             assertThat(alpha.node().inspection().pathCounters().probesSent() - before).isLessThan(5);
