@@ -123,10 +123,6 @@ public final class DataPlane {
         }
     }
 
-    boolean hasUncounted() {
-        return !uncounted.isEmpty();
-    }
-
     /** Removes and returns a neighbour whose packets must be counted; null when there is none. Node thread. */
     @Nullable
     Neighbour takeUncounted() {

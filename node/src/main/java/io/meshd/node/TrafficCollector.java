@@ -8,23 +8,13 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 
-/**
- * Passes the packet counts of the reader threads to the paths while packets flow. Node thread.
- *
- * <p>To wake this thread costs more than to carry a packet. So only the first packet after a silence wakes it; from then
- * on it collects by a timer.
- */
+/** Passes the packet counts of the reader threads to the paths while packets flow. Node thread. */
 final class TrafficCollector {
-    private static final long SOON_NANOS = 20_000_000L;
-    /** For keys and pings on a direct path. A failure of that path is noticed at most this much later. */
-    private static final long SELDOM_NANOS = 100_000_000L;
-    /** With less time than this for each packet, a short gap costs several. */
-    private static final long FREQUENT_NANOS = 15_000_000L;
+    private static final long WHILE_BUSY_NANOS = 20_000_000L;
 
     private final DataPlane dataPlane;
     private final NodeEnvironment environment;
     private long nextNanos = Deadlines.NEVER;
-    private long collectedNanos = Deadlines.NEVER;
 
     TrafficCollector(DataPlane dataPlane, NodeEnvironment environment) {
         this.dataPlane = dataPlane;
@@ -36,33 +26,16 @@ final class TrafficCollector {
         return Deadlines.earlier(nextNanos, dataPlane.repeater().nextDeadlineNanos());
     }
 
-    /** Whether to collect before timers expire, so that no path counts as silent while its packets wait here. */
-    boolean isDue(long nowNanos) {
-        return dataPlane.hasUncounted() || Deadlines.isDue(nextDeadlineNanos(), nowNanos);
-    }
-
     void collect(long nowNanos, Outbox outbox) {
         dataPlane.repeater().send(nowNanos, outbox);
-        long packets = 0;
-        boolean isSteady = true;
+        boolean busy = false;
         for (Neighbour next = dataPlane.takeUncounted(); next != null; next = dataPlane.takeUncounted()) {
-            packets += collect(nowNanos, next, outbox);
-            isSteady &= isSteady(next);
+            busy |= collect(nowNanos, next, outbox);
         }
-        if (packets > 0) {
-            boolean areFew = collectedNanos == Deadlines.NEVER || packets * FREQUENT_NANOS < nowNanos - collectedNanos;
-            nextNanos = nowNanos + (areFew && isSteady ? SELDOM_NANOS : SOON_NANOS);
-            collectedNanos = nowNanos;
-        } else if (nextNanos == Deadlines.NEVER || Deadlines.isDue(nextNanos, nowNanos)) {
-            nextNanos = Deadlines.NEVER;
+        nextNanos = busy ? nowNanos + WHILE_BUSY_NANOS : Deadlines.NEVER;
+        if (!busy) {
             dataPlane.watchForTraffic();
         }
-    }
-
-    /** Whether both sides use the same direct path, or the peer is a stock device, which has no paths to choose. */
-    private static boolean isSteady(Neighbour neighbour) {
-        return neighbour.paths == null
-                || (neighbour.chosen() instanceof Endpoint.Direct chosen && chosen.equals(neighbour.lastFrom));
     }
 
     /** Notes that the kernel has carried packets on the path in use. */
@@ -83,8 +56,7 @@ final class TrafficCollector {
         }
     }
 
-    /** Returns the number of packets since the last call. */
-    private long collect(long nowNanos, Neighbour neighbour, Outbox outbox) {
+    private boolean collect(long nowNanos, Neighbour neighbour, Outbox outbox) {
         long out = neighbour.packetsOut.sum();
         long in = neighbour.packetsIn.sum();
         int sent = (int) (out - neighbour.collectedOut);
@@ -99,7 +71,7 @@ final class TrafficCollector {
         reportLoss(nowNanos, neighbour, outbox);
         PeerPaths paths = neighbour.paths;
         if (paths == null) {
-            return (long) sent + received;
+            return false;
         }
         if (sent > 0) {
             neighbour.notePacketsSent(nowNanos);
@@ -109,7 +81,7 @@ final class TrafficCollector {
         if (received > 0 && from != null) {
             paths.received(nowNanos, from, received, outbox);
         }
-        return (long) sent + received;
+        return sent > 0 || received > 0;
     }
 
     /** Tells a node which of its packets were lost. A stock device sends no reports, so its own losses must do. */

@@ -228,9 +228,8 @@ final class ReaderThreads {
         PacketBatch batch = MeshInterface.newBatch();
         DataPlane current = plane.get();
         PacketForwarder forwarder = current.newForwarder();
-        Runnable flush = sealed::flush;
         while (!device.isClosed()) {
-            if (!read(device, batch, flush)) {
+            if (!read(device, batch, sealed::flush)) {
                 continue;
             }
             DataPlane now = plane.get();
