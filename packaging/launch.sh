@@ -11,13 +11,62 @@ within=
 command_flags="-Xmx64m -XX:TieredStopAtLevel=1 -Djdk.reflect.useNativeAccessorOnly=true
     -Djava.nio.channels.spi.SelectorProvider=sun.nio.ch.EPollSelectorProvider"
 # What the compiler and the start needed goes back to the system (docs/performance.md, "Memory"). Packets leave next to nothing
-# on the heap, so its young part is small. After a full collection, the heap shrinks at once (OldGarbage).
+# on the heap, so its young part is small. After a full collection, it has no gaps and shrinks at once (OldGarbage).
 # The JVM looks for monitors and interned strings to clean up every 5 and 10 s, not four times a second and once: there are
 # few, and an idle daemon sleeps. Another Java may not know these two options.
 # One report of a crash, in the directory that the daemon runs in: the next one replaces it.
 daemon_flags="-Xms16m -Xmn4m -Xmx256m -XX:MinHeapFreeRatio=5 -XX:MaxHeapFreeRatio=10 -XX:-ShrinkHeapInSteps
-    -XX:TrimNativeHeapInterval=10000 -XX:+IgnoreUnrecognizedVMOptions
+    -XX:MarkSweepDeadRatio=0 -XX:TrimNativeHeapInterval=10000 -XX:+IgnoreUnrecognizedVMOptions
     -XX:AsyncDeflationInterval=5000 -XX:ServiceThreadCleanupInterval=10000 -XX:ErrorFile=meshd-crash.log"
+
+# Set by choose_compiler. docs/architecture.md, "The compiler", has the reasons.
+compiler_flags=
+# The classes that every packet passes, and the digest that every handshake message passes.
+packet_classes="io.meshd.daemon.runtime.ReaderThreads* io.meshd.daemon.runtime.InboundBatch
+    io.meshd.daemon.runtime.OutboundBatch io.meshd.node.PacketForwarder io.meshd.node.ServiceFilter*
+    io.meshd.tunnel.DataPath io.meshd.tunnel.Keypair* io.meshd.netio.TunDevice io.meshd.netio.TunWriter
+    io.meshd.netio.UdpSocket io.meshd.netio.UdpSender io.meshd.netio.Datagram* io.meshd.netio.DescriptorPoll
+    io.meshd.netio.Packet* io.meshd.netio.BootClock io.meshd.netio.NativeCipher io.meshd.netio.OpenSsl*
+    io.meshd.netio.Segmenter io.meshd.netio.Coalescer org.bouncycastle.crypto.digests.Blake2sDigest"
+
+# compile_packets_at SHARE: C2 takes a method after 131,072 calls and may use 2 MB for it. It takes those of packet_classes
+# after this share of the calls, and without a limit.
+compile_packets_at() {
+    compiler_flags="-XX:Tier2InvokeNotifyFreqLog=17 -XX:Tier3InvokeNotifyFreqLog=17 -XX:Tier2BackedgeNotifyFreqLog=20
+        -XX:Tier3BackedgeNotifyFreqLog=20 -XX:PerMethodTrapLimit=0 -XX:CompileCommand=quiet -XX:CompileCommand=MemLimit,*::*,2m"
+    set -f
+    for classes in $packet_classes; do
+        compiler_flags="$compiler_flags -XX:CompileCommand=CompileThresholdScaling,$classes::*,$1
+            -XX:CompileCommand=MemLimit,$classes::*,0"
+    done
+    set +f
+    compiler_flags="$compiler_flags -XX:CompileCommand=CompileThresholdScaling,*::<init>,1.0"
+}
+
+# The JVM must first watch some thousand packets.
+compile_without_profiles() {
+    compile_packets_at 0.03
+}
+
+# The cache tells what runs often, and how. C1 takes other methods only after 20,000 calls, except those that the JVM
+# generates for foreign functions, of which no cache knows.
+compile_by_profiles() {
+    compile_packets_at 0.001
+    compiler_flags="$compiler_flags -XX:Tier0ProfileDelayFactor=0.01 -XX:Tier2ProfileDelayFactor=5
+        -XX:Tier3InvocationThreshold=20000 -XX:Tier3MinInvocationThreshold=10000 -XX:Tier3CompileThreshold=60000
+        -XX:CompileCommand=CompileThresholdScaling,jdk.internal.foreign.*::*,0.01
+        -XX:CompileCommand=CompileThresholdScaling,java.lang.invoke.LambdaForm\$*::*,0.01"
+}
+
+# The thresholds assume both compilers, so they are left out where own_flags turn one off.
+choose_compiler() {
+    case ${own_flags:-} in *TieredStopAtLevel*) return ;; esac
+    if [ -e "$caches/meshd.aot" ] && [ -e "$caches/meshd.profiled" ]; then
+        compile_by_profiles
+    else
+        compile_without_profiles
+    fi
+}
 
 # Java takes arguments and file names for text in the encoding of the locale. In one without UTF-8, or that is not installed,
 # it knows no umlauts, and does not even start from a folder that has one. Every musl and nearly every glibc has this one.
@@ -43,11 +92,13 @@ run_java() {
             *) class_path=$class_path${class_path:+:}$jar ;;
         esac
     done
+    # The patterns in compiler_flags name no files.
+    set -f
     # No performance counters, so that nothing is written to /tmp; native libraries are unpacked already. The cache of
     # classes is used where it was made to lie: moving it would mean a private copy of every page of it.
     # shellcheck disable=SC2086
     ${replace:-} ${within:-} "$java_home/bin/java" ${own_flags:-} -XX:+UseSerialGC -XX:-UsePerfData \
-        -Xlog:disable -Xlog:all=error:stderr -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 \
+        -Xlog:disable -Xlog:all=error:stderr -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $compiler_flags \
         --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
         "-Djava.library.path=$program/native/META-INF/native" \
         "-Djna.boot.library.path=$program/native/com/sun/jna/linux-$arch" -Djna.nounpack=true -Djna.nosys=true \
@@ -63,7 +114,10 @@ start_java() {
     for word in "$@"; do
         case $word in
             __complete) break ;;
-            up | run) cache=$caches/meshd.aot flags=$daemon_flags ;;
+            up | run)
+                cache=$caches/meshd.aot flags=$daemon_flags
+                choose_compiler
+                ;;
         esac
     done
     set -- io.meshd.daemon.Main "$@"
@@ -96,23 +150,27 @@ make_caches() (
 
 # The notes of a daemon also tell which code runs most, for the compiler to begin with. That takes real traffic, so a
 # network of its own, and the compiler that a daemon has. Notes without either would have it compile less than it should, so
-# where no such network can be made they tell of classes alone.
+# where no such network can be made they tell of classes alone. The empty file meshd.profiled marks the first kind.
 daemon_notes() {
+    profiled=${1%.aot}.profiled
+    rm -f "$profiled"
+    compile_without_profiles
     for within in "unshare --net" "unshare --map-root-user --net"; do
         # shellcheck disable=SC2086
         if $within ip tuntap add mode tun name mesh0 >/dev/null 2>&1 \
             && take_notes "$1" $daemon_flags io.meshd.daemon.TrainingRun "$2" traffic; then
+            : >"$profiled"
             return
         fi
     done
-    within=
+    within= compiler_flags=
     take_notes "$1" -XX:-AOTRecordTraining -XX:TieredStopAtLevel=1 io.meshd.daemon.TrainingRun "$2" || true
 }
 
 take_notes() {
     notes=$1
     shift
-    run_java -XX:AOTCacheOutput="$notes" "$@" >/dev/null 2>&1 || {
+    (run_java -XX:AOTCacheOutput="$notes" "$@") >/dev/null 2>&1 || {
         rm -f "$notes"
         return 1
     }

@@ -27,8 +27,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Three nodes that exchange nothing but what keeps a mesh together, for half an hour of simulated time.
  *
- * <p>An idle daemon does this three times a second, which is too seldom for the JVM to compile all of the code soon.
- * Without this run, it takes a quarter more processor time after six minutes.
+ * <p>An idle daemon does this three times a second. That is too seldom for the JVM to compile the code, unless it has
+ * run often here.
  */
 final class TrainingMesh {
     private static final int NODES = 3;

@@ -48,8 +48,7 @@ public final class TrainingRun {
     /** Enough to record what happens only in the first second after the handshake. */
     private static final String PINGS = "3";
     /**
-     * So many repetitions that the JVM compiles the code to its highest level. It records that, and compiles the code
-     * at once next time.
+     * So many repetitions that the JVM compiles the code. It records that, and compiles the code early next time.
      */
     private static final int SECRETS = 600;
 
@@ -114,7 +113,7 @@ public final class TrainingRun {
 
     /**
      * Repeats the ML-KEM operations with which two nodes agree on keys every two minutes. This is too rare for the JVM
-     * to optimise the code within the first twenty minutes, unless the cache contains its profile.
+     * to compile the code, unless it has run often here.
      */
     private static void agreeOnSecrets() {
         SecureRandom random = new SecureRandom();

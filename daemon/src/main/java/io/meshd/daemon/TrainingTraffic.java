@@ -5,6 +5,9 @@ import io.meshd.netio.NetworkNamespace;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -16,9 +19,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * The part of the training run in which two daemons transfer TCP data as fast as they can, in both directions. One
- * daemon runs in the network namespace of this process, which must be a separate one. The other runs in a new one,
- * connected to the first by a veth pair.
+ * The part of the training run in which two daemons carry single packets, and then TCP data as fast as they can in both
+ * directions. One daemon runs in the network namespace of this process, which must be a separate one. The other runs in
+ * a new one, connected to the first by a veth pair.
+ *
+ * <p>The compiler optimises for the kinds of packets that it has seen here.
  */
 final class TrainingTraffic {
     private static final Pattern ADDRESS = Pattern.compile(" with ([0-9.]+)/");
@@ -27,6 +32,10 @@ final class TrainingTraffic {
     private static final long NANOS_EACH_WAY = TimeUnit.SECONDS.toNanos(4);
     private static final int CHUNK_BYTES = 128 * 1024;
     private static final int CONNECT_MILLIS = 5_000;
+    /** Few enough that the compiler still takes the packets of a transfer for the common case. */
+    private static final int SINGLE_PACKETS = 60;
+    private static final int DATAGRAM_BYTES = 200;
+    private static final int ANSWER_MILLIS = 100;
 
     private TrainingTraffic() {}
 
@@ -53,7 +62,8 @@ final class TrainingTraffic {
                     return false;
                 }
                 TrainingRun.talk(beta);
-                return exchange(far, address);
+                InetAddress near = InetAddress.ofLiteral(address);
+                return sendSinglePackets(far, near) && exchange(far, address) && sendSinglePackets(far, near);
             } finally {
                 beta.down();
                 alpha.down();
@@ -85,6 +95,29 @@ final class TrainingTraffic {
     private static boolean run(String... command) throws IOException, InterruptedException {
         return new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.DISCARD).start().waitFor() == 0;
+    }
+
+    /** Sends pings and UDP datagrams, each after the answer to the last. */
+    private static boolean sendSinglePackets(ExecutorService far, InetAddress near)
+            throws IOException, InterruptedException {
+        try (DatagramSocket server = new DatagramSocket(0, near)) {
+            server.setSoTimeout(CONNECT_MILLIS);
+            return has(far, () -> {
+                try (DatagramSocket client = new DatagramSocket()) {
+                    client.setSoTimeout(CONNECT_MILLIS);
+                    for (int i = 1; i <= SINGLE_PACKETS; i++) {
+                        boolean _ = near.isReachable(ANSWER_MILLIS);
+                        DatagramPacket packet = new DatagramPacket(new byte[DATAGRAM_BYTES], i,
+                                server.getLocalSocketAddress());
+                        client.send(packet);
+                        server.receive(packet);
+                        server.send(packet);
+                        client.receive(packet);
+                    }
+                }
+                return true;
+            });
+        }
     }
 
     private static boolean exchange(ExecutorService far, String address) throws IOException, InterruptedException {

@@ -113,7 +113,7 @@ public final class NativeCipher implements PacketCipher {
                     || !cipher.finish(context, tag, done) || !cipher.get(context, parameters)) {
                 throw new IllegalStateException("sealing cannot fail");
             }
-            MemorySegment.copy(tag, ValueLayout.JAVA_BYTE, 0, out, outOffset + padded, TAG_BYTES);
+            MemorySegment.copy(tag, 0, target, padded, TAG_BYTES);
             return padded + TAG_BYTES;
         } finally {
             Reference.reachabilityFence(this);
@@ -132,7 +132,7 @@ public final class NativeCipher implements PacketCipher {
                     input.slice(in, offset, plain), plain)) {
                 return REFUSED;
             }
-            MemorySegment.copy(in, offset + plain, tag, ValueLayout.JAVA_BYTE, 0, TAG_BYTES);
+            tag.copyFrom(input.slice(in, offset + plain, TAG_BYTES));
             return cipher.set(context, parameters) && cipher.finish(context, tag, done) ? plain : REFUSED;
         } finally {
             Reference.reachabilityFence(this);

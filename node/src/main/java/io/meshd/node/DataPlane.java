@@ -123,6 +123,10 @@ public final class DataPlane {
         }
     }
 
+    boolean hasUncounted() {
+        return !uncounted.isEmpty();
+    }
+
     /** Removes and returns a neighbour whose packets must be counted; null when there is none. Node thread. */
     @Nullable
     Neighbour takeUncounted() {

@@ -549,8 +549,12 @@ public final class MeshNode {
      */
     public void handleTimeout(long nowNanos) {
         act(nowNanos, () -> {
-            if (Deadlines.isDue(traffic.nextDeadlineNanos(), now)) {
+            if (traffic.isDue(now)) {
                 collect();
+                if (!Deadlines.isDue(nextDeadlineNanos(), now)) {
+                    // The common case while packets flow.
+                    return;
+                }
                 settle();
             }
             tunnel.handleTimeout(now, outbox);
@@ -588,7 +592,7 @@ public final class MeshNode {
         traversal.updateConnections(now, changed);
         // Relaying may have changed peers again. Signals follow these changes now, relays after the next input.
         traversal.updateConnections(now, neighbours.changedSince());
-        if (changed.stream().anyMatch(neighbour -> neighbour.isOffloadDoubted(now))) {
+        if (!changed.isEmpty() && changed.stream().anyMatch(neighbour -> neighbour.isOffloadDoubted(now))) {
             environment.offloadDoubted();
         }
     }

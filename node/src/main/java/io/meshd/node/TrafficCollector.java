@@ -8,13 +8,23 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 
-/** Passes the packet counts of the reader threads to the paths while packets flow. Node thread. */
+/**
+ * Passes the packet counts of the reader threads to the paths while packets flow. Node thread.
+ *
+ * <p>To wake this thread costs more than to carry a packet. So only the first packet after a silence wakes it; from then
+ * on it collects by a timer.
+ */
 final class TrafficCollector {
-    private static final long WHILE_BUSY_NANOS = 20_000_000L;
+    private static final long SOON_NANOS = 20_000_000L;
+    /** For keys and pings on a direct path. A failure of that path is noticed at most this much later. */
+    private static final long SELDOM_NANOS = 100_000_000L;
+    /** With less time than this for each packet, a short gap costs several. */
+    private static final long FREQUENT_NANOS = 15_000_000L;
 
     private final DataPlane dataPlane;
     private final NodeEnvironment environment;
     private long nextNanos = Deadlines.NEVER;
+    private long collectedNanos = Deadlines.NEVER;
 
     TrafficCollector(DataPlane dataPlane, NodeEnvironment environment) {
         this.dataPlane = dataPlane;
@@ -26,16 +36,33 @@ final class TrafficCollector {
         return Deadlines.earlier(nextNanos, dataPlane.repeater().nextDeadlineNanos());
     }
 
+    /** Whether to collect before timers expire, so that no path counts as silent while its packets wait here. */
+    boolean isDue(long nowNanos) {
+        return dataPlane.hasUncounted() || Deadlines.isDue(nextDeadlineNanos(), nowNanos);
+    }
+
     void collect(long nowNanos, Outbox outbox) {
         dataPlane.repeater().send(nowNanos, outbox);
-        boolean busy = false;
+        long packets = 0;
+        boolean isSteady = true;
         for (Neighbour next = dataPlane.takeUncounted(); next != null; next = dataPlane.takeUncounted()) {
-            busy |= collect(nowNanos, next, outbox);
+            packets += collect(nowNanos, next, outbox);
+            isSteady &= isSteady(next);
         }
-        nextNanos = busy ? nowNanos + WHILE_BUSY_NANOS : Deadlines.NEVER;
-        if (!busy) {
+        if (packets > 0) {
+            boolean areFew = collectedNanos == Deadlines.NEVER || packets * FREQUENT_NANOS < nowNanos - collectedNanos;
+            nextNanos = nowNanos + (areFew && isSteady ? SELDOM_NANOS : SOON_NANOS);
+            collectedNanos = nowNanos;
+        } else if (nextNanos == Deadlines.NEVER || Deadlines.isDue(nextNanos, nowNanos)) {
+            nextNanos = Deadlines.NEVER;
             dataPlane.watchForTraffic();
         }
+    }
+
+    /** Whether both sides use the same direct path, or the peer is a stock device, which has no paths to choose. */
+    private static boolean isSteady(Neighbour neighbour) {
+        return neighbour.paths == null
+                || (neighbour.chosen() instanceof Endpoint.Direct chosen && chosen.equals(neighbour.lastFrom));
     }
 
     /** Notes that the kernel has carried packets on the path in use. */
@@ -56,7 +83,8 @@ final class TrafficCollector {
         }
     }
 
-    private boolean collect(long nowNanos, Neighbour neighbour, Outbox outbox) {
+    /** Returns the number of packets since the last call. */
+    private long collect(long nowNanos, Neighbour neighbour, Outbox outbox) {
         long out = neighbour.packetsOut.sum();
         long in = neighbour.packetsIn.sum();
         int sent = (int) (out - neighbour.collectedOut);
@@ -71,7 +99,7 @@ final class TrafficCollector {
         reportLoss(nowNanos, neighbour, outbox);
         PeerPaths paths = neighbour.paths;
         if (paths == null) {
-            return false;
+            return (long) sent + received;
         }
         if (sent > 0) {
             neighbour.notePacketsSent(nowNanos);
@@ -81,7 +109,7 @@ final class TrafficCollector {
         if (received > 0 && from != null) {
             paths.received(nowNanos, from, received, outbox);
         }
-        return sent > 0 || received > 0;
+        return (long) sent + received;
     }
 
     /** Tells a node which of its packets were lost. A stock device sends no reports, so its own losses must do. */

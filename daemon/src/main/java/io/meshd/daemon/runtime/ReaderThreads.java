@@ -228,8 +228,9 @@ final class ReaderThreads {
         PacketBatch batch = MeshInterface.newBatch();
         DataPlane current = plane.get();
         PacketForwarder forwarder = current.newForwarder();
+        Runnable flush = sealed::flush;
         while (!device.isClosed()) {
-            if (!read(device, batch, sealed::flush)) {
+            if (!read(device, batch, flush)) {
                 continue;
             }
             DataPlane now = plane.get();

@@ -11,9 +11,14 @@ record SimulatedFlow(List<SentPacket> there, List<SentPacket> back) {
 
     /** Sends a packet each way every 10 ms for the given time from now on. */
     static SimulatedFlow between(SimulatedNetwork network, SimulatedHost a, SimulatedHost b, long forNanos) {
+        return between(network, a, b, forNanos, EVERY_NANOS);
+    }
+
+    static SimulatedFlow between(SimulatedNetwork network, SimulatedHost a, SimulatedHost b, long forNanos,
+            long everyNanos) {
         List<SentPacket> there = new ArrayList<>();
         List<SentPacket> back = new ArrayList<>();
-        for (long t = 0; t < forNanos; t += EVERY_NANOS) {
+        for (long t = 0; t < forNanos; t += everyNanos) {
             network.in(t, () -> {
                 there.add(a.send(b));
                 back.add(b.send(a));

@@ -115,6 +115,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
     private boolean leaving;
     private int run;
     private long timeoutAtNanos = Deadlines.NEVER;
+    private long timeouts;
     private long turnNanos;
     private int turnsAtOnce;
     private boolean isUdpBlocked;
@@ -616,7 +617,13 @@ final class SimulatedHost implements NodeEnvironment, Station {
             return;
         }
         timeoutAtNanos = Deadlines.NEVER;
+        timeouts++;
         turn(running -> running.handleTimeout(clockNanos()));
+    }
+
+    /** Returns how often a deadline has woken the node. */
+    long timeouts() {
+        return timeouts;
     }
 
     // Outer network.

@@ -1,0 +1,69 @@
+package io.meshd.daemon.it;
+
+import static io.meshd.operator.lab.LabHost.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.meshd.operator.lab.Lab;
+import io.meshd.operator.lab.MeshdHost;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** The launcher's options for the compiler name classes and rely on HotSpot. Neither tells when it changes. */
+@NeedsLab
+class CompilerIT {
+    private static final Path ROOT = Path.of(System.getProperty("meshd.root", ".."));
+    private static final String JCMD = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+    /** In the output of {@code Compiler.codelist}: the level of C2, and code that is in use. */
+    private static final String OPTIMISED = " 4 0 ";
+
+    @Test
+    void everyPatternOfTheLauncherNamesAClass() throws IOException {
+        Matcher list = Pattern.compile("packet_classes=\"([^\"]+)\"")
+                .matcher(Files.readString(ROOT.resolve("packaging/launch.sh")));
+        assertThat(list.find()).isTrue();
+
+        assertThat(Pattern.compile("\\s+").splitAsStream(list.group(1))).isNotEmpty().allSatisfy(pattern -> {
+            String start = pattern.replace("*", "");
+            assertThat(new ClassFileImporter().importPackages(start.substring(0, start.lastIndexOf('.'))))
+                    .extracting(JavaClass::getName).as(pattern)
+                    .anyMatch(name -> pattern.endsWith("*") ? name.startsWith(start) : name.equals(start));
+        });
+    }
+
+    @Test
+    void fewPingsHaveTheWayOfAPacketOptimised() {
+        assumeTrue(Files.exists(ROOT.resolve("daemon/target/dist/meshd.profiled")), "the cache has no profiles");
+        try (Lab lab = Lab.open()) {
+            MeshdHost alpha = new MeshdHost(lab.host("alpha"), "");
+            MeshdHost beta = new MeshdHost(lab.host("beta"), "");
+            MeshdHost.trustEachOther(List.of(alpha, beta));
+            // Other tests run without C2.
+            alpha.host().start("daemon.log", Map.of("own_flags", ""), alpha.command("up").toArray(String[]::new));
+            assertThat(await(Duration.ofSeconds(30), alpha::isRunning)).isTrue();
+            beta.up("--seed", alpha.seed());
+            assertThat(await(Duration.ofSeconds(20), () -> alpha.pings(beta.overlay(false)))).isTrue();
+            String pid = alpha.json("status").get("pid").asText();
+
+            // Java's own thresholds ask for 2,048 calls and more.
+            boolean isOptimised = false;
+            for (int round = 0; round < 10 && !isOptimised; round++) {
+                alpha.host().run("ping", "-q", "-c", "150", "-i", "0.02", beta.overlay(false)).orThrow();
+                String code = alpha.host().run(JCMD, pid, "Compiler.codelist").orThrow().out();
+                isOptimised = code.contains(OPTIMISED + "io.meshd.node.PacketForwarder.outbound(")
+                        && code.contains(OPTIMISED + "io.meshd.daemon.runtime.InboundBatch.take(");
+            }
+
+            assertThat(isOptimised).isTrue();
+        }
+    }
+}
