@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -35,7 +36,10 @@ public final class Revocations {
 
     private static final int FILE_BYTES_MAX = 1 << 21;
 
+    private record Content(String text, Map<PublicKey, Instant> revoked) {}
+
     private final Path file;
+    private Content last = new Content("", Map.of());
 
     private Revocations(Path file) {
         this.file = file;
@@ -48,19 +52,25 @@ public final class Revocations {
 
     /** All keys with the time at which their trust was ended, oldest first. */
     public Map<PublicKey, Instant> read() throws IOException {
-        Map<PublicKey, Instant> revoked = new LinkedHashMap<>();
+        String text;
         try {
-            for (String line : new String(StateFileReader.read(file, FILE_BYTES_MAX), UTF_8).lines().toList()) {
-                String[] words = line.strip().split(" ", -1);
-                PublicKey key = words.length == 2 ? PublicKey.ofPeerId(words[0]) : null;
-                if (key != null) {
-                    revoked.put(key, time(words[1]));
-                }
-            }
+            text = new String(StateFileReader.read(file, FILE_BYTES_MAX), UTF_8);
         } catch (NoSuchFileException _) {
-            return revoked;
+            text = "";
         }
-        return revoked;
+        // The daemon asks several times for each change of trust, and most changes only add a line.
+        Content before = last;
+        boolean hasGrown = before.text.endsWith("\n") && text.startsWith(before.text);
+        Map<PublicKey, Instant> revoked = new LinkedHashMap<>(hasGrown ? before.revoked : Map.of());
+        for (String line : text.substring(hasGrown ? before.text.length() : 0).lines().toList()) {
+            String[] words = line.strip().split(" ", -1);
+            PublicKey key = words.length == 2 ? PublicKey.ofPeerId(words[0]) : null;
+            if (key != null) {
+                revoked.put(key, time(words[1]));
+            }
+        }
+        last = new Content(text, revoked);
+        return Collections.unmodifiableMap(revoked);
     }
 
     /** The latest known time at which trust was ended. */
