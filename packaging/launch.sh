@@ -29,11 +29,14 @@ packet_classes="io.meshd.daemon.runtime.ReaderThreads* io.meshd.daemon.runtime.I
     io.meshd.netio.Packet* io.meshd.netio.BootClock io.meshd.netio.NativeCipher io.meshd.netio.OpenSsl*
     io.meshd.netio.Segmenter io.meshd.netio.Coalescer org.bouncycastle.crypto.digests.Blake2sDigest"
 
-# compile_packets_at SHARE: C2 takes a method after 131,072 calls and may use 2 MB for it. It takes those of packet_classes
+# compile_packets_at SHARE: C2 takes a method after 131,072 calls and may use 1 MB for it. It takes those of packet_classes
 # after this share of the calls, and without a limit.
 compile_packets_at() {
     compiler_flags="-XX:Tier2InvokeNotifyFreqLog=17 -XX:Tier3InvokeNotifyFreqLog=17 -XX:Tier2BackedgeNotifyFreqLog=20
-        -XX:Tier3BackedgeNotifyFreqLog=20 -XX:PerMethodTrapLimit=0 -XX:CompileCommand=quiet -XX:CompileCommand=MemLimit,*::*,2m"
+        -XX:Tier3BackedgeNotifyFreqLog=20 -XX:PerMethodTrapLimit=0 -XX:C1MaxInlineSize=12
+        -XX:CompileCommand=quiet -XX:CompileCommand=MemLimit,*::*,1m
+        -XX:CompileCommand=dontinline,java.util.concurrent.locks.*::*
+        -XX:CompileCommand=dontinline,org.bouncycastle.crypto.digests.Blake2sDigest::compress"
     set -f
     for classes in $packet_classes; do
         compiler_flags="$compiler_flags -XX:CompileCommand=CompileThresholdScaling,$classes::*,$1
@@ -48,12 +51,12 @@ compile_without_profiles() {
     compile_packets_at 0.03
 }
 
-# The cache tells what runs often, and how. C1 takes other methods only after 20,000 calls, except those that the JVM
+# The cache tells what runs often, and how. C1 takes other methods only after 50,000 calls, except those that the JVM
 # generates for foreign functions, of which no cache knows.
 compile_by_profiles() {
     compile_packets_at 0.001
     compiler_flags="$compiler_flags -XX:Tier0ProfileDelayFactor=0.01 -XX:Tier2ProfileDelayFactor=5
-        -XX:Tier3InvocationThreshold=20000 -XX:Tier3MinInvocationThreshold=10000 -XX:Tier3CompileThreshold=60000
+        -XX:Tier3InvocationThreshold=50000 -XX:Tier3MinInvocationThreshold=25000 -XX:Tier3CompileThreshold=120000
         -XX:CompileCommand=CompileThresholdScaling,jdk.internal.foreign.*::*,0.01
         -XX:CompileCommand=CompileThresholdScaling,java.lang.invoke.LambdaForm\$*::*,0.01"
 }
