@@ -52,11 +52,12 @@ compile_without_profiles() {
 }
 
 # The cache tells what runs often, and how. C1 takes other methods only after 50,000 calls, except those that the JVM
-# generates for foreign functions, of which no cache knows.
+# generates for foreign functions, of which no cache knows. C2 takes them after a million, or a thousand in packet_classes.
 compile_by_profiles() {
     compile_packets_at 0.001
     compiler_flags="$compiler_flags -XX:Tier0ProfileDelayFactor=0.01 -XX:Tier2ProfileDelayFactor=5
         -XX:Tier3InvocationThreshold=50000 -XX:Tier3MinInvocationThreshold=25000 -XX:Tier3CompileThreshold=120000
+        -XX:Tier4InvocationThreshold=1000000 -XX:Tier4MinInvocationThreshold=1000000
         -XX:CompileCommand=CompileThresholdScaling,jdk.internal.foreign.*::*,0.01
         -XX:CompileCommand=CompileThresholdScaling,java.lang.invoke.LambdaForm\$*::*,0.01"
 }
