@@ -37,7 +37,7 @@ final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
     private static final Duration ROOM_INTERVAL = Duration.ofMillis(5);
     /** Time between the reports to a client that watches: a second in a small mesh, three with 100 peers. */
     private static final long WATCH_MILLIS_MIN = 1_000;
-    private static final long WATCH_BYTES_PER_MILLI = 50;
+    private static final long WATCH_BYTES_PER_MILLI = 18;
 
     private final NodeControl node;
     private final Semaphore watchers;
@@ -159,7 +159,7 @@ final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
                 if (!push(context, line)) {
                     return;
                 }
-                TimeUnit.MILLISECONDS.sleep(WATCH_MILLIS_MIN + line.length / WATCH_BYTES_PER_MILLI);
+                TimeUnit.MILLISECONDS.sleep(Math.max(WATCH_MILLIS_MIN, line.length / WATCH_BYTES_PER_MILLI));
             }
         } catch (ControlException e) {
             context.executor().execute(() -> answer(context, ControlError.of(e), () -> {}));
