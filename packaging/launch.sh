@@ -28,9 +28,14 @@ packet_classes="io.meshd.daemon.runtime.ReaderThreads* io.meshd.daemon.runtime.I
     io.meshd.netio.UdpSocket io.meshd.netio.UdpSender io.meshd.netio.Datagram* io.meshd.netio.DescriptorPoll
     io.meshd.netio.Packet* io.meshd.netio.BootClock io.meshd.netio.NativeCipher io.meshd.netio.OpenSsl*
     io.meshd.netio.Segmenter io.meshd.netio.Coalescer org.bouncycastle.crypto.digests.Blake2sDigest"
+# Their methods that run once for a session or a socket. C2 takes them after some dozen joins, and would need up to 5 MB.
+rare_methods="*::lambda* *::close io.meshd.daemon.runtime.ReaderThreads::run
+    io.meshd.daemon.runtime.ReaderThreads::readExtras io.meshd.daemon.runtime.InboundBatch::handshake
+    io.meshd.node.PacketForwarder::admit io.meshd.tunnel.Keypairs::* io.meshd.netio.UdpSocket::configure
+    io.meshd.netio.UdpSocket::owning io.meshd.netio.OpenSsl*::function* io.meshd.netio.OpenSsl*::newContext"
 
 # compile_packets_at SHARE: C2 takes a method after 131,072 calls and may use 1 MB for it. It takes those of packet_classes
-# after this share of the calls, and without a limit.
+# after this share of the calls, and without a limit except for rare_methods.
 compile_packets_at() {
     compiler_flags="-XX:Tier2InvokeNotifyFreqLog=17 -XX:Tier3InvokeNotifyFreqLog=17 -XX:Tier2BackedgeNotifyFreqLog=20
         -XX:Tier3BackedgeNotifyFreqLog=20 -XX:PerMethodTrapLimit=0 -XX:C1MaxInlineSize=12
@@ -42,6 +47,10 @@ compile_packets_at() {
         compiler_flags="$compiler_flags -XX:CompileCommand=CompileThresholdScaling,$classes::*,$1
             -XX:CompileCommand=MemLimit,$classes::*,0"
     done
+    # The later option counts.
+    for methods in $rare_methods; do
+        compiler_flags="$compiler_flags -XX:CompileCommand=MemLimit,$methods,1m"
+    done
     set +f
     compiler_flags="$compiler_flags -XX:CompileCommand=CompileThresholdScaling,*::<init>,1.0"
 }
@@ -52,12 +61,11 @@ compile_without_profiles() {
 }
 
 # The cache tells what runs often, and how. C1 takes other methods only after 50,000 calls, except those that the JVM
-# generates for foreign functions, of which no cache knows. C2 takes them after a million, or a thousand in packet_classes.
+# generates for foreign functions, of which no cache knows.
 compile_by_profiles() {
     compile_packets_at 0.001
     compiler_flags="$compiler_flags -XX:Tier0ProfileDelayFactor=0.01 -XX:Tier2ProfileDelayFactor=5
         -XX:Tier3InvocationThreshold=50000 -XX:Tier3MinInvocationThreshold=25000 -XX:Tier3CompileThreshold=120000
-        -XX:Tier4InvocationThreshold=1000000 -XX:Tier4MinInvocationThreshold=1000000
         -XX:CompileCommand=CompileThresholdScaling,jdk.internal.foreign.*::*,0.01
         -XX:CompileCommand=CompileThresholdScaling,java.lang.invoke.LambdaForm\$*::*,0.01"
 }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The launcher's options for the compiler name classes and rely on HotSpot. Neither tells when it changes. */
@@ -26,18 +27,36 @@ class CompilerIT {
     /** In the output of {@code Compiler.codelist}: the level of C2, and code that is in use. */
     private static final String OPTIMISED = " 4 0 ";
 
-    @Test
-    void everyPatternOfTheLauncherNamesAClass() throws IOException {
-        Matcher list = Pattern.compile("packet_classes=\"([^\"]+)\"")
+    private static Stream<String> patterns(String variable) throws IOException {
+        Matcher list = Pattern.compile(variable + "=\"([^\"]+)\"")
                 .matcher(Files.readString(ROOT.resolve("packaging/launch.sh")));
         assertThat(list.find()).isTrue();
+        return Pattern.compile("\\s+").splitAsStream(list.group(1));
+    }
 
-        assertThat(Pattern.compile("\\s+").splitAsStream(list.group(1))).isNotEmpty().allSatisfy(pattern -> {
-            String start = pattern.replace("*", "");
-            assertThat(new ClassFileImporter().importPackages(start.substring(0, start.lastIndexOf('.'))))
-                    .extracting(JavaClass::getName).as(pattern)
-                    .anyMatch(name -> pattern.endsWith("*") ? name.startsWith(start) : name.equals(start));
-        });
+    private static boolean matches(String pattern, String name) {
+        return pattern.endsWith("*") ? name.startsWith(pattern.replace("*", "")) : name.equals(pattern);
+    }
+
+    private static Stream<JavaClass> classes(String pattern) {
+        return new ClassFileImporter().importPackages(pattern.substring(0, pattern.lastIndexOf('.'))).stream()
+                .filter(found -> matches(pattern, found.getName()));
+    }
+
+    @Test
+    void everyPatternOfTheLauncherNamesAClass() throws IOException {
+        assertThat(patterns("packet_classes")).isNotEmpty()
+                .allSatisfy(pattern -> assertThat(classes(pattern)).as(pattern).isNotEmpty());
+    }
+
+    @Test
+    void everyRareMethodOfTheLauncherExists() throws IOException {
+        assertThat(patterns("rare_methods").filter(pattern -> !pattern.startsWith("*"))).isNotEmpty()
+                .allSatisfy(pattern -> {
+                    String[] parts = pattern.split("::", 2);
+                    assertThat(classes(parts[0]).flatMap(found -> found.getMethods().stream())).as(pattern)
+                            .anyMatch(method -> matches(parts[1], method.getName()));
+                });
     }
 
     @Test
