@@ -36,6 +36,11 @@ public final class Counters {
         drops[reason.ordinal()].increment();
     }
 
+    /** Counts datagrams that the node's caller has dropped because the node thread was too far behind. */
+    public void overflowed(int datagrams) {
+        drops[DropReason.OVERFLOW.ordinal()].add(datagrams);
+    }
+
     /** Counts an input that the tunnel refused. */
     void refused(DropReason reason) {
         dropped(reason);

@@ -19,9 +19,7 @@ import org.jspecify.annotations.Nullable;
  * notes of reader threads.
  */
 final class Inbox {
-    /**
-     * As in wireguard-go. At 1 ms each, a full queue is a second of work: later handshakes would be answered too late.
-     */
+    /** As in wireguard-go. At 1 ms each, a full queue is a second of work. */
     static final int HANDSHAKES_MAX = 1_024;
     /** An eighth of the queue: from here on senders must prove their address (kernel WireGuard, {@code queueing.h}). */
     static final int HANDSHAKES_UNDER_LOAD = HANDSHAKES_MAX / 8;
@@ -32,6 +30,11 @@ final class Inbox {
     /** About 64 MB of the largest packets. */
     private static final int PACKETS_MAX = 1_024;
     private static final int TASKS_MAX = 8_192;
+    /**
+     * One turn for each other kind of input, and eight for frames, which take that much less time than a handshake. Sessions
+     * that exist thus go on working while many others begin.
+     */
+    private static final int TURNS = 5 + 8;
 
     /**
      * Limits for the frames of a member. The membership table of a large mesh comes in some hundred packets, and half a
@@ -46,7 +49,7 @@ final class Inbox {
     private final Deque<NodeTask> trust = new ArrayDeque<>();
     private final Deque<NodeTask> own = new ArrayDeque<>();
     private final FairQueue<TunnelKey, NodeTask> frames = new FairQueue<>(MEMBER);
-    private final Deque<NodeTask> handshakes = new ArrayDeque<>();
+    private final HandshakeQueue handshakes = new HandshakeQueue();
     private final Deque<NodeTask> stun = new ArrayDeque<>();
     private final Deque<NodeTask> lan = new ArrayDeque<>();
     private final Deque<NodeTask> packets = new ArrayDeque<>();
@@ -97,7 +100,18 @@ final class Inbox {
 
     /** Adds a handshake message; false when there are too many already. */
     boolean offerHandshake(NodeTask task) {
-        return add(handshakes, task, HANDSHAKES_MAX);
+        lock.lock();
+        try {
+            if (handshakes.size() >= HANDSHAKES_MAX) {
+                return false;
+            }
+            handshakes.add(clock.getAsLong(), task);
+            underLoad = handshakes.size() >= HANDSHAKES_UNDER_LOAD;
+            added.signal();
+            return true;
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Adds a STUN message; false when there are too many already. */
@@ -117,7 +131,6 @@ final class Inbox {
                 return false;
             }
             queue.add(task);
-            underLoad = handshakes.size() >= HANDSHAKES_UNDER_LOAD;
             added.signal();
             return true;
         } finally {
@@ -181,15 +194,16 @@ final class Inbox {
         if (first != null) {
             return new Work(first, null);
         }
-        for (int i = 0; i < 6; i++) {
-            turn = (turn + 1) % 6;
+        long now = clock.getAsLong();
+        for (int i = 0; i < TURNS; i++) {
+            turn = (turn + 1) % TURNS;
             Work work = switch (turn) {
-                case 0 -> of(frames.poll(clock.getAsLong()));
-                case 1 -> of(handshakes.poll());
+                case 1 -> of(handshakes.poll(now));
                 case 2 -> of(packets.poll());
                 case 3 -> of(stun.poll());
                 case 4 -> of(lan.poll());
-                default -> collecting ? new Work(this::collect, null) : null;
+                case 5 -> collecting ? new Work(this::collect, null) : null;
+                default -> of(frames.poll(now));
             };
             if (work != null) {
                 underLoad = handshakes.size() >= HANDSHAKES_UNDER_LOAD;

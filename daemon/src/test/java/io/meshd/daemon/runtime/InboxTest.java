@@ -3,6 +3,8 @@ package io.meshd.daemon.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.TunnelKey;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -100,6 +102,21 @@ class InboxTest {
         assertThat(next()).isSameAs(own);
         assertThat(next()).isSameAs(NOTHING);
         assertThat(next()).isSameAs(ofAnother);
+    }
+
+    @Test
+    void framesGetMoreTurnsThanHandshakes() throws InterruptedException {
+        Inbox timeless = new Inbox(() -> 0);
+        NodeTask handshake = (node, now) -> {};
+        for (int i = 0; i < 100; i++) {
+            assertThat(timeless.offerHandshake(handshake) && timeless.offerFrames(member(1), 100, NOTHING)).isTrue();
+        }
+        List<NodeTask> taken = new ArrayList<>();
+        for (int i = 0; i < 90; i++) {
+            taken.add(Objects.requireNonNull(timeless.poll(0)).task());
+        }
+
+        assertThat(taken).filteredOn(handshake::equals).hasSize(10);
     }
 
     @Test
