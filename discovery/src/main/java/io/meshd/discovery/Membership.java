@@ -90,14 +90,14 @@ public final class Membership {
         this.memberTable = new MemberTable(self.key, sender::emit);
         memberTable.update(trusted);
         known.forEach(this::remember);
-        this.targets = new ProbeTargets(self.key, memberTable, random);
+        this.targets = new ProbeTargets(self.key, memberTable, () -> slowdown() > 1, random);
         this.probes = new Probes(self, timers, memberTable, targets, sender, random, this::unanswered,
                 this::answeredLate);
         this.scalecubeCluster = new ScalecubeCluster(self.member, timers,
                 new SessionTransport(self.member, timers, memberTable, new ForLibrary()), this::removed);
         probes.setCluster(scalecubeCluster);
         this.sync = new TableSync(self, timers, memberTable, sender);
-        this.suspicions = new Suspicions(self, timers, memberTable, scalecubeCluster, probes, sync, random);
+        this.suspicions = new Suspicions(self, timers, memberTable, targets, scalecubeCluster, probes, sync, random);
         GossipHistory history = new GossipHistory();
         this.dissemination = new Dissemination(self, timers, memberTable, targets, sender, history, random);
         this.updates = new MembershipUpdates(self, timers, memberTable, sender, history, scalecubeCluster, suspicions);
@@ -273,6 +273,7 @@ public final class Membership {
     public void leave(long nowNanos, Outbox outbox) {
         begin(nowNanos);
         if (self.left == null) {
+            timers.hurry();
             self.left = new SignedStatement.Left(self.signatures.leave(self.epoch));
             sendLeave();
             for (long delayNanos : LEAVE_REPEATS_NANOS) {
@@ -344,6 +345,11 @@ public final class Membership {
     /** Number of tasks, the library's included, that ended in an exception; any is a defect. */
     public long failures() {
         return timers.failures();
+    }
+
+    /** By what factor all timers run more slowly at present because this node lacks processor time; usually 1. */
+    public int slowdown() {
+        return timers.multiplier();
     }
 
     /** The newest statement of a peer, or null. */

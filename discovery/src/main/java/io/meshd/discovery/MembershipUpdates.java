@@ -369,7 +369,8 @@ final class MembershipUpdates {
         if (askers.size() < ASKERS_MAX && !askers.contains(asker)) {
             askers.add(asker);
         }
-        long now = timers.nowNanos();
+        // Not by the clock of the timers: the others do not wait longer because this node has slowed down.
+        long now = timers.callersNanos();
         if (lastRefutedNanos != null && now - lastRefutedNanos < REFUTE_INTERVAL_NANOS) {
             return;
         }

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -30,14 +31,16 @@ final class ProbeTargets {
 
     private final PublicKey self;
     private final MemberTable memberTable;
+    private final BooleanSupplier isOverloaded;
     private final RandomGenerator generator;
     /** Remain the same while they are members. */
     private final List<MemberEntry> random = new ArrayList<>();
     private @Nullable MemberEntry last;
 
-    ProbeTargets(PublicKey self, MemberTable memberTable, RandomGenerator generator) {
+    ProbeTargets(PublicKey self, MemberTable memberTable, BooleanSupplier isOverloaded, RandomGenerator generator) {
         this.self = self;
         this.memberTable = memberTable;
+        this.isOverloaded = isOverloaded;
         this.generator = generator;
     }
 
@@ -89,12 +92,23 @@ final class ProbeTargets {
         return targets;
     }
 
+    /**
+     * These members, or on a node that lacks processor time only those with a session, if there are any. It then begins
+     * handshakes for its pings alone.
+     */
+    List<MemberEntry> affordable(List<MemberEntry> members) {
+        List<MemberEntry> connected = isOverloaded.getAsBoolean()
+                ? members.stream().filter(member -> member.session).toList()
+                : List.of();
+        return connected.isEmpty() ? members : connected;
+    }
+
     /** The members that can get news: in a large mesh the targets, and all others with a session. */
     List<MemberEntry> partners() {
         Set<MemberEntry> partners = areAll() ? new LinkedHashSet<>() : some();
         memberTable.all().stream().filter(peer -> peer.isPresent() && (peer.session || areAll()))
                 .forEach(partners::add);
-        return new ArrayList<>(partners);
+        return affordable(List.copyOf(partners));
     }
 
     /**

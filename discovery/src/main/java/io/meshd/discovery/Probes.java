@@ -370,7 +370,8 @@ final class Probes {
             }
         }
         if (!others.isEmpty() && probe.helpers.size() < ASKED_MAX) {
-            probe.addHelper(others.get(random.nextInt(others.size())));
+            List<MemberEntry> choices = targets.affordable(others);
+            probe.addHelper(choices.get(random.nextInt(choices.size())));
         }
     }
 }

@@ -36,6 +36,7 @@ final class Suspicions {
     private final LocalMember self;
     private final Timers timers;
     private final MemberTable memberTable;
+    private final ProbeTargets targets;
     private final ScalecubeCluster cluster;
     private final Probes probes;
     private final TableSync sync;
@@ -43,11 +44,12 @@ final class Suspicions {
     private long heardNanos;
     private int failuresInARow;
 
-    Suspicions(LocalMember self, Timers timers, MemberTable memberTable, ScalecubeCluster cluster, Probes probes,
-            TableSync sync, RandomGenerator random) {
+    Suspicions(LocalMember self, Timers timers, MemberTable memberTable, ProbeTargets targets, ScalecubeCluster cluster,
+            Probes probes, TableSync sync, RandomGenerator random) {
         this.self = self;
         this.timers = timers;
         this.memberTable = memberTable;
+        this.targets = targets;
         this.cluster = cluster;
         this.probes = probes;
         this.sync = sync;
@@ -157,8 +159,8 @@ final class Suspicions {
      * here as well.
      */
     private void compareWithAnother(MemberEntry target) {
-        List<MemberEntry> others = memberTable.all().stream()
-                .filter(peer -> peer.state == MemberState.ALIVE && !peer.equals(target)).toList();
+        List<MemberEntry> others = targets.affordable(memberTable.all().stream()
+                .filter(peer -> peer.state == MemberState.ALIVE && !peer.equals(target)).toList());
         if (!others.isEmpty()) {
             sync.begin(others.get(random.nextInt(others.size())));
         }

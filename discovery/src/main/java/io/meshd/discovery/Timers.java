@@ -18,7 +18,8 @@ import reactor.core.scheduler.Scheduler;
  *
  * <p>Its clock leaves out pauses of the node. If a task is long overdue, this host was suspended or overloaded, and
  * answers that arrived in the meantime still wait to be read. The delay is then subtracted from the clock for all
- * tasks, so that this node accuses no member whose answer it has not read yet.
+ * tasks, so that this node accuses no member whose answer it has not read yet. If tasks are late again and again,
+ * the clock also runs more slowly ({@link LocalHealth}).
  */
 final class Timers implements Scheduler {
     private final PriorityQueue<Task> timed = new PriorityQueue<>(Comparator.naturalOrder());
@@ -28,12 +29,14 @@ final class Timers implements Scheduler {
      */
     private final PriorityQueue<Task> gossip = new PriorityQueue<>(Comparator.naturalOrder());
     private final ArrayDeque<Task> ready = new ArrayDeque<>();
+    private final LocalHealth health = new LocalHealth();
     /** If a task is late by more than this, the node has paused. */
     private static final long PAUSE_NANOS = 300_000_000;
 
     private long nowNanos;
+    private long callersNanos;
     private @Nullable Long gossipUntilNanos;
-    private long pausedNanos;
+    private boolean isHurried;
     private long scheduled;
     private long failures;
     private boolean disposed;
@@ -41,6 +44,7 @@ final class Timers implements Scheduler {
     /** Sets the time at the start, before anything is scheduled. */
     void begin(long nowNanos) {
         this.nowNanos = nowNanos;
+        this.callersNanos = nowNanos;
     }
 
     /** The time without the pauses. */
@@ -50,7 +54,7 @@ final class Timers implements Scheduler {
 
     /** The time of the caller's clock. */
     long callersNanos() {
-        return nowNanos + pausedNanos;
+        return callersNanos;
     }
 
     /** Number of tasks that ended in an exception. Each is a defect, but the other tasks continue. */
@@ -59,15 +63,23 @@ final class Timers implements Scheduler {
     }
 
     /** Sets the time to this moment of the caller's clock, without running tasks. */
-    void advance(long callersNanos) {
-        long next = nextNanos();
-        long late = next == Deadlines.NEVER ? 0 : callersNanos - pausedNanos - next;
-        if (late > PAUSE_NANOS) {
-            pausedNanos += late;
-        }
-        if (callersNanos - pausedNanos - nowNanos > 0) {
-            nowNanos = callersNanos - pausedNanos;
-        }
+    void advance(long toNanos) {
+        long next = nextCallersNanos();
+        long late = next == Deadlines.NEVER ? 0 : toNanos - next;
+        long passed = Math.max(0, toNanos - callersNanos);
+        nowNanos += Math.max(0, late > PAUSE_NANOS ? passed - late : passed) / multiplier();
+        callersNanos += passed;
+        health.woke(callersNanos, late);
+    }
+
+    /** How many times slower than the caller's this clock runs. */
+    int multiplier() {
+        return isHurried ? 1 : health.multiplier();
+    }
+
+    /** Keeps the clock at full speed from now on, for a node that leaves. */
+    void hurry() {
+        isHurried = true;
     }
 
     /** Runs all tasks that are due, and those that they schedule for now. */
@@ -125,7 +137,7 @@ final class Timers implements Scheduler {
     /** The time of the next task on the caller's clock, or {@link Deadlines#NEVER}. */
     long nextCallersNanos() {
         long next = nextNanos();
-        return next == Deadlines.NEVER ? next : next + pausedNanos;
+        return next == Deadlines.NEVER ? next : callersNanos + Math.max(0, next - nowNanos) * multiplier();
     }
 
     /** The time of the next task, or {@link Deadlines#NEVER}. */

@@ -336,6 +336,40 @@ class FaultTest {
     }
 
     @Test
+    void aMeshThatStartsAtOnceOnOneProcessorSettles() {
+        MembershipSimulation mesh = new MembershipSimulation(20, 80, false);
+        mesh.processor = new SharedProcessor(mesh);
+        mesh.startAll(0);
+        for (long at = 5 * SECOND; at < 60 * SECOND; at += 5 * SECOND) {
+            mesh.in(at, () -> mesh.nodes.stream().skip(1).forEach(node -> node.connect(mesh.nodes.getFirst())));
+        }
+
+        assertThat(mesh.await(120 * SECOND, mesh::isWhole)).isNotNegative();
+        mesh.run(60 * SECOND);
+
+        assertThat(mesh.removals(0)).isEmpty();
+        assertThat(mesh.nodes).allMatch(node -> node.membership().slowdown() == 1);
+    }
+
+    @Test
+    void aNodeThatHasSlowedDownStaysAMemberAndNoticesACrash() {
+        MembershipSimulation mesh = whole(21, 6);
+        Node slow = mesh.nodes.get(2);
+        Node victim = mesh.nodes.get(3);
+        for (long at = 0; at < 90 * SECOND; at += mesh.random.nextLong(300 * MILLI, 500 * MILLI)) {
+            mesh.in(at, () -> slow.block(290 * MILLI));
+        }
+        mesh.run(30 * SECOND);
+        assertThat(slow.membership().slowdown()).isGreaterThan(1);
+
+        victim.crash();
+
+        assertThat(mesh.await(15 * SECOND, () -> !mesh.nodes.getFirst().considersAlive(victim))).isNotNegative();
+        assertThat(mesh.await(30 * SECOND, () -> mesh.isForgotten(victim))).isNotNegative();
+        assertThat(mesh.removals(0)).isEmpty();
+    }
+
+    @Test
     void whoHearsNothingJoinsAsSoonAsItHears() {
         MembershipSimulation mesh = new MembershipSimulation(19, 5, false);
         Node joiner = mesh.nodes.get(4);

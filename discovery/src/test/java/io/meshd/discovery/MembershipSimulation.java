@@ -49,6 +49,10 @@ final class MembershipSimulation {
     /** A session that carries frames is renewed at this age. */
     private static final long SESSION_RENEWED_NANOS = 120 * SECOND;
     private static final long SESSION_SILENT_NANOS = 15 * SECOND;
+    /** Processor time for a frame, for half a handshake and for its copy, in code that is not optimised. */
+    private static final long FRAME_NANOS = MILLI / 2;
+    private static final long HANDSHAKE_NANOS = 2 * MILLI;
+    private static final long COPY_NANOS = MILLI / 10;
     private static final long EPOCH = 1_800_000_000_000L;
 
     final SplittableRandom random;
@@ -72,6 +76,10 @@ final class MembershipSimulation {
     long delayMaxNanos = 2 * MILLI;
     /** Determines which datagrams pass, by the places of sender and receiver. */
     Way way = (_, _) -> true;
+
+    /** Null while every node has all the processor time that it needs. */
+    @Nullable
+    SharedProcessor processor;
 
     /** Which datagrams pass. */
     interface Way {
@@ -149,7 +157,7 @@ final class MembershipSimulation {
             long next = membership.nextDeadlineNanos();
             if (next != Deadlines.NEVER && (timeoutAtNanos == Deadlines.NEVER || next < timeoutAtNanos)) {
                 timeoutAtNanos = Math.max(next, nowNanos);
-                at(timeoutAtNanos, this::timeout);
+                at(timeoutAtNanos, this::wake);
             }
         }
 
@@ -164,6 +172,14 @@ final class MembershipSimulation {
                 throw new AssertionError(node.name + " never heard " + other.name);
             }
             return statement;
+        }
+
+        private void wake() {
+            if (processor == null) {
+                timeout();
+            } else if (timeoutAtNanos <= nowNanos) {
+                processor.timer(node, this::timeout);
+            }
         }
 
         private void timeout() {
@@ -197,7 +213,7 @@ final class MembershipSimulation {
             trace = trace * 31 + java.util.Arrays.hashCode(encoded);
             node.tap.sent(to, frame);
             Daemon receiver = session.other(this);
-            carry(node, receiver.node, () -> receiver.receive(this, frame));
+            carry(node, receiver.node, FRAME_NANOS, () -> receiver.receive(this, frame));
             session.unansweredNanos.putIfAbsent(this, nowNanos);
             if (session.isSilentFor(this, nowNanos)) {
                 connect(to, new Endpoint.Direct(receiver.node.address));
@@ -243,19 +259,19 @@ final class MembershipSimulation {
             }
             handshaking.put(peer, nowNanos);
             for (long flightNanos : HANDSHAKE_FLIGHTS_NANOS) {
-                at(nowNanos + flightNanos, () -> initiate(target));
+                at(nowNanos + flightNanos, () -> initiate(target, flightNanos == 0 ? HANDSHAKE_NANOS : COPY_NANOS));
             }
         }
 
-        private void initiate(Node target) {
+        private void initiate(Node target, long workNanos) {
             if (!alive || !handshaking.containsKey(target.key) || node.isPaused()) {
                 return;
             }
             handshakes++;
-            carry(node, target, () -> {
+            carry(node, target, workNanos, () -> {
                 Daemon responder = target.daemon;
                 if (responder != null && responder.alive && !target.isPaused() && target.trusts.contains(node.key)) {
-                    carry(target, node, () -> complete(responder));
+                    carry(target, node, workNanos, () -> complete(responder));
                 }
             });
         }
@@ -524,10 +540,12 @@ final class MembershipSimulation {
         return random.nextLong(delayMinNanos, delayMaxNanos + 1);
     }
 
-    private void carry(Node from, Node to, Runnable arrival) {
+    private void carry(Node from, Node to, long workNanos, Runnable arrival) {
         if (random.nextDouble() >= loss && way.isOpen(from.place, to.place)) {
             at(nowNanos + delay(), () -> {
-                if (!to.isAsleep()) {
+                if (processor != null) {
+                    processor.datagram(to, workNanos, arrival);
+                } else if (!to.isAsleep()) {
                     arrival.run();
                 }
             });

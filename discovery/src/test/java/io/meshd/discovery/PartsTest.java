@@ -30,7 +30,7 @@ class PartsTest {
         assertThat(List.of(1, 8, 9, 10, 99, 100, 999, 1000).stream().map(GossipHistory::limit))
                 .containsExactly(4, 4, 4, 8, 8, 12, 12, 16);
         GossipHistory history = new GossipHistory();
-        ProbeTargets alone = new ProbeTargets(A, new MemberTable(A, _ -> {}), new SplittableRandom(3));
+        ProbeTargets alone = new ProbeTargets(A, new MemberTable(A, _ -> {}), () -> false, new SplittableRandom(3));
         SignedStatement.Alive statement = new CheapSignatures(A).alive(A, 1, 2, 3);
         history.noteHolder(statement, B);
         assertThat(history.mayPassOn(statement, B, alone)).isFalse();
@@ -45,6 +45,19 @@ class PartsTest {
     }
 
     @Test
+    void anOverloadedNodeBeginsNoSessionForGossipIfItHasOne() {
+        MemberTable table = new MemberTable(A, _ -> {});
+        table.update(new TreeSet<>(List.of(B, Identity.generate(new SplittableRandom(7)).publicKey())));
+        table.all().forEach(peer -> table.state(peer, MemberState.ALIVE));
+        ProbeTargets targets = new ProbeTargets(A, table, () -> true, new SplittableRandom(8));
+        assertThat(targets.partners()).hasSize(2);
+
+        Objects.requireNonNull(table.peer(B)).session = true;
+
+        assertThat(targets.partners()).extracting(peer -> peer.key).containsExactly(B);
+    }
+
+    @Test
     void inALargeMeshTheSameFewMembersAreTargets() {
         SplittableRandom random = new SplittableRandom(6);
         MemberTable table = new MemberTable(A, _ -> {});
@@ -53,7 +66,7 @@ class PartsTest {
             keys.add(Identity.generate(random).publicKey());
         }
         table.update(keys);
-        ProbeTargets targets = new ProbeTargets(A, table, random);
+        ProbeTargets targets = new ProbeTargets(A, table, () -> false, random);
         table.all().stream().limit(ProbeTargets.ALL_MAX).forEach(peer -> table.state(peer, MemberState.ALIVE));
         assertThat(targets.areAll()).isTrue();
         assertThat(targets.partners()).hasSize(ProbeTargets.ALL_MAX);
@@ -163,7 +176,7 @@ class PartsTest {
         Dissemination dissemination = new Dissemination(
                 new LocalMember(CheapSignatures.record(self, 1, 1, "self", new InetSocketAddress("192.0.2.1", 1)),
                         signatures),
-                timers, memberTable, new ProbeTargets(self, memberTable, new SplittableRandom(5)), sender,
+                timers, memberTable, new ProbeTargets(self, memberTable, () -> false, new SplittableRandom(5)), sender,
                 new GossipHistory(), new SplittableRandom(4));
 
         assertThat(passed(dissemination, listener, accusation, timers, sender)).as("no case").isEmpty();

@@ -98,6 +98,52 @@ class TimersTest {
         assertThat(timers.callersNanos()).isEqualTo(START + 121 * second);
     }
 
+    /** Wakes for the next task, this much too late, and returns the time until the one after it. */
+    private long wake(long lateNanos) {
+        to(timers.nextCallersNanos() - START + lateNanos);
+        return timers.nextCallersNanos() - timers.callersNanos();
+    }
+
+    @Test
+    void tasksThatAreLateAgainAndAgainSlowTheClockUntilTheyAreInTime() {
+        long second = 1_000_000_000L;
+        timers.every(second, second, () -> ran.add("ping"));
+        assertThat(List.of(wake(60 * second), wake(second))).as("two pauses").containsOnly(second);
+        assertThat(wake(second)).isEqualTo(2 * second);
+        for (int i = 0; i < 20; i++) {
+            long _ = wake(second);
+        }
+        assertThat(wake(second)).isEqualTo(LocalHealth.MULTIPLIER_MAX * second);
+
+        long since = timers.callersNanos();
+        while (wake(0) > second) {
+            assertThat(timers.callersNanos() - since).isLessThan(30 * second);
+        }
+    }
+
+    @Test
+    void rareOrSmallDelaysDoNotSlowTheClock() {
+        long second = 1_000_000_000L;
+        timers.every(second, second, () -> ran.add("ping"));
+        for (int i = 0; i < 100; i++) {
+            long _ = wake(i % 6 == 0 ? second : LocalHealth.LATE_NANOS);
+            assertThat(timers.multiplier()).isOne();
+        }
+    }
+
+    @Test
+    void aNodeThatLeavesHasTheFullSpeed() {
+        long second = 1_000_000_000L;
+        timers.every(second, second, () -> ran.add("ping"));
+        for (int i = 0; i < 10; i++) {
+            long _ = wake(second);
+        }
+
+        timers.hurry();
+
+        assertThat(wake(second)).isEqualTo(second);
+    }
+
     @Test
     void aTaskThatThrowsEndsNoOther() {
         timers.schedule(() -> {

@@ -107,6 +107,11 @@ public final class NodeInspection {
         return discovery.failures();
     }
 
+    /** Returns whether membership has slowed down because the node lacks processor time. */
+    public boolean isOverloaded() {
+        return discovery.slowdown() > 1;
+    }
+
     /** Returns how many newcomers wait to be trusted; see {@link NodePlan#isOpen}. */
     public int newcomers() {
         return guests.newcomers();

@@ -136,6 +136,10 @@ final class PeerDiscovery {
         return membership.failures();
     }
 
+    int slowdown() {
+        return membership.slowdown();
+    }
+
     List<SeedStatus> seedStatus() {
         return seeds.status();
     }

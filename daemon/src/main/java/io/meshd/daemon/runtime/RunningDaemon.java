@@ -67,6 +67,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private final TrustUpdates updates;
     private final LanSockets lan;
     private final PromptThreads prompt = new PromptThreads();
+    private final OverloadWarning overload;
     private final InvitationHandler invitations;
     private final KeyRenewalHandler renewals;
     private final StateWriter memory;
@@ -152,6 +153,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         this.firstRoutes = RouteView.ofHost(node.routes());
         this.watch = new NetworkWatch(netlink, keeper, port.number(), first.overlayRanges(), this, log, faults);
         cleanup.add(watch::close);
+        this.overload = new OverloadWarning(log);
         this.thread = new NodeThread(node, new Successor(), this::doHousekeeping, inbox, bootClock, faults);
         this.lookup = new SeedLookup(resolver, inbox);
         cleanup.add(lookup::close);
@@ -296,6 +298,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
      */
     private void doHousekeeping(MeshNode node, long now) {
         prompt.check(now);
+        overload.check(now, node.inspection().isOverloaded());
         context.notifier().nodeLives(now, () -> ReportBuilder.line(node.neighbours(now)));
         nodeFactory.followClock(node, now);
         lookup.startLookups(node);

@@ -55,6 +55,22 @@ final class EventLogTest {
     }
 
     @Test
+    void overloadIsShownAfterAMinuteAndUntilItEnds() {
+        long second = 1_000_000_000L;
+        OverloadWarning overload = new OverloadWarning(log);
+        for (int i = 0; i < 110; i++) {
+            overload.check(i * second, i != 55);
+        }
+        assertThat(log.warnings()).isEmpty();
+
+        overload.check(120 * second, true);
+        assertThat(log.warnings()).singleElement().asString().startsWith("meshd gets too little processor time");
+
+        overload.check(121 * second, false);
+        assertThat(log.warnings()).isEmpty();
+    }
+
+    @Test
     void whatRepeatsIsShownOnce() {
         log.warning("the interface was removed");
         log.warning("the interface was removed");
