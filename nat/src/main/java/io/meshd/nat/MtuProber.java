@@ -37,13 +37,17 @@ final class MtuProber {
         wasActive = true;
     }
 
-    /** Sends the probes that are due on a path in use. */
-    void sendDue(@Nullable Path path, long nowNanos, boolean isActive, Outbox out) {
+    /**
+     * Sends the probes that are due on a path in use.
+     *
+     * @param slowdown the factor for timeouts, also while packets flow: too small an MTU would cost yet more processor time
+     */
+    void sendDue(@Nullable Path path, long nowNanos, boolean isActive, int slowdown, Outbox out) {
         wasActive = isActive;
         if (path == null || !isMeasured(path)) {
             return;
         }
-        for (PathMtu.Probe probe : path.mtu().due(nowNanos, largest(path), path.roundTrip().timeoutNanos(),
+        for (PathMtu.Probe probe : path.mtu().due(nowNanos, largest(path), slowdown * path.roundTrip().timeoutNanos(),
                 isActive, random)) {
             out.sendVia(peer, path.endpoint(), new Frame.MtuProbe(false, probe.token(), probe.bytes()));
         }

@@ -370,20 +370,23 @@ final class Path {
         return settled;
     }
 
-    /** Records that a probe was sent. */
-    void probed(long token, long nowNanos) {
-        probes.sent(token, nowNanos, nowNanos + roundTrip.timeoutNanos());
+    /** Records that a probe was sent, whose answer may take {@code slowdown} times as long as usual. */
+    void probed(long token, long nowNanos, int slowdown) {
+        probes.sent(token, nowNanos, nowNanos + slowdown * roundTrip.timeoutNanos());
         probedNanos = nowNanos;
         isWithheld = false;
     }
 
-    /** Counts one probe of the train as sent and schedules the next. Says whether there was a train. */
-    boolean advanceTrain(long nowNanos) {
+    /**
+     * Counts one probe of the train as sent and schedules the next. Says whether there was a train. One that is slowed down
+     * is also just long enough to tell whether the path is dead.
+     */
+    boolean advanceTrain(long nowNanos, int slowdown) {
         if (trainLeft == 0) {
             return false;
         }
-        trainLeft--;
-        nextProbeNanos = trainLeft > 0 ? nowNanos + PathTimings.TRAIN_PACE_NANOS : Deadlines.NEVER;
+        trainLeft = (slowdown > 1 ? Math.min(trainLeft, PathTimings.DEAD_LOST) : trainLeft) - 1;
+        nextProbeNanos = trainLeft > 0 ? nowNanos + slowdown * PathTimings.TRAIN_PACE_NANOS : Deadlines.NEVER;
         return true;
     }
 

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 final class PathAgenda {
     private final DeadlineHeap<PeerPaths> deadlines = new DeadlineHeap<>();
     private final SequencedSet<PeerPaths> changed = new LinkedHashSet<>();
+    /** See {@link Paths#slowDown}. */
+    int slowdown = 1;
 
     /** Records that a peer's paths, and so perhaps its deadline, have changed. */
     void markChanged(PeerPaths peer) {

@@ -37,16 +37,18 @@ final class PathProber {
      *
      * @param isActive  whether packets flow to the peer
      * @param hasWorkingDirectPath whether a direct path is in use, so that only another direct one could be better
+     * @param slowdown  the factor for pauses and timeouts; see {@link Paths#slowDown}
      */
-    void sendDue(long nowNanos, boolean isActive, boolean hasWorkingDirectPath, Outbox out) {
+    void sendDue(long nowNanos, boolean isActive, boolean hasWorkingDirectPath, int slowdown, Outbox out) {
         for (Path path : candidates.paths()) {
             if (Deadlines.isDue(path.nextProbeNanos(), nowNanos)) {
-                send(path, nowNanos, isActive, hasWorkingDirectPath, out);
+                send(path, nowNanos, isActive, hasWorkingDirectPath, slowdown, out);
             }
         }
     }
 
-    private void send(Path path, long nowNanos, boolean isActive, boolean hasWorkingDirectPath, Outbox out) {
+    private void send(Path path, long nowNanos, boolean isActive, boolean hasWorkingDirectPath, int slowdown,
+            Outbox out) {
         if (path.state() == PathState.UNSOUND && !path.isInTrain()) {
             if (!isActive) {
                 path.probeAt(nowNanos + spread(PathTimings.RETRY_IDLE_NANOS));
@@ -67,11 +69,12 @@ final class PathProber {
             return;
         }
         long token = random.nextLong();
-        path.probed(token, nowNanos);
-        if (!path.advanceTrain(nowNanos)) {
+        path.probed(token, nowNanos, slowdown);
+        if (!path.advanceTrain(nowNanos, slowdown)) {
             path.probeAt(path.isUsable()
                     ? Deadlines.NEVER
-                    : nowNanos + spread(retryPauseNanos(path, nowNanos, isActive, hasWorkingDirectPath)));
+                    : nowNanos + spread(Math.max(retryPauseNanos(path, nowNanos, isActive, hasWorkingDirectPath),
+                            slowdown * PathTimings.RETRY_FIRST_NANOS)));
         }
         tally.probesSent++;
         out.sendVia(peer, path.endpoint(), new Frame.PathProbe(token));

@@ -86,6 +86,15 @@ public final class Paths {
         return Collections.unmodifiableCollection(peers.values());
     }
 
+    /**
+     * Sets by what factor probes are further apart and wait longer for their answers, because this node lacks processor
+     * time; 1 if it does not. Late answers would else count as lost, and cause more probes. Peers to which packets of the
+     * host flow keep the usual pace.
+     */
+    public void slowDown(int factor) {
+        agenda.slowdown = factor;
+    }
+
     /** Sets the MTU of this host's own interface, in bytes. No path gets larger packets. */
     public void mtuBytes(int bytes) {
         largestBytes = bytes;

@@ -435,6 +435,11 @@ public final class PeerPaths extends DeadlineHeap.Member {
         return hasSession ? monitor.activeUntilNanos() : Deadlines.NEVER;
     }
 
+    /** Whether the search for a path can wait, because this node lacks processor time and no packets of the host flow. */
+    public boolean mayWait(long nowNanos) {
+        return agenda.slowdown > 1 && !monitor.isFlowing(nowNanos);
+    }
+
     /** Returns where packets for the peer go; null without a session. */
     public @Nullable Endpoint chosen() {
         Path chosen = choice.chosen();
@@ -628,13 +633,15 @@ public final class PeerPaths extends DeadlineHeap.Member {
             if (validation.isActive() && !validation.isAbout(choice.chosen())) {
                 validation.end();
             }
-            prober.sendDue(nowNanos, monitor.isActive(nowNanos), choice.hasWorkingDirectPath(), out);
+            boolean isFlowing = monitor.isFlowing(nowNanos);
+            prober.sendDue(nowNanos, monitor.isActive(nowNanos), choice.hasWorkingDirectPath(),
+                    isFlowing ? 1 : agenda.slowdown, out);
             callBack(out);
             if (monitor.takeRenewal()) {
                 out.renew(peer);
             }
-            sizes.sendDue(choice.chosen(), nowNanos, monitor.isFlowing(nowNanos), out);
-            sizes.sendDue(validation.standby(), nowNanos, monitor.isFlowing(nowNanos), out);
+            sizes.sendDue(choice.chosen(), nowNanos, isFlowing, agenda.slowdown, out);
+            sizes.sendDue(validation.standby(), nowNanos, isFlowing, agenda.slowdown, out);
             sizes.note(choice, nowNanos);
         }
         agenda.markChanged(this);

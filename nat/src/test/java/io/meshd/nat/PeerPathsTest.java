@@ -136,6 +136,32 @@ final class PeerPathsTest {
     }
 
     @Test
+    void overloadedNodeProbesAnIdlePeerSlowlyAndWaitsForLateAnswers() {
+        all.slowDown(8);
+        establish(FIRST);
+        pass(5 * SECONDS, _ -> false);
+
+        assertThat(tokensTo(FIRST)).hasSizeLessThan(8);
+        assertThat(paths.state(FIRST)).isEqualTo(PathState.ALIVE);
+        assertThat(paths.mtuBytes()).isEqualTo(Paths.MTU_BYTES_DEFAULT);
+        assertThat(paths.mayWait(now)).isTrue();
+    }
+
+    @Test
+    void overloadedNodeLeavesADeadPathAsSoonAsUsualWhilePacketsFlow() {
+        candidate(SECOND, CandidateKind.RECORD);
+        establish(FIRST);
+        pass(20 * SECONDS, _ -> true);
+        all.slowDown(8);
+
+        paths.sent(now, 1);
+        pass(SECONDS, SECOND::equals);
+
+        assertThat(paths.chosen()).isEqualTo(SECOND);
+        assertThat(paths.mayWait(now)).isFalse();
+    }
+
+    @Test
     void usesThePathOfTheHandshakeAndProbesAllAtOnce() {
         candidate(SECOND, CandidateKind.RECORD);
         establish(FIRST);

@@ -15,6 +15,7 @@ import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.DecisionStore;
+import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
@@ -42,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * caller's clock, which must include the time that the host sleeps.
  */
 public final class MeshNode {
+    /** An overloaded node drops frames that have waited longer, since their senders have given up or repeated them. */
+    private static final long STALE_NANOS = 2_000_000_000L;
+
     private final NodeEnvironment environment;
     private final NodeOutbox outbox;
     private final Counters counters = new Counters();
@@ -57,6 +61,7 @@ public final class MeshNode {
     private final DecisionExchange decisions;
     private final KeyRenewals renewals;
     // Paths to the peers.
+    private final Paths paths;
     private final NatTraversal traversal;
     private final Relaying relaying;
     // Packets.
@@ -93,7 +98,7 @@ public final class MeshNode {
                 environment.ciphers());
         tunnel.offerHybridKeys();
         tunnelKey.destroy();
-        Paths paths = new Paths(identity.publicKey(), random);
+        this.paths = new Paths(identity.publicKey(), random);
         FrameTransport frameTransport = new FrameTransport(tunnel, counters);
         this.guests = new Guests(tunnel, frameTransport, own, counters, environment, random);
         this.neighbours = new Neighbours(tunnel, paths, random, plan.settings().mtu(), guests);
@@ -226,7 +231,11 @@ public final class MeshNode {
      * they waited in this program does not count as part of a round trip.
      */
     public void frames(long nowNanos, long arrivedNanos, Peer from, Endpoint via, byte[] packet) {
-        act(nowNanos, () -> takeFrames(arrivedNanos, from, via, packet));
+        if (nowNanos - arrivedNanos > STALE_NANOS && discovery.slowdown() > 1) {
+            counters.dropped(DropReason.OVERFLOW);
+        } else {
+            act(nowNanos, () -> takeFrames(arrivedNanos, from, via, packet));
+        }
     }
 
     private void takeFrames(long arrivedNanos, Peer from, Endpoint via, byte[] packet) {
@@ -584,6 +593,7 @@ public final class MeshNode {
 
     /** Processes all waiting effects, then updates relays and signals for the peers that have changed. */
     private void settle() {
+        paths.slowDown(discovery.slowdown());
         traversal.tellWhetherOpen();
         performAll();
         List<Neighbour> changed = neighbours.takeChanged(now);

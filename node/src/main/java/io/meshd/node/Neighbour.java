@@ -317,9 +317,12 @@ final class Neighbour {
         return isSilentFor(nanos, nowNanos) || (paths != null && paths.isCutOff());
     }
 
-    /** Returns whether packets are sent to it or wait for it, while it has no direct path. */
+    /**
+     * Returns whether packets are sent to it or wait for it, while it has no direct path. On an overloaded node, only those
+     * of people and programs count.
+     */
     boolean isOutOfReach(long nowNanos) {
-        if (paths == null || (!wantsSession() && !isActive(nowNanos))) {
+        if (paths == null || (!wantsSession() && !isActive(nowNanos)) || (!isUrgent && paths.mayWait(nowNanos))) {
             return false;
         }
         return !tunnel.hasSession(nowNanos) || !paths.hasDirectPath();

@@ -8,6 +8,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -68,6 +69,31 @@ class MeshNatTest {
     }
 
     /** All its other peers see it by IPv6, so none of them could tell it the port that its NAT uses now. */
+    @Test
+    void overloadedHostsPunchHolesOnlyForPackets() {
+        Simulation.run("nat-overload", 4, network -> {
+            SimulatedHost seed = network.host("seed");
+            List<SimulatedHost> slow = Stream.of("alpha", "beta").map(name -> network.host(name,
+                    network.nat("home of " + name, NatBoxBehaviour.PORT_RESTRICTED, network.internet()).inside()))
+                    .toList();
+            network.trustAll();
+            for (SimulatedHost host : slow) {
+                host.seed(seed);
+                host.delayTimers(400 * MILLI);
+                host.start();
+            }
+            network.run(10 * SECOND);
+            seed.start();
+            network.run(60 * SECOND);
+
+            assertThat(slow).allSatisfy(host -> {
+                assertThat(host.node().inspection().isOverloaded()).isTrue();
+                assertThat(host.node().inspection().pathCounters().signalsSent()).isZero();
+            });
+            assertThat(slow.getFirst().reaches(slow.getLast(), 5 * SECOND)).isTrue();
+        });
+    }
+
     @Test
     void dualHostWhoseBoxRestartsIsFoundByOneWithIPv4Only() {
         Simulation.run("nat-dual", 4, network -> {

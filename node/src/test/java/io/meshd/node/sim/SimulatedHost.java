@@ -116,6 +116,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
     private int run;
     private long timeoutAtNanos = Deadlines.NEVER;
     private long timeouts;
+    private long timerDelayNanos;
     private long turnNanos;
     private int turnsAtOnce;
     private boolean isUdpBlocked;
@@ -608,7 +609,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
         long atNanos = Math.max(network.nowNanos(), next - clockOriginNanos);
         if (timeoutAtNanos == Deadlines.NEVER || atNanos < timeoutAtNanos) {
             timeoutAtNanos = atNanos;
-            network.at(atNanos, () -> timeout(running, atNanos));
+            network.at(atNanos + timerDelayNanos, () -> timeout(running, atNanos));
         }
     }
 
@@ -619,6 +620,11 @@ final class SimulatedHost implements NodeEnvironment, Station {
         timeoutAtNanos = Deadlines.NEVER;
         timeouts++;
         turn(running -> running.handleTimeout(clockNanos()));
+    }
+
+    /** Lets all timers fire this much too late, as on a host without processor time. */
+    void delayTimers(long nanos) {
+        timerDelayNanos = nanos;
     }
 
     /** Returns how often a deadline has woken the node. */
