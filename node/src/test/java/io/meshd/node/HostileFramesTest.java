@@ -96,10 +96,14 @@ class HostileFramesTest {
     }
 
     private void hear(byte[] packet) {
+        hear(packet, 0);
+    }
+
+    private void hear(byte[] packet, long waitedNanos) {
         now += MILLI;
         Neighbour neighbour = Objects.requireNonNull(node.dataPlane().forwarding().owners()
                 .owner(settings(member, "member").addresses().getFirst()));
-        node.frames(now, now, neighbour.tunnel, VIA, packet);
+        node.frames(now, now - waitedNanos, neighbour.tunnel, VIA, packet);
         if (random.nextInt(10) == 0) {
             node.handleTimeout(now);
         }
@@ -117,6 +121,23 @@ class HostileFramesTest {
         assertThat(node.counters().drops(DropReason.UNKNOWN_FRAME)).isPositive();
         assertThat(node.inspection().defects()).isZero();
         goesOn();
+    }
+
+    @Test
+    void framesThatHaveWaitedForSecondsAreDroppedOnlyByAnOverloadedNode() {
+        byte[] probe = FrameCodec.encode(new Frame.PathProbe(77));
+        node.start(now);
+        hear(probe, 3_000 * MILLI);
+        for (int i = 0; i < 5; i++) {
+            now += 10_000 * MILLI;
+            node.handleTimeout(now);
+        }
+        hear(probe, 1_000 * MILLI);
+        assertThat(node.counters().drops(DropReason.OVERFLOW)).isZero();
+
+        hear(probe, 3_000 * MILLI);
+
+        assertThat(node.counters().drops(DropReason.OVERFLOW)).isOne();
     }
 
     @Test
