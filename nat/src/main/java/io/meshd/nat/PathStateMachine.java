@@ -116,7 +116,10 @@ final class PathStateMachine {
     }
 
     private void evaluateTrain(Path path, long nowNanos) {
-        if (path == choice.chosen()) {
+        if (path == choice.chosen() && path.probes().lostRun() >= PathTimings.DEAD_LOST) {
+            // The short train of an overloaded node can end before the verdict.
+            validation.end();
+        } else if (path == choice.chosen()) {
             validation.pathWorks(nowNanos);
         }
         if (path.state() == PathState.UNSOUND) {

@@ -148,6 +148,19 @@ final class PeerPathsTest {
     }
 
     @Test
+    void overloadedNodeNoticesThatAnIdlePathHasDied() {
+        establish(FIRST);
+        pass(20 * SECONDS, _ -> true);
+        all.slowDown(8);
+
+        paths.frameSent(now, true);
+        pass(4 * SECONDS, _ -> false);
+
+        assertThat(paths.state(FIRST)).isEqualTo(PathState.DEAD);
+        assertThat(paths.decisions()).noneMatch(decision -> decision.toString().contains("still works"));
+    }
+
+    @Test
     void overloadedNodeLeavesADeadPathAsSoonAsUsualWhilePacketsFlow() {
         candidate(SECOND, CandidateKind.RECORD);
         establish(FIRST);
