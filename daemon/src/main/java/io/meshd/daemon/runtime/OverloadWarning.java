@@ -6,8 +6,8 @@ import io.meshd.protocol.Deadlines;
 final class OverloadWarning {
     /** A start of the host or a short peak of its load is over by then. */
     private static final long AFTER_NANOS = 60_000_000_000L;
-    private static final String TEXT = "meshd gets too little processor time, so it notices failed peers later: see with "
-            + "`top` what uses the processors, or raise the limit of its container or virtual machine";
+    private static final String TEXT = "the daemon gets too little processor time, so it notices failed peers later: "
+            + "see with `top` what uses the processors, or raise the limit of its container or virtual machine";
 
     private final EventLog log;
     private long warnNanos = Deadlines.NEVER;

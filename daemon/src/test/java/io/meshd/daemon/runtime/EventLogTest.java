@@ -64,7 +64,7 @@ final class EventLogTest {
         assertThat(log.warnings()).isEmpty();
 
         overload.check(120 * second, true);
-        assertThat(log.warnings()).singleElement().asString().startsWith("meshd gets too little processor time");
+        assertThat(log.warnings()).singleElement().asString().startsWith("the daemon gets too little processor time");
 
         overload.check(121 * second, false);
         assertThat(log.warnings()).isEmpty();
