@@ -9,8 +9,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * One processor for all nodes of a simulation. Nodes that have work take turns, as under Linux. A node runs its timers before
- * its datagrams, and loses those that its socket has no room for.
+ * One processor for all nodes of a simulation. Nodes that have work take turns, as under Linux. A node runs its
+ * timers before its datagrams, and loses those that its socket has no room for.
  */
 final class SharedProcessor {
     private static final long SLICE_NANOS = 3 * MILLI;
