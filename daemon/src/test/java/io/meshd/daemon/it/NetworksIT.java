@@ -71,8 +71,7 @@ class NetworksIT {
         assertThat(alpha.meshd("down", OFFICE).orThrow().out()).contains("stopped");
         assertThat(alpha.json("status").get("networks")).isEmpty();
         assertThat(alpha.host().run("ip", "link", "show", "mesh-office").status()).isNotZero();
-        assertThat(await(SOON, () -> desk.json("peers").get("peers").get(0).get("state").asText().equals("left")))
-                .as(log(desk)).isTrue();
+        assertThat(desk.json("peers").get("peers").get(0).get("state").asText()).isEqualTo("left");
         assertThat(alpha.meshd("up", OFFICE).orThrow().out()).contains("mesh-office");
         assertThat(await(SOON, () -> alpha.pings(inDesk))).as(log(alpha)).isTrue();
         alpha.host().run("kill", "-INT", Long.toString(pings.pid())).orThrow();
