@@ -21,6 +21,9 @@ final class Activity {
     /** Whether the node thread has a timer for this wait. Only the node thread writes these fields. */
     volatile boolean answerWatched;
     volatile boolean keepaliveWatched;
+    /** Whether a thread has asked for that timer. The node thread resets these fields. */
+    volatile boolean answerAsked;
+    volatile boolean keepaliveAsked;
 
     private volatile long lastSentNanos = Deadlines.NEVER;
     private volatile long lastHeardNanos = Deadlines.NEVER;
@@ -53,7 +56,11 @@ final class Activity {
             return false;
         }
         unansweredSinceNanos = nowNanos;
-        return !answerWatched;
+        if (answerWatched) {
+            return false;
+        }
+        answerAsked = true;
+        return true;
     }
 
     /**
@@ -74,7 +81,11 @@ final class Activity {
         }
         if (peerWaitingSinceNanos == Deadlines.NEVER) {
             peerWaitingSinceNanos = nowNanos;
-            return !keepaliveWatched;
+            if (keepaliveWatched) {
+                return false;
+            }
+            keepaliveAsked = true;
+            return true;
         }
         if (!needsAnotherKeepalive) {
             needsAnotherKeepalive = true;

@@ -56,15 +56,22 @@ final class Keepalives {
      *
      * <p>This thread clears the flag before it reads the wait. A data-path thread writes the wait before it reads the
      * flag. So at least one of them sees what the other has written.
+     *
+     * <p>A wait that has already ended gets a timer too, which expires before that of any later wait would. On a fast
+     * path, each single packet would otherwise wake this thread.
      */
-    void watch() {
+    void watch(long nowNanos) {
         if (!deadlines.isSet(Timer.PASSIVE)) {
             activity.keepaliveWatched = false;
             long peerWaitingNanos = activity.peerWaitingSinceNanos();
             if (peerWaitingNanos != Deadlines.NEVER) {
                 activity.keepaliveWatched = true;
                 deadlines.set(Timer.PASSIVE, peerWaitingNanos + KEEPALIVE_TIMEOUT_NANOS);
+            } else if (activity.keepaliveAsked) {
+                activity.keepaliveWatched = true;
+                deadlines.set(Timer.PASSIVE, nowNanos + KEEPALIVE_TIMEOUT_NANOS);
             }
+            activity.keepaliveAsked = false;
         }
         if (!deadlines.isSet(Timer.ANSWER)) {
             activity.answerWatched = false;
@@ -72,7 +79,11 @@ final class Keepalives {
             if (unansweredNanos != Deadlines.NEVER) {
                 activity.answerWatched = true;
                 deadlines.set(Timer.ANSWER, unansweredNanos + NEW_HANDSHAKE_NANOS + local.jitterNanos());
+            } else if (activity.answerAsked) {
+                activity.answerWatched = true;
+                deadlines.set(Timer.ANSWER, nowNanos + NEW_HANDSHAKE_NANOS);
             }
+            activity.answerAsked = false;
         }
     }
 

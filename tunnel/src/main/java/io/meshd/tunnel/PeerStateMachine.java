@@ -409,7 +409,7 @@ final class PeerStateMachine extends DeadlineHeap.Member {
             initiate(nowNanos, out);
             renewsForAge = isFirstReason;
         }
-        keepalives.watch();
+        keepalives.watch(nowNanos);
     }
 
     /**

@@ -42,6 +42,71 @@ class WireGuardTimersTest {
         tunnelSimulation.run(ageNanos - ageNanos());
     }
 
+    /** Passes a packet between the data paths, before either node thread runs. */
+    private void carry(Host from, Host to) {
+        byte[] inner = TunnelSimulation.ip(1, 2, 60);
+        byte[] datagram = new byte[200];
+        long now = tunnelSimulation.nowNanos;
+        int length = from.tunnel.newDataPath().seal(now, from.peer(to), inner, 0, inner.length, datagram, 0, 1420);
+        assertThat(to.tunnel.newDataPath().open(now, datagram, 0, length, from.addresses.getFirst(), new byte[200], 0))
+                .isPositive();
+    }
+
+    /** Sends pings whose answers are faster than the node threads, and returns how often these had to wake. */
+    private int wakeUpsByPings(int pings) {
+        int wakeUps = 0;
+        for (int i = 0; i < pings; i++) {
+            carry(a, b);
+            carry(b, a);
+            for (Host host : List.of(a, b)) {
+                if (host.tunnel.wantsCollect()) {
+                    wakeUps++;
+                    host.tunnel.collect(tunnelSimulation.nowNanos, host);
+                }
+            }
+            tunnelSimulation.run(100 * MILLIS);
+        }
+        return wakeUps;
+    }
+
+    private void quietSession() {
+        session();
+        tunnelSimulation.run(40 * SECONDS);
+        tunnelSimulation.forget();
+    }
+
+    @Test
+    void singlePacketsOnAFastPathWakeEachNodeThreadOnce() {
+        quietSession();
+
+        assertThat(wakeUpsByPings(50)).isEqualTo(2);
+    }
+
+    @Test
+    void aTimerOfAnEndedWaitDoesNotMoveTheKeepaliveOfALaterOne() {
+        quietSession();
+        int _ = wakeUpsByPings(30);
+        carry(a, b);
+
+        tunnelSimulation.run(10 * SECONDS - MILLIS);
+        assertThat(b.sent(4)).isEmpty();
+        tunnelSimulation.run(2 * MILLIS);
+        assertThat(b.sent(4)).hasSize(1);
+    }
+
+    @Test
+    void aTimerOfAnEndedWaitDoesNotMoveTheHandshakeOfALaterOne() {
+        quietSession();
+        int _ = wakeUpsByPings(30);
+        tunnelSimulation.fate = _ -> new long[0];
+        a.send(b);
+
+        tunnelSimulation.run(15 * SECONDS - MILLIS);
+        assertThat(a.sent(1)).isEmpty();
+        tunnelSimulation.run(JITTER_MAX_NANOS + MILLIS);
+        assertThat(a.sent(1)).hasSize(1);
+    }
+
     // Paper 6.2: after REKEY_AFTER_TIME (120 s) the initiator of the session begins a new one when it sends.
     @Test
     void renewsTheSessionWhenTheInitiatorSendsAfterTwoMinutes() {
