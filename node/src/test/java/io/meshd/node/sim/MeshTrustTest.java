@@ -56,6 +56,27 @@ class MeshTrustTest {
     }
 
     @Test
+    void peerThatIsTrustedAgainHearsTheGoodbye() {
+        Simulation.run("goodbye-after-trust", 20, network -> {
+            List<SimulatedHost> hosts = network.settledMesh(2);
+            SimulatedHost alpha = hosts.get(0);
+            SimulatedHost beta = hosts.get(1);
+            alpha.untrust(beta);
+            network.run(network.random.nextLong(8 * SECOND));
+            alpha.trust(beta);
+            alpha.seed(beta);
+            network.await(20 * SECOND, "a session", () -> alpha.hasSession(beta) && beta.hasSession(alpha));
+            network.run(network.random.nextLong(2 * SECOND));
+
+            alpha.leave();
+            network.await(4 * SECOND, "its end", () -> !alpha.isUp());
+            network.run(SECOND / 5);
+
+            assertThat(beta.stateOf(alpha)).isEqualTo(MemberState.LEFT);
+        });
+    }
+
+    @Test
     void nodeOfAnotherNetworkGetsNoPacketThrough() {
         Simulation.run("wrong-network", SEEDS, network -> {
             List<SimulatedHost> hosts = network.mesh(3);
