@@ -9,9 +9,9 @@ import java.util.function.LongSupplier;
  * though a daemon seldom needs 20.
  */
 final class OldGarbage {
-    /** A collection stops all threads for some 30 ms, so it must be worth this much, and an eighth of the heap. */
-    private static final long WORTH_BYTES = 2L << 20;
-    private static final int WORTH_DIVISOR = 8;
+    /** A collection stops all threads for some 30 ms, so it must be worth this much, and a sixteenth of the heap. */
+    private static final long WORTH_BYTES = 1L << 20;
+    private static final int WORTH_DIVISOR = 16;
 
     private final LongSupplier heapBytes;
     private final Runnable collection;

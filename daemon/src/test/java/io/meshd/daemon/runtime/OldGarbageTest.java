@@ -17,18 +17,18 @@ class OldGarbageTest {
             heap = 24 * MEGABYTE;
         });
         garbage.look();
-        heap = 17 * MEGABYTE;
+        heap = 17 * MEGABYTE - 1;
         garbage.look();
         assertThat(collections).isZero();
 
-        heap = 18 * MEGABYTE;
+        heap = 17 * MEGABYTE;
         garbage.look();
         garbage.look();
-        heap = 26 * MEGABYTE;
+        heap = 25 * MEGABYTE;
         garbage.look();
         assertThat(collections).isEqualTo(1);
 
-        heap = 27 * MEGABYTE;
+        heap = 26 * MEGABYTE;
         garbage.look();
         assertThat(collections).isEqualTo(2);
     }
