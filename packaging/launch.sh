@@ -28,11 +28,24 @@ packet_classes="io.meshd.daemon.runtime.ReaderThreads* io.meshd.daemon.runtime.I
     io.meshd.netio.UdpSocket io.meshd.netio.UdpSender io.meshd.netio.Datagram* io.meshd.netio.DescriptorPoll
     io.meshd.netio.Packet* io.meshd.netio.BootClock io.meshd.netio.NativeCipher io.meshd.netio.OpenSsl*
     io.meshd.netio.Segmenter io.meshd.netio.Coalescer org.bouncycastle.crypto.digests.Blake2sDigest"
-# Their methods that run once for a session or a socket. C2 takes them after some dozen joins, and would need up to 5 MB.
-rare_methods="*::lambda* *::close io.meshd.daemon.runtime.ReaderThreads::run
-    io.meshd.daemon.runtime.ReaderThreads::readExtras io.meshd.daemon.runtime.InboundBatch::handshake
-    io.meshd.node.PacketForwarder::admit io.meshd.tunnel.Keypairs::* io.meshd.netio.UdpSocket::configure
-    io.meshd.netio.UdpSocket::owning io.meshd.netio.OpenSsl*::function* io.meshd.netio.OpenSsl*::newContext"
+# Their methods that run once for a session, a socket or a thread, and those for the node's own messages. C2 takes them
+# after some dozen joins, and would need up to 12 MB. A pattern that ends in a star also matches the classes of lambdas.
+rare_methods="*::lambda* *\$\$Lambda*::* *::new* *::close io.meshd.daemon.runtime.ReaderThreads::run
+    io.meshd.daemon.runtime.ReaderThreads::startExtras io.meshd.daemon.runtime.ReaderThreads::readExtras
+    io.meshd.daemon.runtime.InboundBatch::handshake io.meshd.daemon.runtime.InboundBatch::frames
+    io.meshd.daemon.runtime.InboundBatch::stun io.meshd.node.PacketForwarder::admit io.meshd.node.PacketForwarder::stun
+    io.meshd.tunnel.Keypairs::* io.meshd.netio.UdpSocket::configure io.meshd.netio.UdpSocket::owning
+    io.meshd.netio.OpenSsl*::function*"
+# Methods of other classes that run for each packet, and that C2 does not always inline.
+packet_helpers="io.meshd.tunnel.Peer::note* io.meshd.tunnel.Activity::* io.meshd.protocol.Endpoint\$Direct::equals
+    io.meshd.protocol.Endpoint\$Direct::hashCode io.meshd.daemon.runtime.StickySources::heard
+    io.meshd.daemon.runtime.StickySources::to io.meshd.daemon.runtime.NetworkDemultiplexer::*
+    io.meshd.daemon.runtime.PortSender::send io.meshd.daemon.runtime.NodeThread::dataPlane io.meshd.node.DataPlane::note
+    io.meshd.node.DataPlane::wantsCollect io.meshd.protocol.PacketFlow::* io.meshd.protocol.UpperLayer::find
+    io.meshd.protocol.TcpMss::clamp io.meshd.protocol.IcmpQuote::find io.meshd.netio.ControlMessages::*
+    io.meshd.netio.SuperPacket::* io.meshd.netio.NativeFd::acquire io.meshd.netio.NativeFd::release
+    java.util.concurrent.ConcurrentHashMap::get java.nio.DirectByteBuffer::put* java.nio.ByteBuffer::putArray
+    java.nio.ByteBuffer::getArray"
 
 # compile_packets_at SHARE: C2 takes a method after 131,072 calls and may use 1 MB for it. It takes those of packet_classes
 # after this share of the calls, and without a limit except for rare_methods.
@@ -46,6 +59,10 @@ compile_packets_at() {
     for classes in $packet_classes; do
         compiler_flags="$compiler_flags -XX:CompileCommand=CompileThresholdScaling,$classes::*,$1
             -XX:CompileCommand=MemLimit,$classes::*,0"
+    done
+    for methods in $packet_helpers; do
+        compiler_flags="$compiler_flags -XX:CompileCommand=CompileThresholdScaling,$methods,$1
+            -XX:CompileCommand=MemLimit,$methods,3m"
     done
     # The later option counts.
     for methods in $rare_methods; do
@@ -63,7 +80,7 @@ compile_without_profiles() {
 # The cache tells what runs often, and how. C1 takes other methods only after 50,000 calls, except those that the JVM
 # generates for foreign functions, of which no cache knows.
 compile_by_profiles() {
-    compile_packets_at 0.001
+    compile_packets_at 0.0004
     compiler_flags="$compiler_flags -XX:Tier0ProfileDelayFactor=0.01 -XX:Tier2ProfileDelayFactor=5
         -XX:Tier3InvocationThreshold=50000 -XX:Tier3MinInvocationThreshold=25000 -XX:Tier3CompileThreshold=120000
         -XX:CompileCommand=CompileThresholdScaling,jdk.internal.foreign.*::*,0.01

@@ -4,6 +4,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import org.jspecify.annotations.Nullable;
 
 /** Where datagrams for a peer are sent: an address, or a relay that forwards them. */
 public sealed interface Endpoint {
@@ -48,6 +49,19 @@ public sealed interface Endpoint {
             InetAddress host = address.getAddress();
             return address.getPort() != 0 && !host.isAnyLocalAddress() && !host.isMulticastAddress()
                     && !host.equals(WireFormat.BROADCAST);
+        }
+
+        // A record's own two methods go through method handles, which are slow until C2 has compiled their callers.
+        // These are called for each packet.
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other == this
+                    || (other instanceof Direct direct && socket == direct.socket && address.equals(direct.address));
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * address.hashCode() + socket;
         }
 
         /** Only the address, which operators know and compare. */

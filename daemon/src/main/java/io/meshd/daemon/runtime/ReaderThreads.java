@@ -166,7 +166,7 @@ final class ReaderThreads {
             }
         }
 
-        private InboundBatch opened(DataPlane of) {
+        private InboundBatch newBatch(DataPlane of) {
             return new InboundBatch(batch, of.newForwarder(), sources, inbox, hostIo, port.udp().newSender(0),
                     newOnward(), tun, clock,
                     faults);
@@ -188,7 +188,7 @@ final class ReaderThreads {
             if (known == null || now != current) {
                 // Created only with the first datagram, because a host may have no IPv6, and a batch takes half a
                 // megabyte.
-                known = opened(now);
+                known = newBatch(now);
                 current = now;
                 opened = known;
             }

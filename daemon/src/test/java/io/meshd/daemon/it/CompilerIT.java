@@ -18,6 +18,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launcher's options for the compiler name classes and rely on HotSpot. Neither tells when it changes. */
 @NeedsLab
@@ -31,7 +33,7 @@ class CompilerIT {
         Matcher list = Pattern.compile(variable + "=\"([^\"]+)\"")
                 .matcher(Files.readString(ROOT.resolve("packaging/launch.sh")));
         assertThat(list.find()).isTrue();
-        return Pattern.compile("\\s+").splitAsStream(list.group(1));
+        return Pattern.compile("\\s+").splitAsStream(list.group(1).replace("\\$", "$"));
     }
 
     private static boolean matches(String pattern, String name) {
@@ -49,9 +51,10 @@ class CompilerIT {
                 .allSatisfy(pattern -> assertThat(classes(pattern)).as(pattern).isNotEmpty());
     }
 
-    @Test
-    void everyRareMethodOfTheLauncherExists() throws IOException {
-        assertThat(patterns("rare_methods").filter(pattern -> !pattern.startsWith("*"))).isNotEmpty()
+    @ParameterizedTest
+    @ValueSource(strings = {"rare_methods", "packet_helpers"})
+    void everyMethodOfTheLauncherExists(String variable) throws IOException {
+        assertThat(patterns(variable).filter(pattern -> !pattern.startsWith("*"))).isNotEmpty()
                 .allSatisfy(pattern -> {
                     String[] parts = pattern.split("::", 2);
                     assertThat(classes(parts[0]).flatMap(found -> found.getMethods().stream())).as(pattern)
@@ -79,7 +82,8 @@ class CompilerIT {
                 alpha.host().run("ping", "-q", "-c", "150", "-i", "0.02", beta.overlay(false)).orThrow();
                 String code = alpha.host().run(JCMD, pid, "Compiler.codelist").orThrow().out();
                 isOptimised = code.contains(OPTIMISED + "io.meshd.node.PacketForwarder.outbound(")
-                        && code.contains(OPTIMISED + "io.meshd.daemon.runtime.InboundBatch.take(");
+                        && code.contains(OPTIMISED + "io.meshd.daemon.runtime.InboundBatch.take(")
+                        && code.contains(OPTIMISED + "io.meshd.tunnel.Activity.received(");
             }
 
             assertThat(isOptimised).isTrue();
