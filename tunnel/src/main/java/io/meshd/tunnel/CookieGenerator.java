@@ -32,6 +32,8 @@ final class CookieGenerator {
     private static final class Slot {
         private byte @Nullable [] cookie;
         private long receivedNanos;
+        /** When a message was last sent there, or a cookie came from there. */
+        private long usedNanos;
         private byte @Nullable [] unansweredMac1;
     }
 
@@ -43,7 +45,8 @@ final class CookieGenerator {
 
     /** Writes both MACs at the end of a message to this endpoint. */
     void writeMacs(long nowNanos, byte[] message, Endpoint to) {
-        Slot slot = slot(to);
+        Slot slot = slot(nowNanos, to);
+        slot.usedNanos = nowNanos;
         int mac1Offset = message.length - 2 * HandshakeMessage.MAC_BYTES;
         int mac2Offset = message.length - HandshakeMessage.MAC_BYTES;
         byte[] mac1 = Blake2s.mac(mac1Key, message, 0, mac1Offset);
@@ -71,14 +74,17 @@ final class CookieGenerator {
         }
         slot.cookie = cookie;
         slot.receivedNanos = nowNanos;
+        slot.usedNanos = nowNanos;
         slot.unansweredMac1 = null;
         return true;
     }
 
-    private Slot slot(Endpoint to) {
+    private Slot slot(long nowNanos, Endpoint to) {
         if (stock) {
             return only;
         }
+        // Each attempt to reach an absent peer may use another local port, and so other endpoints.
+        slots.values().removeIf(slot -> nowNanos - slot.usedNanos >= COOKIE_MAX_AGE_NANOS);
         if (slots.size() >= SLOTS_MAX && !slots.containsKey(to)) {
             slots.remove(slots.keySet().iterator().next());
         }
