@@ -77,7 +77,8 @@ final class PathDiagnosis {
                     "It is in another network or uses another version of the protocol.",
                     "Compare node.network_id and `meshd version` on both hosts.");
         }
-        if (!hasSession) {
+        // The session of a peer that has left remains until it expires.
+        if (!hasSession || state == MemberState.LEFT) {
             return unreached(nowNanos, peer, paths, state).after(peer.name() + " is not reached now.");
         }
         return switch (paths.pathClass()) {

@@ -225,8 +225,10 @@ class MeshVerdictTest {
             network.await(10 * SECOND, "the mesh", network::isWhole);
             leaver.leave();
             victim.crash();
-            network.run(400 * SECOND);
-            assertThat(verdict(alpha, leaver).cause()).isEqualTo(Cause.LEFT);
+            for (int seconds = 0; seconds < 400; seconds += 5) {
+                network.run(5 * SECOND);
+                assertThat(verdict(alpha, leaver).cause()).isEqualTo(Cause.LEFT);
+            }
             assertThat(verdict(alpha, victim).cause()).isEqualTo(Cause.GONE);
             assertThat(verdict(alpha, absent).cause()).isEqualTo(Cause.UNKNOWN_PLACE);
             assertThat(verdict(alpha, absent).text()).contains("--seed HOST:PORT");
