@@ -30,12 +30,13 @@ packet_classes="io.meshd.daemon.runtime.ReaderThreads* io.meshd.daemon.runtime.I
     io.meshd.netio.Segmenter io.meshd.netio.Coalescer org.bouncycastle.crypto.digests.Blake2sDigest"
 # Their methods that run once for a session, a socket or a thread, and those for the node's own messages. C2 takes them
 # after some dozen joins, and would need up to 12 MB. A pattern that ends in a star also matches the classes of lambdas.
+# The last two are for packets that a transfer has few of, so that C2 would take them at any time.
 rare_methods="*::lambda* *\$\$Lambda*::* *::new* *::close io.meshd.daemon.runtime.ReaderThreads::run
     io.meshd.daemon.runtime.ReaderThreads::startExtras io.meshd.daemon.runtime.ReaderThreads::readExtras
     io.meshd.daemon.runtime.InboundBatch::handshake io.meshd.daemon.runtime.InboundBatch::frames
     io.meshd.daemon.runtime.InboundBatch::stun io.meshd.node.PacketForwarder::admit io.meshd.node.PacketForwarder::stun
     io.meshd.tunnel.Keypairs::* io.meshd.netio.UdpSocket::configure io.meshd.netio.UdpSocket::owning
-    io.meshd.netio.OpenSsl*::function*"
+    io.meshd.netio.OpenSsl*::function* io.meshd.netio.Coalescer::writeSingle io.meshd.netio.Segmenter::emitWhole"
 # Methods of other classes that run for each packet, and that C2 does not always inline.
 packet_helpers="io.meshd.tunnel.Peer::note* io.meshd.tunnel.Activity::* io.meshd.protocol.Endpoint\$Direct::equals
     io.meshd.protocol.Endpoint\$Direct::hashCode io.meshd.daemon.runtime.StickySources::heard
