@@ -193,15 +193,22 @@ final class NetworkWatch implements Part {
                 || (event instanceof NetworkEvent.RouteRemoved(var last) && isDefaultRoute(last))) {
             listener.moved();
         }
+        if (schedule.alert(System.nanoTime())) {
+            wake();
+        }
         if ((event instanceof NetworkEvent.RouteChanged(var route) && route.isOwn())
                 || (schedule.isCostly() && isOfOthers(event))) {
             return;
         }
         listener.routesChanged();
         if (!(event instanceof NetworkEvent.RuleAdded) && schedule.changed(System.nanoTime())) {
-            // Wakes the acting thread, which then waits until the next check is due.
-            queue.add(() -> {});
+            wake();
         }
+    }
+
+    /** Wakes the acting thread, which then waits until the next check is due. */
+    private void wake() {
+        queue.add(() -> {});
     }
 
     /**
@@ -228,7 +235,7 @@ final class NetworkWatch implements Part {
             } catch (InterruptedException _) {
                 return;
             } catch (RuntimeException | Error e) {
-                // The next check, some seconds later at most, covers everything again.
+                // The next check covers everything again.
                 faults.caught("changes of the host's network were handled", e);
             }
         }
@@ -255,6 +262,10 @@ final class NetworkWatch implements Part {
         try {
             lookAtAll();
         } finally {
+            if (keeper.hasExitNode()) {
+                // Each check also restores rules of nftables and settings of the resolver, whose loss is not reported.
+                boolean _ = schedule.alert(System.nanoTime());
+            }
             schedule.ended(System.nanoTime());
         }
     }

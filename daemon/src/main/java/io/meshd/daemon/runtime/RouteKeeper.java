@@ -562,6 +562,11 @@ final class RouteKeeper implements Part {
         }
     }
 
+    /** Whether packets for the internet go through an exit node, or would if it were available. */
+    boolean hasExitNode() {
+        return exits.isUsed();
+    }
+
     /** Own addresses without those that the host refuses, because it has no IPv6. Any thread. */
     List<Overlay> accepted(List<Overlay> own) {
         return own.stream().filter(overlay -> !refused.contains(overlay)).toList();

@@ -31,6 +31,28 @@ class PollScheduleTest {
         assertThat(schedule.isCostly()).isFalse();
     }
 
+    @Test
+    void looksEveryThirtySecondsAfterAMinuteWithoutEvents() {
+        look(50_000, 4);
+        assertThat(untilNextMillis(50_004)).isEqualTo(10_000);
+        look(60_004, 4);
+        assertThat(untilNextMillis(60_008)).isEqualTo(30_000);
+
+        assertThat(schedule.changed(70_000 * MILLI)).isTrue();
+        look(70_050, 4);
+        assertThat(untilNextMillis(70_054)).isEqualTo(10_000);
+    }
+
+    /** Another VPN adds a rule, for example. */
+    @Test
+    void eventThatNeedsNoLookAtOnceGetsOneWithinTenSeconds() {
+        look(60_000, 4);
+
+        assertThat(schedule.alert(62_004 * MILLI)).as("wakes the thread").isTrue();
+        assertThat(schedule.alert(62_005 * MILLI)).isFalse();
+        assertThat(untilNextMillis(62_004)).isEqualTo(8_000);
+    }
+
     /** With a million routes, one check takes about a second. */
     @Test
     void looksSeldomWhereALookTakesLong() {
