@@ -9,6 +9,7 @@ import io.meshd.protocol.Outbox;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -71,6 +72,8 @@ public final class Seeds {
     private boolean guessed;
     /** The next deadline; null if it has to be computed again. */
     private @Nullable Long nextNanos;
+    /** The same for {@link #unresolved}, which an idle daemon asks for each second. */
+    private @Nullable SortedSet<String> unresolved;
 
     private static final class Domain {
         private List<Seed> seeds = List.of();
@@ -110,7 +113,7 @@ public final class Seeds {
 
     /** Replaces all seeds of one source. Seeds that were there before keep their history. */
     public void replace(long nowNanos, SeedSource source, List<Seed> seeds) {
-        nextNanos = null;
+        changed();
         List<SeedEntry> before = entries.getOrDefault(source, List.of());
         List<SeedEntry> after = new ArrayList<>();
         for (Seed seed : new LinkedHashSet<>(seeds)) {
@@ -124,7 +127,7 @@ public final class Seeds {
 
     /** Replaces the domains whose TXT records contain seeds. */
     public void domains(long nowNanos, SortedSet<String> names) {
-        nextNanos = null;
+        changed();
         domains.keySet().retainAll(names);
         names.stream().limit(SEEDS_MAX).forEach(name -> domains.computeIfAbsent(name, _ -> new Domain(nowNanos)));
         replaceTxt(nowNanos);
@@ -132,7 +135,7 @@ public final class Seeds {
 
     /** Replaces the trusted keys. */
     public void trust(long nowNanos, SortedSet<PublicKey> keys) {
-        nextNanos = null;
+        changed();
         trusted = new TreeSet<>(keys);
         sessions.keySet().retainAll(trusted);
         for (SeedEntry entry : all()) {
@@ -150,7 +153,7 @@ public final class Seeds {
 
     /** A session with {@code peer} has begun at {@code via}. */
     public void sessionUp(long nowNanos, PublicKey peer, Endpoint via) {
-        nextNanos = null;
+        changed();
         sessions.put(peer, via);
         for (SeedEntry entry : all()) {
             boolean there = via instanceof Endpoint.Direct direct && entry.addresses().contains(direct.address());
@@ -171,7 +174,7 @@ public final class Seeds {
 
     /** The last session with this peer has ended. Its seeds are tried now instead of at their next deadline. */
     public void sessionDown(long nowNanos, PublicKey peer) {
-        nextNanos = null;
+        changed();
         if (sessions.remove(peer) != null) {
             for (SeedEntry entry : all()) {
                 if (Objects.equals(peer, entry.peer())) {
@@ -191,7 +194,7 @@ public final class Seeds {
 
     /** Tries all seeds again now, because peers that did not answer may do so. */
     public void retryNow(long nowNanos) {
-        nextNanos = null;
+        changed();
         for (SeedEntry entry : all()) {
             entry.failures = 0;
             entry.nextNanos = Deadlines.earlier(entry.nextNanos,
@@ -206,14 +209,23 @@ public final class Seeds {
 
     /** Host names that wait for {@link #resolved} or {@link #resolutionFailed}. */
     public SortedSet<String> unresolved() {
-        SortedSet<String> names = new TreeSet<>();
-        all().stream().filter(entry -> entry.unresolved).forEach(entry -> names.add(entry.seed.at().host()));
-        return names;
+        if (unresolved == null) {
+            SortedSet<String> names = new TreeSet<>();
+            all().stream().filter(entry -> entry.unresolved).forEach(entry -> names.add(entry.seed.at().host()));
+            unresolved = Collections.unmodifiableSortedSet(names);
+        }
+        return unresolved;
+    }
+
+    /** Must be called by each method that changes an entry. */
+    private void changed() {
+        nextNanos = null;
+        unresolved = null;
     }
 
     /** A host name has these addresses. */
     public void resolved(long nowNanos, String host, List<InetAddress> addresses) {
-        nextNanos = null;
+        changed();
         if (addresses.isEmpty()) {
             resolutionFailed(nowNanos, host, "no address");
             return;
@@ -230,7 +242,7 @@ public final class Seeds {
 
     /** A host name could not be looked up; earlier addresses remain in use. */
     public void resolutionFailed(long nowNanos, String host, String error) {
-        nextNanos = null;
+        changed();
         for (SeedEntry entry : withHost(host)) {
             entry.unresolved = false;
             failed(entry, nowNanos, error);
@@ -254,7 +266,7 @@ public final class Seeds {
 
     /** A domain has these TXT records; those without a seed are ignored. */
     public void domainResolved(long nowNanos, String name, List<String> records) {
-        nextNanos = null;
+        changed();
         Domain domain = domains.get(name);
         if (domain == null) {
             return;
@@ -273,7 +285,7 @@ public final class Seeds {
 
     /** The TXT records of a domain could not be looked up; earlier ones remain in use. */
     public void domainFailed(long nowNanos, String name, String error) {
-        nextNanos = null;
+        changed();
         Domain domain = domains.get(name);
         if (domain != null) {
             answered(domain, nowNanos, error);
@@ -300,7 +312,7 @@ public final class Seeds {
         if (!Deadlines.isDue(nextDeadlineNanos(), nowNanos)) {
             return;
         }
-        nextNanos = null;
+        changed();
         for (Domain domain : domains.values()) {
             if (Deadlines.isDue(domain.nextNanos, nowNanos)) {
                 domain.wanted = true;
