@@ -43,6 +43,18 @@ class CookieTest {
     }
 
     @Test
+    void forgetsAnEndpointOnlyOnceItsCookieWouldHaveExpired() {
+        Endpoint other = TunnelSimulation.endpoint("192.0.2.3", 51820);
+        CookieReply inTime = challenge(stamped(0), from);
+        cookieGenerator.writeMacs(114 * SECONDS, new byte[148], other);
+        assertThat(cookieGenerator.accept(114 * SECONDS, inTime, to)).isTrue();
+
+        CookieReply late = challenge(stamped(120 * SECONDS), from);
+        cookieGenerator.writeMacs(235 * SECONDS, new byte[148], other);
+        assertThat(cookieGenerator.accept(235 * SECONDS, late, to)).isFalse();
+    }
+
+    @Test
     void provesTheKnowledgeOfTheKeyByTheFirstMac() {
         byte[] message = stamped(0);
 
