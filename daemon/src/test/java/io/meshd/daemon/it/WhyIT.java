@@ -101,6 +101,9 @@ class WhyIT {
         assertThat(await(FORMATION, () -> delta.pings(overlay))).as("by relay").isTrue();
 
         awaitCause(delta, zeta, overlay, "no_answer");
+        // The cause is the same while the NAT of the peer is still unknown, but the advice is not.
+        boolean _ = await(INSIGHT, () -> delta.pings(overlay)
+                && delta.meshd("why", "zeta").orThrow().out().contains("blocked"));
 
         String text = delta.meshd("why", "zeta").orThrow().out();
         assertThat(text).contains("zeta is reached by the relay relay", "No answer",
