@@ -33,13 +33,16 @@ final class JoinCommand implements Command {
     /** Enough for a token in UTF-16 with the line breaks of a mail. */
     private static final int FILE_MAX_BYTES = 4 * InvitationToken.LENGTH_MAX;
     /**
-     * Time limit for the whole command, unless both hosts are behind NATs and {@link MeetingCommands} connects them.
+     * Time limit for the whole command, unless both hosts are behind NATs and {@link MeetingCommands} connects them, or
+     * the daemon starts slowly.
      */
     private static final Duration TIME_MAX = Duration.ofSeconds(20);
     /**
      * The part of {@link #TIME_MAX} for contacting the inviter. The rest is for the daemon to start and get an answer.
      */
     private static final Duration CONTACT_MAX = Duration.ofSeconds(12);
+    /** The least time for the inviter's answer after the daemon has started. */
+    private static final Duration ANSWER_MIN = Duration.ofSeconds(6);
 
     private final NodeRunner runner;
 
@@ -107,6 +110,7 @@ final class JoinCommand implements Command {
                 joining.writeGrants(welcome);
                 JoinedDaemon daemon = new JoinedDaemon(invocation);
                 String started = daemon.bringUp();
+                endNanos += Math.max(0, System.nanoTime() + ANSWER_MIN.toNanos() - endNanos);
                 if (meeting != null) {
                     new MeetingCommands(invocation).answer(joining, token, question, meeting);
                     endNanos = System.nanoTime() + MeetingCommands.TIME_MAX.toNanos();

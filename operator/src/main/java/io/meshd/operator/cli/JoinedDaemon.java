@@ -3,7 +3,6 @@ package io.meshd.operator.cli;
 import io.meshd.config.ConfigException;
 import io.meshd.config.files.PidFile;
 import io.meshd.identity.PublicKey;
-import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.NotRunningException;
@@ -11,6 +10,7 @@ import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.ReloadReport;
 import io.meshd.operator.control.StatusReport;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -21,6 +21,8 @@ final class JoinedDaemon {
     private static final long LOOK_MILLIS = 50;
     /** Only units of another type than notify are started before the daemon is ready. */
     private static final Duration READY_MAX = Duration.ofSeconds(60);
+    /** On an overloaded host, the first answers of a new daemon take longer than a request may. */
+    private static final int SLOW_REQUESTS_MAX = 4;
 
     private final Invocation invocation;
     private final Supervisor supervisor;
@@ -126,7 +128,8 @@ final class JoinedDaemon {
 
     private boolean isListening() throws CommandException, ControlException, IOException {
         try {
-            return !invocation.daemon().report("status").isEmpty();
+            StatusReport _ = ask(ControlRequest.Simple.STATUS, StatusReport.class, done);
+            return true;
         } catch (NotRunningException _) {
             return false;
         }
@@ -140,19 +143,36 @@ final class JoinedDaemon {
      */
     List<String> awaitAnswer(PublicKey peer, String name, String done, long endNanos)
             throws CommandException, ControlException, IOException, InterruptedException {
-        ControlClient daemon = invocation.daemon();
-        while (!isThere(daemon, peer)) {
+        while (!isThere(peer, done)) {
             if (System.nanoTime() - endNanos > 0) {
                 throw CommandException.failed(done + ", but " + name
                         + " has not answered yet: see `meshd why " + name + "` and `meshd doctor`");
             }
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
         }
-        return daemon.ask(ControlRequest.Simple.STATUS, StatusReport.class).node().addresses();
+        return ask(ControlRequest.Simple.STATUS, StatusReport.class, done).node().addresses();
     }
 
-    private static boolean isThere(ControlClient daemon, PublicKey inviter) throws ControlException, IOException {
-        return daemon.ask(ControlRequest.Simple.PEERS, PeersReport.class).peers().stream()
+    private boolean isThere(PublicKey inviter, String done) throws CommandException, ControlException, IOException {
+        return ask(ControlRequest.Simple.PEERS, PeersReport.class, done).peers().stream()
                 .anyMatch(peer -> inviter.peerId().equals(peer.peerId()) && peer.lastHandshake() != null);
+    }
+
+    /** Asks the daemon, and repeats a request that took too long. */
+    private <T> T ask(ControlRequest request, Class<T> type, String done)
+            throws CommandException, ControlException, IOException {
+        for (int i = 0; i < SLOW_REQUESTS_MAX; i++) {
+            try {
+                return invocation.daemon().ask(request, type);
+            } catch (SocketTimeoutException _) {
+                // The daemon was even too slow to say so.
+            } catch (ControlException e) {
+                if (e.code() != ControlException.Code.TIMEOUT) {
+                    throw e;
+                }
+            }
+        }
+        throw CommandException.failed(
+                done + ", but the daemon does not answer: see the load of this host, and later `meshd status`");
     }
 }

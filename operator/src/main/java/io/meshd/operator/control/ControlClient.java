@@ -8,6 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -146,10 +147,14 @@ public final class ControlClient {
             while (channel.read(buffer.clear()) >= 0) {
                 answer.write(buffer.array(), 0, buffer.position());
                 long leftMs = Duration.ofNanos(deadlineNanos - System.nanoTime()).toMillis();
-                if (leftMs <= 0 || answer.size() > ANSWER_MAX_BYTES) {
-                    throw new IOException("the daemon does not answer: see its log");
+                if (answer.size() > ANSWER_MAX_BYTES) {
+                    throw new IOException("the answer of the daemon does not end: see its log");
                 }
+                // What has arrived counts even after the time limit: on a busy host, this process may be the late one.
                 if (buffer.position() == 0) {
+                    if (leftMs <= 0) {
+                        throw new SocketTimeoutException("the daemon does not answer: see its log");
+                    }
                     selector.select(leftMs);
                     selector.selectedKeys().clear();
                 }

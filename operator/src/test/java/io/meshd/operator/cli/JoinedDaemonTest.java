@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.config.files.Home;
+import io.meshd.identity.Identity;
+import io.meshd.identity.PublicKey;
 import io.meshd.operator.control.ReloadReport;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests how `join` restarts a daemon that cannot apply the new configuration while it runs. */
+/** Tests how `join` restarts a daemon that cannot apply the new configuration while it runs, and waits for it. */
 final class JoinedDaemonTest {
     private final Invocation invocation;
     @AutoClose
@@ -86,6 +89,28 @@ final class JoinedDaemonTest {
 
     private String bringUp() throws Exception {
         return new JoinedDaemon(invocation, supervisor).bringUp();
+    }
+
+    private List<String> awaitAnswer() throws Exception {
+        PublicKey inviter = Identity.generate(new SecureRandom()).publicKey();
+        daemon.node.willKnow("alpha", inviter.peerId());
+        return new JoinedDaemon(invocation, supervisor).awaitAnswer(inviter, "alpha", "this host has joined",
+                System.nanoTime());
+    }
+
+    @Test
+    void aDaemonOnAnOverloadedHostIsAskedAgain() throws Exception {
+        daemon.node.willBeLate(3);
+
+        assertThat(awaitAnswer()).containsExactly("10.42.0.1/24");
+    }
+
+    @Test
+    void aDaemonThatNeverAnswersInTimeDoesNotHideThatTheHostHasJoined() {
+        daemon.node.willBeLate(Integer.MAX_VALUE);
+
+        assertThatThrownBy(this::awaitAnswer).isInstanceOf(CommandException.class)
+                .hasMessageStartingWith("this host has joined, but the daemon does not answer");
     }
 
     @Test

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Imitates a node that returns fixed values, for tests of everything that uses {@link NodeControl}. */
@@ -31,6 +32,7 @@ public final class FakeNode implements NodeControl {
 
     private final BlockingQueue<String> asked = new LinkedBlockingQueue<>();
     private final CountDownLatch interrupted = new CountDownLatch(1);
+    private final AtomicInteger late = new AtomicInteger();
     private volatile ReloadReport reload = ReloadReport.ofKeys(true,
             List.of(new ReloadReport.Change("log.level", "info", "debug", false, null)), List.of());
     private volatile @Nullable ControlException failure;
@@ -92,6 +94,11 @@ public final class FakeNode implements NodeControl {
     /** Makes every request fail with this error. */
     public void willFail(ControlException with) {
         failure = with;
+    }
+
+    /** Makes the next requests fail as they do if the node lacks processor time. */
+    public void willBeLate(int requests) {
+        late.set(requests);
     }
 
     /** Makes every request fail with an unexpected exception. */
@@ -377,6 +384,9 @@ public final class FakeNode implements NodeControl {
 
     private void note(String request) throws ControlException {
         asked.add(request);
+        if (late.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+            throw new ControlException(ControlException.Code.TIMEOUT, "the node did not answer in time: try again");
+        }
         ControlException wanted = failure;
         if (wanted != null) {
             throw wanted;
