@@ -8,6 +8,7 @@ import io.meshd.protocol.Outbox;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,7 +31,10 @@ public final class PortChecks {
     public static final int ID_BYTES = 12;
 
     private static final long SECOND_NANOS = 1_000_000_000L;
-    /** Maximum time for a knock: it passes two paths, and the peer needs this node's record first. */
+    /**
+     * Time for a knock before the next peer is asked: it passes two paths, and the peer needs this node's record first. A
+     * later one, from a busy peer, still counts.
+     */
     private static final long ANSWER_TIMEOUT_NANOS = 3 * SECOND_NANOS;
     /** Time until a confirmed mapping is tested again, which costs one datagram. */
     private static final long RETEST_NANOS = 1_800 * SECOND_NANOS;
@@ -71,8 +75,10 @@ public final class PortChecks {
     private static final class Check {
         /** The peers that were asked in this test. After a failure, they are not asked again before the pause ends. */
         private final Set<PublicKey> asked = new LinkedHashSet<>();
-        /** The id of the knock that is expected now, or empty. */
-        private Bytes id = Bytes.EMPTY;
+        /** The ids of their knocks. */
+        private final Set<Bytes> ids = new HashSet<>();
+        /** Whether the peer that was asked last still has time. */
+        private boolean isWaiting;
         private boolean confirmed;
         /** The end of the pause after the last test, or {@link Deadlines#NEVER}. */
         private long pauseEndNanos = Deadlines.NEVER;
@@ -102,7 +108,7 @@ public final class PortChecks {
      */
     public void helperAppeared(long nowNanos) {
         for (Check check : checks.values()) {
-            if (!check.confirmed && check.id.equals(Bytes.EMPTY) && check.asked.size() < KNOCKS_MAX) {
+            if (!check.confirmed && !check.isWaiting && check.asked.size() < KNOCKS_MAX) {
                 check.nextNanos = Deadlines.earlier(check.nextNanos, nowNanos + FIRST_NANOS);
             }
         }
@@ -124,15 +130,16 @@ public final class PortChecks {
         if (Deadlines.isDue(check.pauseEndNanos, nowNanos)) {
             check.pauseEndNanos = Deadlines.NEVER;
             check.asked.clear();
+            check.ids.clear();
         }
         // A private address cannot be reached from outside, so no peer can test it.
         PublicKey helper = !port.isPublic() || check.asked.size() >= KNOCKS_MAX
                 ? null
                 : helpers.of(port).stream().filter(peer -> !check.asked.contains(peer)).findFirst().orElse(null);
         if (helper == null) {
-            boolean inVain = !check.id.equals(Bytes.EMPTY);
+            boolean inVain = check.isWaiting;
             check.confirmed &= !inVain;
-            check.id = Bytes.EMPTY;
+            check.isWaiting = false;
             if (inVain || check.pauseEndNanos == Deadlines.NEVER) {
                 check.pauseEndNanos = nowNanos + PAUSE_NANOS;
             }
@@ -140,11 +147,13 @@ public final class PortChecks {
             return !inVain;
         }
         check.asked.add(helper);
-        byte[] id = new byte[ID_BYTES];
-        random.nextBytes(id);
-        check.id = Bytes.copyOf(id);
+        byte[] bytes = new byte[ID_BYTES];
+        random.nextBytes(bytes);
+        Bytes id = Bytes.copyOf(bytes);
+        check.ids.add(id);
+        check.isWaiting = true;
         check.nextNanos = nowNanos + ANSWER_TIMEOUT_NANOS;
-        out.send(helper, new Frame.Knock(check.id, port.external()));
+        out.send(helper, new Frame.Knock(id, port.external()));
         return true;
     }
 
@@ -156,10 +165,11 @@ public final class PortChecks {
         }
         for (Map.Entry<MappedPort, Check> entry : checks.entrySet()) {
             Check check = entry.getValue();
-            if (check.id.equals(id)) {
+            if (check.ids.contains(id)) {
                 check.confirmed = true;
-                check.id = Bytes.EMPTY;
+                check.isWaiting = false;
                 check.asked.clear();
+                check.ids.clear();
                 check.nextNanos = nowNanos + RETEST_NANOS;
                 listener.found(entry.getKey(), true);
                 return true;

@@ -124,9 +124,34 @@ final class PortChecksTest {
         request[1] = 1;
         assertThat(arrives(request)).isFalse();
         pass(3 * SECONDS);
-        assertThat(arrives(PortChecks.knock(id))).as("an id of an earlier knock").isFalse();
         assertThat(arrives(PortChecks.knock(asked.knocks.get(1).id()))).isTrue();
         assertThat(arrives(PortChecks.knock(asked.knocks.get(1).id()))).as("once").isFalse();
+        assertThat(arrives(PortChecks.knock(id))).as("an id of a test that has ended").isFalse();
+    }
+
+    @Test
+    void lateKnockOfABusyPeerEndsTheDoubt() {
+        helpers = List.of(key(1));
+        checks.mapped(now, List.of(port("11.22.33.1", 1)));
+        pass(8 * SECONDS);
+
+        assertThat(arrives(PortChecks.knock(asked.knocks.getFirst().id()))).isTrue();
+
+        pass(600 * SECONDS);
+        assertThat(verdicts).containsExactly("false", "true");
+        assertThat(checks.ports().values()).containsExactly(true);
+    }
+
+    @Test
+    void knockForAnEarlierTestOrMappingConfirmsNothing() {
+        helpers = List.of(key(1));
+        checks.mapped(now, List.of(port("11.22.33.1", 1)));
+        pass(95 * SECONDS);
+        assertThat(asked.knocks).hasSize(2);
+        assertThat(arrives(PortChecks.knock(asked.knocks.getFirst().id()))).isFalse();
+
+        checks.mapped(now, List.of(port("11.22.33.1", 2)));
+        assertThat(arrives(PortChecks.knock(asked.knocks.getLast().id()))).isFalse();
     }
 
     @Test
