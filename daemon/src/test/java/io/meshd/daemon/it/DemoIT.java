@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,15 @@ class DemoIT {
 
     @TempDir
     private Path scratch = Path.of("");
+
+    /** A demo that was kept outlives a test that fails before it has run the command for the removal. */
+    @AfterEach
+    void removeWhatWasKept() {
+        Matcher removal = REMOVAL.matcher(read(scratch.resolve("out")));
+        if (removal.find()) {
+            SystemCommands.Result _ = SystemCommands.run(List.of("sh", "-c", removal.group()));
+        }
+    }
 
     private static Process start(Path out, String... options) throws IOException {
         List<String> words = new ArrayList<>(List.of("env", "--default-signal=INT", LAUNCHER.toString(), "demo"));
