@@ -189,6 +189,15 @@ public final class Invitations {
                 .toList();
     }
 
+    /** How long each invitation has until it expires, by its guest: the open ones first, then the latest others. */
+    public Map<PublicKey, Duration> unexpired(Instant now) {
+        Map<PublicKey, Duration> left = new LinkedHashMap<>();
+        all().reversed().stream().filter(one -> now.isBefore(one.expires()))
+                .sorted(Comparator.comparing(one -> !one.isOpen(now)))
+                .forEach(one -> left.put(one.guest(), Duration.between(now, one.expires())));
+        return left;
+    }
+
     /** The invitation with this guest key, or null. */
     public @Nullable Invited of(PublicKey guest) {
         return all.get(guest);

@@ -20,6 +20,7 @@ final class FrameDispatcher {
     private final Tunnel tunnel;
     private final Neighbours neighbours;
     private final Guests guests;
+    private final Contacts contacts;
     private final FrameTransport frameTransport;
     private final PeerDiscovery discovery;
     private final RecordExchange records;
@@ -36,10 +37,11 @@ final class FrameDispatcher {
     FrameDispatcher(Tunnel tunnel, Neighbours neighbours, Guests guests, FrameTransport frameTransport,
             PeerDiscovery discovery, RecordExchange records, NatTraversal traversal, Relaying relaying,
             Introductions introductions, DecisionExchange decisions, KeyRenewals renewals, SlowPath slowPath,
-            InputFaults faults, NodeEnvironment environment, Counters counters) {
+            InputFaults faults, NodeEnvironment environment, Counters counters, Contacts contacts) {
         this.tunnel = tunnel;
         this.neighbours = neighbours;
         this.guests = guests;
+        this.contacts = contacts;
         this.frameTransport = frameTransport;
         this.discovery = discovery;
         this.records = records;
@@ -88,6 +90,7 @@ final class FrameDispatcher {
             case Frame.Hello(NodeRecord record, _) when neighbour.isOfFormerRun(record) -> {}
             case Frame.Hello(NodeRecord record, long digest) -> {
                 records.handleHello(nowNanos, neighbour, record, outbox);
+                contacts.handleHello(nowNanos, key, outbox);
                 introductions.handleHello(nowNanos, key, record);
                 decisions.handleHello(nowNanos, key, record, digest, outbox);
                 renewals.handleHello(nowNanos, key, record, outbox);
@@ -131,6 +134,7 @@ final class FrameDispatcher {
             }
             case Frame.HybridOffer offer -> countUnless(tunnel.handle(nowNanos, neighbour.tunnel, offer, outbox));
             case Frame.HybridAnswer answer -> countUnless(tunnel.handle(nowNanos, neighbour.tunnel, answer, outbox));
+            case Frame.ForContacts forContacts -> contacts.handle(nowNanos, neighbour, key, forContacts, outbox);
             // Only guests send or receive these; trusted peers do not need them.
             case Frame.Join _,Frame.Welcome _,Frame.JoinRefused _ -> counters.dropped(DropReason.UNAUTHORIZED_PEER);
             case Frame.Unknown _ -> counters.dropped(DropReason.UNKNOWN_FRAME);

@@ -42,6 +42,7 @@ final class Guests implements UnknownInitiators {
     private final Counters counters;
     private final NodeEnvironment environment;
     private final Newcomers newcomers;
+    private final GuestForwarder forwarder;
     private final Map<TunnelKey, PublicKey> invited = new LinkedHashMap<>();
     private final UntrustedPeers<Guest> untrustedPeers;
 
@@ -64,6 +65,7 @@ final class Guests implements UnknownInitiators {
         this.counters = counters;
         this.environment = environment;
         this.newcomers = new Newcomers(tunnel, frameTransport, own, counters, environment, random);
+        this.forwarder = new GuestForwarder(tunnel, frameTransport, counters, random);
         this.untrustedPeers = new UntrustedPeers<>(tunnel, random, "a guest", GUESTS_MAX, STAY_NANOS);
         tunnel.strangers(this);
     }
@@ -73,6 +75,11 @@ final class Guests implements UnknownInitiators {
         invited.clear();
         guests.forEach(guest -> invited.put(guest.tunnelKey(), guest));
         untrustedPeers.forget(key -> !invited.containsKey(key));
+    }
+
+    /** Returns the part that admits the guests of peers. */
+    GuestForwarder forwarder() {
+        return forwarder;
     }
 
     /** Sets whether the node is open, which lets unknown nodes prove their identity. */
@@ -92,14 +99,15 @@ final class Guests implements UnknownInitiators {
 
     @Override
     public boolean mayEnter(TunnelKey key) {
-        return invited.containsKey(key) || newcomers.mayEnter(key);
+        return invited.containsKey(key) || newcomers.mayEnter(key) || forwarder.isExpected(key);
     }
 
     @Override
     public boolean admit(long nowNanos, TunnelKey key) {
         PublicKey guest = invited.get(key);
         if (guest == null) {
-            return newcomers.admit(nowNanos, key);
+            // On an open node, a peer must not keep a newcomer out by calling it a guest.
+            return newcomers.mayEnter(key) ? newcomers.admit(nowNanos, key) : forwarder.admit(nowNanos, key);
         }
         if (untrustedPeers.isFull(nowNanos)) {
             return false;
@@ -112,7 +120,9 @@ final class Guests implements UnknownInitiators {
     void handle(long nowNanos, Peer from, Endpoint via, byte[] packet, Outbox outbox) {
         UntrustedPeers.UntrustedPeer<Guest> visitor = untrustedPeers.of(from);
         if (visitor == null) {
-            newcomers.handle(nowNanos, from, via, packet);
+            if (!forwarder.handle(nowNanos, from, via, packet, outbox)) {
+                newcomers.handle(nowNanos, from, via, packet);
+            }
             return;
         }
         Guest guest = visitor.state();
@@ -130,13 +140,21 @@ final class Guests implements UnknownInitiators {
     }
 
     private void handleJoin(long nowNanos, Guest guest, Frame.Join join, Outbox outbox) {
-        if (isGuest(join.newcomer()) || KeyCheck.weakness(join.newcomer()) != null
-                || !JoinStatement.verify(join, guest.key, own.current().node())) {
-            counters.claimsNotTrusted.increment();
-            answer(nowNanos, guest.key, new Frame.JoinRefused(JoinRefusal.ALTERED, ""), outbox);
-        } else {
+        if (isSound(guest.key, join)) {
             environment.joining(guest.key, join);
+        } else {
+            answer(nowNanos, guest.key, new Frame.JoinRefused(JoinRefusal.ALTERED, ""), outbox);
         }
+    }
+
+    /** Returns whether a newcomer that may be admitted has signed this request, and counts it if not. */
+    boolean isSound(PublicKey guest, Frame.Join join) {
+        if (isGuest(join.newcomer()) || KeyCheck.weakness(join.newcomer()) != null
+                || !JoinStatement.verify(join, guest, own.current().node())) {
+            counters.claimsNotTrusted.increment();
+            return false;
+        }
+        return true;
     }
 
     /**
@@ -154,12 +172,14 @@ final class Guests implements UnknownInitiators {
     @Nullable
     Peer adopt(TunnelKey key) {
         untrustedPeers.forget(key);
+        forwarder.forget(key);
         return newcomers.adopt(key);
     }
 
     /** Forgets a guest or newcomer and its session. */
     void forget(TunnelKey key) {
         untrustedPeers.forget(key);
+        forwarder.forget(key);
         newcomers.forget(key);
     }
 
@@ -173,10 +193,12 @@ final class Guests implements UnknownInitiators {
 
     void handleTimeout(long nowNanos) {
         newcomers.handleTimeout(nowNanos);
+        forwarder.handleTimeout(nowNanos);
         untrustedPeers.handleTimeout(nowNanos);
     }
 
     long nextDeadlineNanos() {
-        return Deadlines.earlier(untrustedPeers.nextDeadlineNanos(), newcomers.nextDeadlineNanos());
+        return Deadlines.earliest(untrustedPeers.nextDeadlineNanos(), newcomers.nextDeadlineNanos(),
+                forwarder.nextDeadlineNanos());
     }
 }

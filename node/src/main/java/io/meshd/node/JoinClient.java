@@ -2,6 +2,7 @@ package io.meshd.node;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelPrivateKey;
+import io.meshd.protocol.ContactCodec;
 import io.meshd.protocol.DatagramKind;
 import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
@@ -33,8 +34,7 @@ public final class JoinClient {
     /** A question or its answer may be lost. The inviter answers the same key again. */
     private static final long ASK_AGAIN_NANOS = 500_000_000L;
 
-    private final PublicKey inviter;
-    private final Frame.Join question;
+    private final Frame question;
     private final Tunnel tunnel;
     private final Peer peer;
     private final Neighbour frameState;
@@ -53,17 +53,18 @@ public final class JoinClient {
     /**
      * Creates a client, which sends nothing until {@link #tryAt}.
      *
+     * @param called               the inviter, or one of its contacts
      * @param question             the request of the newcomer
      * @param wallClockOffsetNanos what to add to {@code nowNanos} for nanoseconds since 1970
      */
-    public JoinClient(InvitationToken token, Frame.Join question, long nowNanos, long wallClockOffsetNanos,
-            RandomGenerator random) {
-        this.inviter = token.invitation().inviter();
-        this.question = question;
+    public JoinClient(InvitationToken token, PublicKey called, Frame.Join question, long nowNanos,
+            long wallClockOffsetNanos, RandomGenerator random) {
+        PublicKey inviter = token.invitation().inviter();
+        this.question = called.equals(inviter) ? question : ContactCodec.request(token.guest(), inviter, question);
         TunnelPrivateKey key = token.guest().tunnelPrivateKey();
         this.tunnel = new Tunnel(key, random, Tai64n.NONE, wallClockOffsetNanos);
         key.destroy();
-        this.peer = tunnel.add(nowNanos, PeerSettings.meshd(inviter.tunnelKey()));
+        this.peer = tunnel.add(nowNanos, PeerSettings.meshd(called.tunnelKey()));
         PeerGrant nothing = new PeerGrant("the inviter", null, peer.key(), List.of(), false, null, null, 0);
         this.frameState = new Neighbour(nothing, peer, null, random.nextInt());
         this.path = tunnel.newDataPath();
@@ -100,13 +101,22 @@ public final class JoinClient {
         if (length <= 0 || !FrameCodec.isFrames(inner[0])) {
             return;
         }
-        for (Frame frame : frameTransport.read(nowNanos, frameState, Arrays.copyOf(inner, length), _ -> {})) {
+        for (Frame received : frameTransport.read(nowNanos, frameState, Arrays.copyOf(inner, length), _ -> {})) {
+            Frame frame = ofInviter(received);
             if (answer == null && (frame instanceof Frame.Welcome || frame instanceof Frame.JoinRefused)) {
                 answer = frame;
                 answeredFrom = from;
                 askNanos = Deadlines.NEVER;
             }
         }
+    }
+
+    /** Returns what the inviter says by this frame. A contact's own word does not count. */
+    private @Nullable Frame ofInviter(Frame frame) {
+        if (question instanceof Frame.ForwardedJoin request) {
+            return frame instanceof Frame.ForwardedAnswer forwarded ? ContactCodec.open(forwarded, request) : null;
+        }
+        return frame;
     }
 
     /** Does everything whose deadline has passed. */

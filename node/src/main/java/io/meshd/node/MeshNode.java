@@ -13,6 +13,7 @@ import io.meshd.nat.Paths;
 import io.meshd.nat.mapping.MappedPort;
 import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.Capability;
+import io.meshd.protocol.Contact;
 import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.DecisionStore;
 import io.meshd.protocol.DropReason;
@@ -28,8 +29,10 @@ import io.meshd.tunnel.Tai64n;
 import io.meshd.tunnel.Tunnel;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.random.RandomGenerator;
@@ -53,6 +56,7 @@ public final class MeshNode {
     private final OwnRecord own;
     private final Tunnel tunnel;
     private final Guests guests;
+    private final Contacts contacts;
     private final Neighbours neighbours;
     private final PeerDiscovery discovery;
     private final Sessions sessions;
@@ -103,6 +107,7 @@ public final class MeshNode {
         this.guests = new Guests(tunnel, frameTransport, own, counters, environment, random);
         this.neighbours = new Neighbours(tunnel, paths, random, plan.settings().mtu(), guests);
         neighbours.grant(now, plan.grants(), outbox);
+        this.contacts = new Contacts(identity, neighbours, guests, environment, counters);
         this.discovery = new PeerDiscovery(now, identity, own.current(), neighbours.keys(), origin.knownPeers(),
                 random);
         this.sessions = new Sessions(tunnel, neighbours, frameTransport, discovery, counters);
@@ -123,7 +128,7 @@ public final class MeshNode {
                 random);
         this.faults = new InputFaults(tunnel, environment, outbox, this::perform);
         this.frames = new FrameDispatcher(tunnel, neighbours, guests, frameTransport, discovery, records, traversal,
-                relaying, introductions, decisions, renewals, slowPath, faults, environment, counters);
+                relaying, introductions, decisions, renewals, slowPath, faults, environment, counters, contacts);
         this.events = new EventDispatcher(neighbours, sessions, records, routes, traversal, counters);
         this.inspection = new NodeInspection(faults, paths, discovery, guests, traversal, neighbours,
                 new PathDiagnosis(own, neighbours, traversal.reachability().endpoints(), traversal.signalling(),
@@ -327,6 +332,7 @@ public final class MeshNode {
             }
         }
         guests.takeAdopted().forEach(newcomer -> events.newcomerTrusted(now, newcomer, outbox));
+        guests.forwarder().trust(neighbours.keys());
         faults.trust(neighbours);
     }
 
@@ -337,9 +343,22 @@ public final class MeshNode {
         act(nowNanos, () -> guests.invite(invited));
     }
 
-    /** Sends a guest the answer to its request. */
-    public void answer(long nowNanos, PublicKey guest, Frame answer) {
-        act(nowNanos, () -> guests.answer(now, guest, answer, outbox));
+    /** Sets the guests that may also come through other members, each for this long, the most important first. */
+    public void inviteThroughContacts(long nowNanos, Map<PublicKey, Duration> invited) {
+        act(nowNanos, () -> contacts.expect(now, invited, outbox));
+    }
+
+    /** Returns the members to name in a new invitation. */
+    public List<Contact> contacts() {
+        return contacts.forInvitation(own.current());
+    }
+
+    /** Sends a guest the answer to this request. */
+    public void answer(long nowNanos, PublicKey guest, Frame.Join join, Frame answer) {
+        act(nowNanos, () -> {
+            guests.answer(now, guest, answer, outbox);
+            contacts.answer(guest, join, answer, outbox);
+        });
     }
 
     /** Sets what this node sends as an introducer; see {@link Introductions#offer}. */
@@ -568,6 +587,7 @@ public final class MeshNode {
             }
             tunnel.handleTimeout(now, outbox);
             guests.handleTimeout(now);
+            contacts.handleTimeout(now, outbox);
             introductions.handleTimeout(now, outbox);
             decisions.handleTimeout(now, outbox);
             renewals.handleTimeout(now, outbox);
@@ -586,7 +606,7 @@ public final class MeshNode {
                 introductions.nextDeadlineNanos(), decisions.nextDeadlineNanos(),
                 renewals.nextDeadlineNanos(), records.nextDeadlineNanos(), discovery.nextDeadlineNanos(),
                 relaying.nextDeadlineNanos(), traversal.nextDeadlineNanos(), traffic.nextDeadlineNanos(),
-                routes.nextDeadlineNanos(), sessions.nextDeadlineNanos());
+                routes.nextDeadlineNanos(), sessions.nextDeadlineNanos(), contacts.nextDeadlineNanos());
     }
 
     // Communication between the parts.

@@ -67,6 +67,8 @@ final class Neighbour {
      * its record rarely.
      */
     final TokenBucket helloLimit = TokenBucket.oneEach(250_000_000L, 40);
+    /** Limits its frames for {@link Contacts}, which cost signatures. Each guest causes two a second. */
+    final TokenBucket contactLimit = new TokenBucket(32, 16);
 
     /** Whether packets to it are lost. */
     final PathLoss loss = new PathLoss();

@@ -18,5 +18,8 @@ public final class Capability {
     /** The node computes the checksums of TCP segments that are left to it; see {@link DeferredChecksum}. */
     public static final long COMPLETES_CHECKSUMS = 1 << 5;
 
+    /** The node serves as a {@link Contact} for the guests of its peers. */
+    public static final long FORWARDS_GUESTS = 1 << 7;
+
     private Capability() {}
 }

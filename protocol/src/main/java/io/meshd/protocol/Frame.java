@@ -3,6 +3,7 @@ package io.meshd.protocol;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
+import io.meshd.identity.TunnelKey;
 import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -215,6 +216,32 @@ public sealed interface Frame {
         /** Longest detail in characters: it is one line, and its length is sent as one byte. */
         public static final int DETAIL_LENGTH_MAX = 200;
     }
+
+    /** A frame that lets a guest reach its inviter through a {@link Contact}; see {@link ContactCodec}. */
+    sealed interface ForContacts extends Frame {}
+
+    /**
+     * Names the sender's guests, whose requests the receiver shall forward. Replaces the sender's earlier list.
+     *
+     * @param serial any number, for {@link GuestsKnown}
+     */
+    record GuestsExpected(int serial, List<TunnelKey> guests) implements ForContacts {
+        /** As many invitations as a node may have open. */
+        public static final int GUESTS_MAX = 64;
+
+        public GuestsExpected {
+            guests = List.copyOf(guests);
+        }
+    }
+
+    /** Confirms {@link GuestsExpected}. */
+    record GuestsKnown(int serial) implements ForContacts {}
+
+    /** An encoded {@link Join} with the guest's signature, on its way to the contact or from there to the inviter. */
+    record ForwardedJoin(PublicKey inviter, PublicKey guest, Bytes content, Bytes signature) implements ForContacts {}
+
+    /** An encoded {@link Welcome} or {@link JoinRefused} with the inviter's signature, on the way back. */
+    record ForwardedAnswer(PublicKey guest, Bytes content, Bytes signature) implements ForContacts {}
 
     /**
      * Asks an introducer for the nodes that it admitted.

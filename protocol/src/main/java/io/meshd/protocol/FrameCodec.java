@@ -63,6 +63,10 @@ public final class FrameCodec {
     private static final int KEY_RENEWED = 30;
     private static final int KEY_RENEWAL_KNOWN = 31;
     private static final int LOSS_REPORT = 32;
+    private static final int GUESTS_EXPECTED = 36;
+    private static final int GUESTS_KNOWN = 37;
+    private static final int FORWARDED_JOIN = 38;
+    private static final int FORWARDED_ANSWER = 39;
     private static final int HAS_FORMER = 0x80;
 
     private static final int PADDING = 0;
@@ -133,6 +137,10 @@ public final class FrameCodec {
             case Frame.KeyRenewed _ -> KEY_RENEWED;
             case Frame.KeyRenewalKnown _ -> KEY_RENEWAL_KNOWN;
             case Frame.LossReport _ -> LOSS_REPORT;
+            case Frame.GuestsExpected _ -> GUESTS_EXPECTED;
+            case Frame.GuestsKnown _ -> GUESTS_KNOWN;
+            case Frame.ForwardedJoin _ -> FORWARDED_JOIN;
+            case Frame.ForwardedAnswer _ -> FORWARDED_ANSWER;
             case Frame.Unknown unknown ->
                 throw new IllegalArgumentException("frames of type " + unknown.type() + " have no known content");
         };
@@ -245,6 +253,7 @@ public final class FrameCodec {
                 writer.i32(session).u8(counters.size());
                 counters.forEach(writer::i64);
             }
+            case Frame.ForContacts forContacts -> ContactCodec.write(forContacts, writer);
             case Frame.Unknown _ -> throw new AssertionError("has no type to write");
         }
     }
@@ -254,7 +263,7 @@ public final class FrameCodec {
         return value;
     }
 
-    private static void require(boolean holds, String rule) {
+    static void require(boolean holds, String rule) {
         if (!holds) {
             throw new IllegalArgumentException(rule);
         }
@@ -332,6 +341,10 @@ public final class FrameCodec {
             case KEY_RENEWED -> readKeyRenewed(body);
             case KEY_RENEWAL_KNOWN -> readKeyRenewalKnown(body);
             case LOSS_REPORT -> readLossReport(body);
+            case GUESTS_EXPECTED -> ContactCodec.readExpected(body);
+            case GUESTS_KNOWN -> new Frame.GuestsKnown(body.i32());
+            case FORWARDED_JOIN -> ContactCodec.readJoin(body);
+            case FORWARDED_ANSWER -> ContactCodec.readAnswer(body);
             default -> new Frame.Unknown(type);
         };
         return body.isFaulty() ? null : frame;

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * prefixes (count u8; family u8, address, length u8), endpoints as in {@link HostPortCodec}, in versions 2
  * and 3 a {@link Meeting}, and the inviter's signature over {@value #SIGNATURE_DOMAIN} and all before it. The secret is
  * the seed of the guest's identity. A token has exactly one valid text, so every change to it is detected.
+ *
+ * <p>A slash and base64url of the signed {@link Contact}s may follow. Earlier versions stop reading at the slash.
  */
 public final class InvitationToken {
     /** The beginning of every token. */
@@ -45,8 +47,10 @@ public final class InvitationToken {
     private final Identity guest;
     private final String text;
     private final int version;
+    private final List<Contact> contacts;
 
-    private InvitationToken(Invitation invitation, Identity guest, String text, int version) {
+    private InvitationToken(Invitation invitation, Identity guest, String text, int version, List<Contact> contacts) {
+        this.contacts = List.copyOf(contacts);
         this.invitation = invitation;
         this.guest = guest;
         this.text = text;
@@ -97,7 +101,19 @@ public final class InvitationToken {
         if (text.length() > LENGTH_MAX) {
             throw new IllegalArgumentException("an invitation of " + text.length() + " characters: give it less");
         }
-        return new InvitationToken(invitation, guest, text, version);
+        return new InvitationToken(invitation, guest, text, version, List.of());
+    }
+
+    /** This new token with as many of these contacts as fit. One with a meeting needs none. Both share the secret. */
+    public InvitationToken through(Identity inviter, List<Contact> all) {
+        if (all.isEmpty() || invitation.meeting() != null) {
+            return this;
+        }
+        String longer = text + '/' + Base64.getUrlEncoder().withoutPadding()
+                .encodeToString(ContactCodec.signed(inviter, invitation.guest(), all));
+        return longer.length() > LENGTH_MAX || all.size() > Contact.CONTACTS_MAX
+                ? through(inviter, all.subList(0, all.size() - 1))
+                : new InvitationToken(invitation, guest, longer, version, all);
     }
 
     private static void write(Invitation invitation, WireWriter writer) {
@@ -149,10 +165,25 @@ public final class InvitationToken {
 
     private static boolean isOfBase64(char c) {
         return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_'
-                || c == '=';
+                || c == '=' || c == '/';
     }
 
     private static Reading readOne(String text) {
+        int slash = text.indexOf('/', SCHEME.length());
+        Reading first = readInvitation(slash < 0 ? text : text.substring(0, slash));
+        if (slash < 0 || slash == text.length() - 1 || !(first instanceof Genuine(InvitationToken token))) {
+            return first;
+        }
+        byte[] signed = text.length() > LENGTH_MAX ? null : decoded(text.substring(slash + 1));
+        List<Contact> contacts = signed == null ? null : ContactCodec.verified(signed, token.invitation);
+        if (contacts == null) {
+            token.destroy();
+            return new Altered();
+        }
+        return new Genuine(new InvitationToken(token.invitation, token.guest, text, token.version, contacts));
+    }
+
+    private static Reading readInvitation(String text) {
         byte[] whole = text.length() > LENGTH_MAX ? null : decoded(text.substring(SCHEME.length()));
         if (whole == null || whole.length == 0) {
             return new Altered();
@@ -198,7 +229,7 @@ public final class InvitationToken {
             guest.destroy();
             return null;
         }
-        return new InvitationToken(invitation, guest, text, version);
+        return new InvitationToken(invitation, guest, text, version, List.of());
     }
 
     private static @Nullable Invitation readInvitation(WireReader reader, PublicKey guest, boolean meets) {
@@ -228,6 +259,11 @@ public final class InvitationToken {
     /** The invitation without the secret. */
     public Invitation invitation() {
         return invitation;
+    }
+
+    /** The members through which the newcomer can reach the inviter too, best first. */
+    public List<Contact> contacts() {
+        return contacts;
     }
 
     /** The temporary identity with which the newcomer connects. The token owns it. */

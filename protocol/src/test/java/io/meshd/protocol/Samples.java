@@ -6,6 +6,7 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
+import io.meshd.identity.TunnelKey;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,7 +16,7 @@ import java.util.stream.IntStream;
 
 /** Random messages for tests. */
 final class Samples {
-    private static final int KINDS = 30;
+    private static final int KINDS = 34;
 
     private Samples() {}
 
@@ -134,6 +135,11 @@ final class Samples {
             case 27 -> new Frame.KeyRenewalKnown(key(random));
             case 28 -> new Frame.LossReport(random.nextInt(),
                     random.longs(random.nextInt(Frame.LossReport.COUNTERS_MAX + 1)).boxed().toList());
+            case 29 -> new Frame.GuestsExpected(random.nextInt(),
+                    IntStream.range(0, random.nextInt(65)).mapToObj(_ -> TunnelKey.of(key(random).bytes())).toList());
+            case 30 -> new Frame.GuestsKnown(random.nextInt());
+            case 31 -> new Frame.ForwardedJoin(key(random), key(random), bytes(random, 0, 1001), bytes(random, 64, 65));
+            case 32 -> new Frame.ForwardedAnswer(key(random), bytes(random, 0, 1001), bytes(random, 64, 65));
             default -> {
                 int count = random.nextInt(1, 256);
                 yield new Frame.Fragment(random.nextInt(), random.nextInt(count), count, bytes(random, 1, 500));

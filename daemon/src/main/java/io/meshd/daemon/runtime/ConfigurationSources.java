@@ -206,7 +206,9 @@ final class ConfigurationSources implements AutoCloseable {
                 | (config.policy().allowRelay() ? 0 : Capability.NO_RELAYED)
                 | (config.policy().allowSignalingUpgrade() ? 0 : Capability.NO_SIGNALS)
                 | (config.tunnel().repeats() ? Capability.REPEATS : 0) | Capability.DECISIONS
-                | Capability.COMPLETES_CHECKSUMS;
+                | Capability.COMPLETES_CHECKSUMS
+                // An open node takes every unknown key for a newcomer.
+                | (config.policy().strictAllowlist() ? Capability.FORWARDS_GUESTS : 0);
     }
 
     /**

@@ -400,7 +400,7 @@ final class ControlHandler implements NodeControl {
         }
         List<HostPort> servers = request.stunServers();
         Meeting meeting = servers == null ? null : meeting(servers);
-        return daemon.invitations().invite(request, meeting, ownAddresses());
+        return daemon.invitations().invite(request, meeting, ownAddresses(), ask((node, _) -> node.contacts()));
     }
 
     private List<InetSocketAddress> ownAddresses() throws ControlException, InterruptedException {

@@ -87,9 +87,7 @@ public final class DaemonRunner implements NodeRunner {
     @Override
     public JoinAnswer call(InvitationToken token, Frame.Join question, @Nullable ProxySetting proxy, Duration patience)
             throws IOException, InterruptedException {
-        try (JoinSocket socket = new JoinSocket(token, question, proxy, InstantSource.system())) {
-            return socket.call(patience);
-        }
+        return JoinCalls.call(token, question, proxy, patience);
     }
 
     @Override

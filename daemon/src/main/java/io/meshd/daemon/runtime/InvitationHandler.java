@@ -33,6 +33,7 @@ import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.InvitationsReport;
 import io.meshd.operator.control.InviteReport;
 import io.meshd.operator.control.InviteRequest;
+import io.meshd.protocol.Contact;
 import io.meshd.protocol.DecisionStore;
 import io.meshd.protocol.Decisions;
 import io.meshd.protocol.Frame;
@@ -48,6 +49,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -243,6 +245,8 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
     private synchronized void open() {
         List<PublicKey> guests = invitations.answered(clock.instant()).stream().map(Invited::guest).toList();
         boolean _ = inbox.offer((node, now) -> node.invite(now, guests));
+        Map<PublicKey, Duration> unexpired = invitations.unexpired(clock.instant());
+        boolean _ = inbox.offer((node, now) -> node.inviteThroughContacts(now, unexpired));
     }
 
     private Snapshot current() throws ControlException {
@@ -321,9 +325,15 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
         refusing = why;
     }
 
+    /** Creates an invitation without contacts. */
+    InviteReport invite(InviteRequest request, @Nullable Meeting meeting, List<InetSocketAddress> ownAddresses)
+            throws ControlException {
+        return invite(request, meeting, ownAddresses, List.of());
+    }
+
     /** Creates an invitation, and saves it before anybody can use it. */
     synchronized InviteReport invite(InviteRequest request, @Nullable Meeting meeting,
-            List<InetSocketAddress> ownAddresses) throws ControlException {
+            List<InetSocketAddress> ownAddresses, List<Contact> contacts) throws ControlException {
         Snapshot now = current();
         Admission admission;
         TakenNames names;
@@ -348,14 +358,15 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
         try {
             requirePossibleName(names, request.name(), guest.publicKey(), now.config().node().name());
             requireFree(admission, request, guest.publicKey(), made);
-            return issue(now, request, meeting, ownAddresses, guest, made);
+            return issue(now, request, meeting, ownAddresses, contacts, guest, made);
         } finally {
             guest.destroy();
         }
     }
 
     private InviteReport issue(Snapshot now, InviteRequest request, @Nullable Meeting meeting,
-            List<InetSocketAddress> ownAddresses, Identity guest, Instant made) throws ControlException {
+            List<InetSocketAddress> ownAddresses, List<Contact> contacts, Identity guest, Instant made)
+            throws ControlException {
         Config config = now.config();
         Instant expires = made.truncatedTo(ChronoUnit.SECONDS).plusSeconds(request.expiresSeconds());
         OverlayAddresses ranges = config.tun().deriveFrom();
@@ -377,7 +388,8 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
                         : Stream.of(ranges.v4(), ranges.v6()).filter(Objects::nonNull).toList(),
                 request.name() == null ? "" : request.name(), request.prefixes(), request.relay(),
                 expires.getEpochSecond(), endpoints, meeting);
-        InvitationToken token = InvitationToken.issue(now.identity(), guest, invitation);
+        InvitationToken token = InvitationToken.issue(now.identity(), guest, invitation)
+                .through(now.identity(), contacts);
         try {
             // Only an existing directory is watched. With it, this node trusts a newcomer before the newcomer's daemon
             // connects.
@@ -531,7 +543,7 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
         background.execute(new Request(guest), () -> {
             Frame answer = decide(guest, join);
             if (answer != null) {
-                boolean _ = inbox.offer((node, now) -> node.answer(now, guest, answer));
+                boolean _ = inbox.offer((node, now) -> node.answer(now, guest, join, answer));
             }
         });
     }

@@ -4,10 +4,12 @@ import io.meshd.config.ProxySetting;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
+import io.meshd.identity.PublicKey;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.dns.Nat64Prefix;
 import io.meshd.node.JoinClient;
 import io.meshd.operator.cli.JoinAnswer;
+import io.meshd.protocol.Contact;
 import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
@@ -45,7 +47,8 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
     /** When TCP is tried too. Where UDP works, an answer has come by then, even if a datagram was lost. */
     private static final long STREAMS_AFTER_NANOS = 1_500_000_000L;
 
-    private final InvitationToken token;
+    private final @Nullable Contact contact;
+    private final List<HostPort> endpoints;
     private final DatagramChannel channel;
     private final Selector selector;
     private final JoinClient call;
@@ -58,17 +61,20 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
 
     private record Resolved(HostPort name, InetSocketAddress at) {}
 
-    JoinSocket(InvitationToken token, Frame.Join question, @Nullable ProxySetting proxy, InstantSource clock)
-            throws IOException {
-        this.token = token;
+    /** Calls this contact, or the inviter itself if that is null. */
+    JoinSocket(InvitationToken token, @Nullable Contact contact, Frame.Join question, @Nullable ProxySetting proxy,
+            InstantSource clock) throws IOException {
+        PublicKey called = contact == null ? token.invitation().inviter() : contact.key();
+        this.contact = contact;
+        this.endpoints = contact == null ? token.invitation().endpoints() : contact.endpoints();
         this.channel = DatagramChannel.open();
         this.selector = Selector.open();
         channel.bind(null);
         channel.configureBlocking(false);
         channel.register(selector, SelectionKey.OP_READ);
-        this.streams = new JoinStreams(token.invitation().inviter().tunnelKey(), resolver, proxy, selector::wakeup);
+        this.streams = new JoinStreams(called.tunnelKey(), resolver, proxy, selector::wakeup);
         long now = System.nanoTime();
-        this.call = new JoinClient(token, question, now, TimeUnit.MILLISECONDS.toNanos(clock.millis()) - now,
+        this.call = new JoinClient(token, called, question, now, TimeUnit.MILLISECONDS.toNanos(clock.millis()) - now,
                 new SecureRandom());
     }
 
@@ -77,7 +83,7 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
         long endNanos = System.nanoTime() + patience.toNanos();
         long streamsNanos = System.nanoTime() + STREAMS_AFTER_NANOS;
         List<Endpoint.Direct> places = new ArrayList<>();
-        for (HostPort endpoint : token.invitation().endpoints()) {
+        for (HostPort endpoint : endpoints) {
             IpAddress address = endpoint.address();
             if (address == null) {
                 lookUp(endpoint);
@@ -96,7 +102,7 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
             if (streamsNanos != Deadlines.NEVER && Deadlines.isDue(streamsNanos, now)) {
                 streamsNanos = Deadlines.NEVER;
                 if (!call.isHeard()) {
-                    streams.open(token.invitation().endpoints());
+                    streams.open(endpoints);
                 }
             }
             if (Deadlines.isDue(call.nextDeadlineNanos(), now)) {
@@ -109,7 +115,7 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
     private JoinAnswer answer() {
         Endpoint.Direct from = call.answeredFrom();
         return switch (call.answer()) {
-            case Frame.Welcome welcome when from != null -> new JoinAnswer.Welcome(welcome, place(from));
+            case Frame.Welcome welcome when from != null -> new JoinAnswer.Welcome(welcome, place(from), contact);
             case Frame.JoinRefused refusal -> new JoinAnswer.Refused(refusal);
             case null, default -> new JoinAnswer.Silence(call.isHeard(), streams.problem());
         };
@@ -172,7 +178,7 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
     private void lookUpNat64() {
         var _ = resolver.addresses(Nat64Prefix.NAME).thenAccept(addresses -> {
             Nat64Prefix prefix = Nat64Prefix.in(addresses);
-            for (HostPort endpoint : token.invitation().endpoints()) {
+            for (HostPort endpoint : endpoints) {
                 IpAddress address = endpoint.address();
                 if (prefix != null && address != null && address.toInetAddress() instanceof Inet4Address inner) {
                     resolved.add(new Resolved(endpoint, new InetSocketAddress(prefix.toV6(inner), endpoint.port())));

@@ -192,6 +192,28 @@ class JoinIT {
     }
 
     @Test
+    void administratorBehindANatInvitesThroughAPublicMember() {
+        MeshdHost relay = new MeshdHost(lab.host("relay"), "");
+        MeshdHost laptop = new MeshdHost(lab.router("cafe", NatKind.PORT_RESTRICTED).host("laptop"), "");
+        MeshdHost beta = new MeshdHost(lab.router("home", NatKind.PORT_RESTRICTED).host("beta"), "");
+        relay.up();
+        laptop.meshd("join", invite(relay)).orThrow();
+        relay.meshd("admin", "add", "laptop").orThrow();
+
+        SystemCommands.Result invited = laptop.meshd("invite", "--json").orThrow();
+        Schemas.requireValid("invite", invited.out());
+        assertThat(invited.err()).contains("keep this host online", "through relay").doesNotContain("local network");
+        String token = invite(laptop);
+        joinAndPing(beta, laptop, token);
+
+        assertThat(await(LIMIT, () -> beta.pings(relay.overlay(false)))).as(log(beta)).isTrue();
+        assertThat(text(beta.host().home().resolve("authorized_keys/laptop.pub"))).doesNotContain("seed");
+        assertThat(text(beta.host().home().resolve("authorized_keys/relay.pub"))).contains(relay.seed());
+        MeshdHost gamma = new MeshdHost(lab.host("gamma"), "");
+        assertThat(refused(gamma, token)).contains("another host has used it");
+    }
+
+    @Test
     void newcomerGetsAFreeAddressIfItsOwnIsTaken() throws IOException {
         MeshdHost alpha = new MeshdHost(lab.host("alpha"), "");
         MeshdHost beta = new MeshdHost(lab.host("beta"), "");

@@ -3,7 +3,9 @@ package io.meshd.node.sim;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
+import io.meshd.identity.TunnelKey;
 import io.meshd.protocol.AdministratorList;
+import io.meshd.protocol.ContactCodec;
 import io.meshd.protocol.DatagramKind;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.FrameCodec;
@@ -11,9 +13,9 @@ import io.meshd.protocol.Introduction;
 import io.meshd.protocol.IntroductionSet;
 import io.meshd.protocol.JoinRefusal;
 import io.meshd.protocol.JoinStatement;
+import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.LeaveStatement;
 import io.meshd.protocol.MappingBehaviour;
-import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.MemberDecision;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.PortSearchMessage;
@@ -46,7 +48,7 @@ final class HostileFrames {
     private static final int HEARD_MAX = 8;
     private static final int MESSAGE_BYTES_MAX = 1_300;
     private static final int STRANGERS = 3;
-    private static final int TYPE_UNKNOWN_FIRST = 33;
+    private static final int TYPE_UNKNOWN_FIRST = 40;
 
     private final SplittableRandom random;
     private final BoundaryValues any;
@@ -105,6 +107,14 @@ final class HostileFrames {
         makers.put(Frame.LossReport.class, () -> new Frame.LossReport(any.word(),
                 IntStream.range(0, any.between(0, Frame.LossReport.COUNTERS_MAX)).mapToObj(_ -> any.number())
                         .toList()));
+        makers.put(Frame.GuestsExpected.class, () -> new Frame.GuestsExpected(any.word(),
+                IntStream.range(0, any.between(0, Frame.GuestsExpected.GUESTS_MAX))
+                        .mapToObj(_ -> any.flag() ? any.one(hosts).key.tunnelKey() : TunnelKey.of(key().bytes()))
+                        .toList()));
+        makers.put(Frame.GuestsKnown.class, () -> new Frame.GuestsKnown(any.between(0, 3)));
+        makers.put(Frame.ForwardedJoin.class, () -> ContactCodec.request(signer(), key(), (Frame.Join) join()));
+        makers.put(Frame.ForwardedAnswer.class, () -> new Frame.ForwardedAnswer(key(),
+                any.bytes(any.between(0, ContactCodec.CONTENT_BYTES_MAX)), any.bytes(Identity.SIGNATURE_BYTES)));
         makers.put(Frame.Unknown.class, () -> new Frame.Unknown(any.between(TYPE_UNKNOWN_FIRST, 255)));
     }
 

@@ -2,6 +2,7 @@ package io.meshd.node.sim;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
+import io.meshd.identity.PublicKey;
 import io.meshd.node.JoinClient;
 import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
@@ -28,11 +29,17 @@ final class JoiningHost implements JoinClient.Outlet {
      * @param loss     share of its datagrams that is lost, in either direction
      */
     JoiningHost(SimulatedNetwork network, String address, InvitationToken token, Identity newcomer, double loss) {
+        this(network, address, token, token.invitation().inviter(), newcomer, loss);
+    }
+
+    /** Creates a host that calls this contact or inviter. */
+    JoiningHost(SimulatedNetwork network, String address, InvitationToken token, PublicKey called, Identity newcomer,
+            double loss) {
         this.network = network;
         this.at = SimulatedNetwork.address(address);
         this.loss = loss;
         this.random = network.random.split();
-        this.call = new JoinClient(token, token.join(newcomer, "newcomer", false), network.nowNanos(),
+        this.call = new JoinClient(token, called, token.join(newcomer, "newcomer", false), network.nowNanos(),
                 SimulatedNetwork.WALL_NANOS,
                 network.random.split());
         network.attach(at, datagram -> {

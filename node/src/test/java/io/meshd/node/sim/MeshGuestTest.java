@@ -61,7 +61,7 @@ class MeshGuestTest {
         List<Frame.Join> asked = new ArrayList<>();
         host.doorman((guest, join) -> {
             asked.add(join);
-            host.turn(node -> node.answer(host.clockNanos(), guest, answer));
+            host.turn(node -> node.answer(host.clockNanos(), guest, join, answer));
         });
         return asked;
     }

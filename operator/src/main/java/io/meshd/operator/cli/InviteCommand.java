@@ -89,6 +89,11 @@ final class InviteCommand implements Command {
                     + "address than " + places + ". For others, forward the UDP port on the router and add --endpoint "
                     + "HOST:PORT, or add --meet");
         }
+        String contacts = LocalInvitation.contacts(report.token());
+        if (contacts != null) {
+            invocation.note("keep this host online until the other host has joined: its request comes here through "
+                    + contacts);
+        }
         if (request.stunServers() != null) {
             new MeetingCommands(invocation).awaitAnswer();
         }

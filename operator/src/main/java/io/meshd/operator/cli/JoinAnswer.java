@@ -1,6 +1,7 @@
 package io.meshd.operator.cli;
 
 import io.meshd.identity.HostPort;
+import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
 import org.jspecify.annotations.Nullable;
 
@@ -9,9 +10,21 @@ public sealed interface JoinAnswer {
     /**
      * The inviter admitted the newcomer.
      *
-     * @param at the endpoint from which the inviter answered
+     * @param at      the endpoint from which the answer came
+     * @param contact the member at that endpoint; null if it is the inviter
      */
-    record Welcome(Frame.Welcome welcome, HostPort at) implements JoinAnswer {}
+    record Welcome(Frame.Welcome welcome, HostPort at, @Nullable Contact contact) implements JoinAnswer {
+        /** Creates an answer from the inviter itself. */
+        public Welcome(Frame.Welcome welcome, HostPort at) {
+            this(welcome, at, null);
+        }
+
+        /** The inviter's endpoint; null if it is not known. */
+        @Nullable
+        HostPort inviterAt() {
+            return contact == null ? at : null;
+        }
+    }
 
     /** The inviter refused the newcomer. */
     record Refused(Frame.JoinRefused refusal) implements JoinAnswer {}

@@ -106,7 +106,7 @@ final class JoinCommand implements Command {
                 Frame.Join question = joining.question(token);
                 JoinAnswer.Welcome welcome = meeting != null
                         ? MeetingCommands.welcome(invitation, meeting.places().getFirst(), joining.name())
-                        : welcome(invitation, runner.call(token, question, joining.proxy(), CONTACT_MAX));
+                        : welcome(token, runner.call(token, question, joining.proxy(), CONTACT_MAX));
                 joining.writeGrants(welcome);
                 JoinedDaemon daemon = new JoinedDaemon(invocation);
                 String started = daemon.bringUp();
@@ -164,7 +164,9 @@ final class JoinCommand implements Command {
         return text == null ? "" : text;
     }
 
-    private static JoinAnswer.Welcome welcome(Invitation invitation, JoinAnswer answer) throws CommandException {
+    private static JoinAnswer.Welcome welcome(InvitationToken token, JoinAnswer answer) throws CommandException {
+        Invitation invitation = token.invitation();
+        String contacts = LocalInvitation.contacts(token);
         String inviter = invitation.inviterName();
         return switch (answer) {
             case JoinAnswer.Welcome welcome -> welcome;
@@ -176,9 +178,12 @@ final class JoinCommand implements Command {
                         ? inviter + " was reached, but did not answer in time: try again, and see its log"
                         : "no answer from " + inviter + " at " + invitation.endpoints().stream().map(Object::toString)
                                 .collect(Collectors.joining(", "))
-                                + ": check that meshd runs there, that the firewall there accepts its UDP port, "
+                                + (contacts == null
+                                        ? ": check that meshd runs there, that the firewall there accepts its UDP "
+                                                + "port, "
+                                        : ", nor through " + contacts + ": check that " + inviter + " is online, ")
                                 + "and that `meshd invite list` there still shows the invitation"
-                                + (LocalInvitation.places(invitation) == null
+                                + (contacts != null || LocalInvitation.places(invitation) == null
                                         ? ""
                                         : ". Only hosts in the same local network reach this address: for others, "
                                                 + "`meshd invite` needs --endpoint HOST:PORT or --meet")

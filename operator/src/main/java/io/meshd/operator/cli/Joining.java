@@ -29,6 +29,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
+import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.InvitationToken;
@@ -313,7 +314,7 @@ final class Joining {
             requireNoConflict(granted, invitation.inviterName());
         }
         String text = edited(granted, welcome.name());
-        Admission.Verdict verdict = judge(granted, welcome.name(), answer.at());
+        Admission.Verdict verdict = judge(granted, welcome.name(), answer.inviterAt());
         Path file = configFile();
         if (text != null) {
             AtomicFile.makeDirectory(file.toAbsolutePath().resolve("..").normalize(), home.access());
@@ -328,20 +329,40 @@ final class Joining {
                     invocation.note(inviterName + " offers a default route. Only you can grant that: add it to "
                             + admission.file(inviterName));
                 }
-                offered(entry, answer.at());
+                offered(entry, answer.inviterAt());
             }
             case Admission.Known(AuthorizedKey.Member known, String source) -> {
                 inviterName = known.name();
-                renew(known, invocation.path(source), answer.at());
+                renew(known, invocation.path(source), answer.inviterAt());
             }
             case Admission.Contradicts _,Admission.Ended _ -> throw new AssertionError("judged before");
         }
         Revocations.of(home).remove(invitation.inviter());
         RenewedKeys.of(home).refuse(invitation.inviter());
+        Contact contact = answer.contact();
+        if (contact != null) {
+            trustContact(contact, answer.at(), admission(granted, welcome.name()));
+        }
+    }
+
+    /** Trusts the member that forwarded the answer, because the daemon finds the inviter only through it. */
+    private void trustContact(Contact contact, HostPort seed, Admission admission) throws IOException {
+        List<Prefix> derived = ranges().of(contact.key()).stream().map(Prefix::host).toList();
+        List<Prefix> prefixes = derived.containsAll(contact.prefixes()) ? List.of() : contact.prefixes();
+        Admission.Verdict verdict = admission.judge(new Admission.Wanted(contact.key(), contact.name(),
+                Admission.Naming.KEYED, prefixes, contact.relay(), false, seed), Instant.MAX);
+        if (verdict instanceof Admission.Fits(AuthorizedKey.Member entry) && introducer
+                && !Revocations.of(home).read().containsKey(contact.key())) {
+            admission.write(home, entry, List.of());
+        } else if (admission.present(contact.key()) == null) {
+            invocation.note("this host reaches " + inviterName + " only through " + contact.name()
+                    + ", which it does not trust. To change that, run: "
+                    + TrustLine.of(contact.key(), contact.name(), prefixes, contact.relay()) + " --seed " + seed);
+        }
     }
 
     /** Tells the operator which further prefixes the inviter offers, and how to grant them. */
-    private void offered(AuthorizedKey.Member inviter, HostPort seed) {
+    private void offered(AuthorizedKey.Member inviter, @Nullable HostPort seed) {
         List<Prefix> left = invitation.inviterPrefixes().stream().distinct()
                 .filter(prefix -> !prefix.isDefaultRoute() && !limits.allows(prefix)).toList();
         if (!left.isEmpty()) {
@@ -350,7 +371,7 @@ final class Joining {
                             + "internet or a network of this host: "
                             + TrustLine.of(inviter.key(), inviter.name(),
                                     Stream.concat(inviter.prefixes().stream(), left.stream()).toList(), inviter.relay())
-                            + " --seed " + seed);
+                            + (seed == null ? "" : " --seed " + seed));
         }
     }
 
@@ -358,11 +379,11 @@ final class Joining {
      * Keeps the entry of an inviter that was trusted already. Only its seed becomes the endpoint where it just
      * answered, and it may become an introducer.
      */
-    private void renew(AuthorizedKey.Member known, Path source, HostPort seed) throws IOException {
+    private void renew(AuthorizedKey.Member known, Path source, @Nullable HostPort seed) throws IOException {
         if (home.trustDirectories().contains(source.getParent())) {
             AuthorizedKey.Member renewed = new AuthorizedKey.Member(known.name(), known.key(), known.prefixes(),
-                    known.traffic(), known.relay(), known.introducer() || introducer, known.expires(), seed,
-                    known.pskFile(),
+                    known.traffic(), known.relay(), known.introducer() || introducer, known.expires(),
+                    seed == null ? known.seed() : seed, known.pskFile(),
                     known.comment());
             if (!renewed.equals(known)) {
                 AtomicFile.write(source, renewed.text(), Access.PUBLIC);

@@ -3,8 +3,10 @@ package io.meshd.operator.cli;
 import io.meshd.config.GrantLimits;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
+import io.meshd.protocol.Contact;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.InvitationToken;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -14,11 +16,26 @@ final class LocalInvitation {
 
     /** Returns the addresses in a token if all are of local networks; else null. */
     static @Nullable String places(String text) {
+        return read(text, token -> token.contacts().isEmpty() ? places(token.invitation()) : null);
+    }
+
+    /** Returns the names of the contacts in a token; null if it has none. */
+    static @Nullable String contacts(String text) {
+        return read(text, LocalInvitation::contacts);
+    }
+
+    static @Nullable String contacts(InvitationToken token) {
+        return token.contacts().isEmpty()
+                ? null
+                : token.contacts().stream().map(Contact::name).collect(Collectors.joining(" or "));
+    }
+
+    private static @Nullable String read(String text, Function<InvitationToken, @Nullable String> part) {
         if (!(InvitationToken.read(text) instanceof InvitationToken.Genuine(InvitationToken token))) {
             return null;
         }
         try {
-            return places(token.invitation());
+            return part.apply(token);
         } finally {
             token.destroy();
         }

@@ -13,6 +13,7 @@ import io.meshd.identity.IdentityFile;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.Prefix;
+import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.InvitationToken;
@@ -120,6 +121,31 @@ final class JoinCommandTest {
 
     private String trust(String name) throws IOException {
         return Files.readString(shell.home().operatorTrust().resolve(name + ".pub"));
+    }
+
+    private void welcomesThroughRelay() {
+        inviter.answer = new JoinAnswer.Welcome(new Frame.Welcome("beta", List.of(GRANTED), false), PLACE,
+                new Contact(Identity.generate(random).publicKey(), "relay", List.of(), true, List.of(PLACE)));
+    }
+
+    @Test
+    void seedsTheContactThatAnsweredInsteadOfTheInviter() throws Exception {
+        welcomesThroughRelay();
+
+        shell.run("join", token()).done();
+
+        assertThat(trust("relay")).contains(PLACE.toString()).doesNotContain("introducer");
+        assertThat(trust("alpha")).doesNotContain(PLACE.toString());
+    }
+
+    @Test
+    void trustsNoContactWithoutIntroducer() throws Exception {
+        welcomesThroughRelay();
+
+        Shell.Outcome outcome = shell.run("join", token(), "--no-introducer").done();
+
+        assertThat(shell.home().operatorTrust().resolve("relay.pub")).doesNotExist();
+        assertThat(outcome.err()).contains("only through relay", "meshd trust", "--seed " + PLACE);
     }
 
     @Test
