@@ -163,17 +163,24 @@ final class Contacts {
         switch (frame) {
             case Frame.GuestsExpected list -> guests.forwarder().handle(nowNanos, from, list, outbox);
             case Frame.ForwardedAnswer answer -> guests.forwarder().handle(nowNanos, from, answer, outbox);
-            case Frame.GuestsKnown(int known) when told != null && known == serial -> told.timesLeft = 0;
-            // The next refresh corrects a list that was overtaken by an earlier one.
-            case Frame.GuestsKnown _ -> {}
-            case Frame.ForwardedJoin request when told != null && expected.containsKey(request.guest())
-                    && request.inviter().equals(identity.publicKey()) ->
-                handle(from, told, request, outbox);
-            case Frame.ForwardedJoin _ -> counters.dropped(DropReason.UNAUTHORIZED_PEER);
+            case Frame.GuestsKnown(int known) -> {
+                // The next refresh corrects a list that an earlier one has replaced by arriving late.
+                if (told != null && known == serial) {
+                    told.timesLeft = 0;
+                }
+            }
+            case Frame.ForwardedJoin request -> {
+                if (told != null && expected.containsKey(request.guest())
+                        && request.inviter().equals(identity.publicKey())) {
+                    handleJoin(from, told, request, outbox);
+                } else {
+                    counters.dropped(DropReason.UNAUTHORIZED_PEER);
+                }
+            }
         }
     }
 
-    private void handle(PublicKey from, Told told, Frame.ForwardedJoin request, Outbox outbox) {
+    private void handleJoin(PublicKey from, Told told, Frame.ForwardedJoin request, Outbox outbox) {
         Frame.Join join = ContactCodec.open(request);
         if (join == null) {
             counters.claimsNotTrusted.increment();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * forward. Request and answer are signed as encoded frames, so fields of later versions pass every contact.
  */
 public final class ContactCodec {
-    /** Longest forwarded request or answer. The longest of this version has a third of it. */
+    /** Longest forwarded request or answer. It leaves room for fields of later versions. */
     public static final int CONTENT_BYTES_MAX = 1_000;
 
     private static final String CONTACTS = "meshd contacts v1";

@@ -45,7 +45,6 @@ class MeshContactTest {
             member = forwarding(network.host("member"));
             inviter = forwarding(network.host("laptop", network.nat("home", NatBoxBehaviour.PORT_RESTRICTED).inside()));
             network.trustAll();
-            network.hosts().stream().filter(host -> !host.key.equals(member.key)).forEach(host -> host.seed(member));
             network.formMesh(20 * SECOND);
             Identity guest = identity();
             token = InvitationToken.issue(inviter.identity, guest, new Invitation(inviter.key, guest.publicKey(),
@@ -94,7 +93,7 @@ class MeshContactTest {
             peer.knows(host);
             peer.start();
             network.run(SECOND);
-            peer.say(host, new Frame.Hello(NodeRecord.sign(peer.identity, Long.MAX_VALUE >>> 16, 1, "mallory",
+            peer.say(host, new Frame.Hello(NodeRecord.sign(peer.identity, 1, 2, "mallory",
                     "home-net", Capability.FORWARDS_GUESTS, 1420, List.of(), List.of(peer.at)), 0));
             network.run(100 * MILLI);
             return peer;
