@@ -16,13 +16,14 @@
     </license>
   </licenses>
 
-  <!-- Level 0: identity. Level 1: protocol. Level 2: tunnel, nat, discovery, netio, config. Level 3: node, operator. Level 4: daemon. -->
+  <!-- Level 0: identity. Level 1: protocol. Level 2: tunnel, nat, discovery, trust, netio. Level 3: config, node. Level 4: operator. Level 5: daemon. -->
   <modules>
     <module>identity</module>
     <module>protocol</module>
     <module>tunnel</module>
     <module>nat</module>
     <module>discovery</module>
+    <module>trust</module>
     <module>netio</module>
     <module>config</module>
     <module>operator</module>
@@ -123,6 +124,11 @@
       <dependency>
         <groupId>io.meshd</groupId>
         <artifactId>meshd-discovery</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.meshd</groupId>
+        <artifactId>meshd-trust</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -14,6 +14,10 @@
   <dependencies>
     <dependency>
       <groupId>io.meshd</groupId>
+      <artifactId>meshd-trust</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.meshd</groupId>
       <artifactId>meshd-protocol</artifactId>
     </dependency>
     <dependency>

@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>io.meshd</groupId>
+      <artifactId>meshd-trust</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.meshd</groupId>
       <artifactId>meshd-tunnel</artifactId>
     </dependency>
     <dependency>

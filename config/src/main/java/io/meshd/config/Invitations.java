@@ -44,7 +44,7 @@ public final class Invitations {
     static final int OVER_MAX = 192;
     /**
      * How many used invitations are kept: as many as a directory can have trust files if each has a preshared key.
-     * Other hosts learn from them who was admitted, so newer invitations displace none below this limit.
+     * They tell the operator who joined, and when.
      */
     static final int USED_MAX = 8_192;
     /**
@@ -128,7 +128,7 @@ public final class Invitations {
 
     /**
      * Parses the file. This program writes only complete files, so the disk or somebody else has damaged any other. It
-     * must not count as empty: other hosts would then end the trust in all hosts that have joined here.
+     * must not count as empty, because the next invitation would overwrite it.
      */
     private JsonNode document(byte[] text) throws FileException {
         try {
@@ -140,7 +140,7 @@ public final class Invitations {
             // The message below says all that the operator can use.
         }
         throw new FileException(file + " is damaged: restore it from a backup and restart the daemon. If you delete it "
-                + "instead, other hosts end the trust in those that joined here");
+                + "instead, open invitations end");
     }
 
     private static @Nullable Invited invited(JsonNode entry) {
@@ -162,7 +162,8 @@ public final class Invitations {
                 ? null
                 : new Invited.Use(user, entry.path("used_as").asText(), usedAt);
         return new Invited(guest, name, prefixes, entry.path("relay").asBoolean(), created, expires,
-                time(entry.path("cancelled")), use);
+                time(entry.path("cancelled")), use,
+                Math.clamp(entry.path("trust_seconds").asLong(), 0, Integer.MAX_VALUE));
     }
 
     private static @Nullable Instant time(JsonNode text) {
@@ -244,7 +245,7 @@ public final class Invitations {
         found.subList(0, Math.max(0, found.size() - most)).forEach(some::remove);
     }
 
-    /** Used invitations do not expire, because other hosts learn from them who was admitted. */
+    /** Used invitations do not expire. */
     private static boolean isForgotten(Invited one, Instant now) {
         return one.use() == null && !now.isBefore(one.expires().plus(REMEMBERED));
     }
@@ -255,6 +256,9 @@ public final class Invitations {
         one.prefixes().forEach(prefix -> prefixes.add(prefix.toString()));
         entry.put("relay", one.relay()).put("created", one.created().toString())
                 .put("expires", one.expires().toString());
+        if (one.trustSeconds() > 0) {
+            entry.put("trust_seconds", one.trustSeconds());
+        }
         if (one.cancelled() != null) {
             entry.put("cancelled", one.cancelled().toString());
         }

@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param expires   the first moment at which it is no longer valid
  * @param cancelled when the operator cancelled it, or null
  * @param use       who joined with it; null while it is unused
+ * @param trustSeconds for how long the newcomer is admitted; 0 for no end
  */
 public record Invited(PublicKey guest, String name, List<Prefix> prefixes, boolean relay, Instant created,
-        Instant expires, @Nullable Instant cancelled, @Nullable Use use) {
+        Instant expires, @Nullable Instant cancelled, @Nullable Use use, long trustSeconds) {
     /** How many characters of the guest's peer_id form the ID of an invitation. */
     public static final int ID_CHARACTERS = 8;
 
@@ -70,14 +71,14 @@ public record Invited(PublicKey guest, String name, List<Prefix> prefixes, boole
     }
 
     Invited createdAt(Instant moment) {
-        return new Invited(guest, name, prefixes, relay, moment, expires, cancelled, use);
+        return new Invited(guest, name, prefixes, relay, moment, expires, cancelled, use, trustSeconds);
     }
 
-    Invited cancelledAt(Instant now) {
-        return new Invited(guest, name, prefixes, relay, created, expires, now, use);
+    public Invited cancelledAt(Instant now) {
+        return new Invited(guest, name, prefixes, relay, created, expires, now, use, trustSeconds);
     }
 
-    Invited usedBy(Use newUse) {
-        return new Invited(guest, name, prefixes, relay, created, expires, cancelled, newUse);
+    public Invited usedBy(Use newUse) {
+        return new Invited(guest, name, prefixes, relay, created, expires, cancelled, newUse, trustSeconds);
     }
 }

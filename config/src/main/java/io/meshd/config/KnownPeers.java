@@ -13,6 +13,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TunnelKey;
+import io.meshd.trust.KeySuccession;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -167,7 +168,7 @@ public final class KnownPeers {
      */
     public Set<PublicKey> ended(List<TrustEntry> entries, Trust trust) throws IOException {
         Set<PublicKey> ended = new HashSet<>(revocations.read().keySet());
-        ended.addAll(UntrustDetector.last(home));
+        ended.addAll(StoredTrust.seen(home));
         ended.addAll(renewedKeys.read().renewals().keySet());
         for (TrustEntry entry : entries) {
             if (entry.key() instanceof AuthorizedKey.Member member) {

@@ -1,9 +1,11 @@
 package io.meshd.config;
 
+import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
-import java.io.IOException;
+import io.meshd.trust.TakenNames;
+import io.meshd.trust.TrustFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -73,19 +75,15 @@ public final class NameConflicts {
         return null;
     }
 
-    /** Whether the daemon wrote this entry, for a guest, an introducer or a newcomer of an open node. */
-    public static boolean isAdmitted(String source) {
+    /** Whether the daemon wrote this entry, for a guest, an administrator or a newcomer of an open node. */
+    private static boolean isAdmitted(String source) {
         Path file = Path.of(source);
         if (!source.endsWith(TrustDirectory.SUFFIX)) {
             // An entry of the configuration has a line number.
             return Files.isRegularFile(file);
         }
-        try {
-            String text = TrustDirectory.anyText(file);
-            return text.startsWith("# " + Admission.BY_INVITATION) || text.startsWith("# " + Admission.BY_DECISION)
-                    || IntroducedFile.read(file) != null;
-        } catch (IOException _) {
-            return false;
-        }
+        TrustFile read = TrustDirectory.read(file).comments();
+        return read != null && read.origin() != null && !(read.entry().key() instanceof AuthorizedKey.Member member
+                && member.introducer());
     }
 }

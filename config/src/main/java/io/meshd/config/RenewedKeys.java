@@ -8,6 +8,7 @@ import io.meshd.config.files.Home;
 import io.meshd.config.files.StateFileReader;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
+import io.meshd.trust.KeySuccession;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -103,14 +104,7 @@ public final class RenewedKeys {
      * @param introduces whether the new key has the former one's place as introducer, too
      */
     public void add(KeyRenewal renewal, boolean introduces) throws IOException {
-        KeySuccession known = read();
-        Map<PublicKey, KeyRenewal> renewals = new LinkedHashMap<>(known.renewals());
-        renewals.put(renewal.former(), renewal);
-        Set<PublicKey> introducers = new LinkedHashSet<>(known.introducers());
-        if (introduces) {
-            introducers.add(renewal.former());
-        }
-        write(new KeySuccession(renewals, introducers, known.refused()));
+        write(read().with(renewal, introduces));
     }
 
     /** Makes a former key count again, because it is trusted anew. Its statement stays refused when it comes again. */
@@ -131,7 +125,7 @@ public final class RenewedKeys {
         }
     }
 
-    private void write(KeySuccession known) throws IOException {
+    void write(KeySuccession known) throws IOException {
         StringBuilder text = new StringBuilder();
         known.renewals().forEach((former, renewal) -> text
                 .append(Base64.getEncoder().encodeToString(renewal.encode()))

@@ -23,11 +23,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Stores the keys whose trust was ended, in {@code state/revoked}. Neither an introducer nor an older invitation can
+ * Stores the keys whose trust was ended, in {@code state/revoked}. Neither an administrator nor an older invitation can
  * admit them again.
  *
  * <p>The file has one line each, {@code PEER_ID TIME}. {@code untrust} adds keys, and the daemon adds those whose trust
- * ended otherwise ({@link UntrustDetector}). {@code trust} removes a key. For one thread at a time; a command may write
+ * ended otherwise. {@code trust} removes a key. For one thread at a time; a command may write
  * while the daemon runs.
  */
 public final class Revocations {

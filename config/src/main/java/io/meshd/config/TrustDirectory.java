@@ -10,6 +10,8 @@ import io.meshd.identity.FileText;
 import io.meshd.identity.NodeName;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.PresharedKey;
+import io.meshd.identity.TrustEntry;
+import io.meshd.trust.TrustFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -41,7 +43,7 @@ final class TrustDirectory {
     private static final String SECRET_SUFFIX = ".psk";
     // Enough for twice the largest mesh that a node accepts, with a preshared key for each node.
     private static final int FILES_MAX = 2 * 8192;
-    private static final int FILE_MAX_BYTES = 512 * 1024;
+    static final int FILE_MAX_BYTES = 512 * 1024;
     /** Matches the names that people, editors and packages give to files that they set aside. */
     private static final Pattern PUT_ASIDE = Pattern.compile(
             ".*(~|#|\\.(bak|old|orig|save|disabled|off|tmp|part|sw[a-p]|(dpkg|rpm|ucf)-?[a-z]+))",
@@ -71,8 +73,13 @@ final class TrustDirectory {
      *
      * @param entry    the trust entry in it; null if the file is invalid
      * @param problems the reasons
+     * @param comments what its comments say; null if the file is invalid
      */
-    record Content(@Nullable AuthorizedKey entry, List<Problem> problems) {}
+    record Content(@Nullable AuthorizedKey entry, List<Problem> problems, @Nullable TrustFile comments) {
+        Content(@Nullable AuthorizedKey entry, List<Problem> problems) {
+            this(entry, problems, null);
+        }
+    }
 
     /**
      * Lists all trust files and the preshared keys beside them, oldest first. A directory that does not exist is empty.
@@ -150,8 +157,9 @@ final class TrustDirectory {
         try {
             StrictModes.requireFile(file, "trust file");
             FileMode.requireUnwritableByOthers(file, "trust file");
-            return switch (AuthorizedKey.parse(name(file), text(file))) {
-                case Parsed.Valid(var entry) -> checked(file, entry);
+            String text = text(file);
+            return switch (AuthorizedKey.parse(name(file), text)) {
+                case Parsed.Valid(var entry) -> checked(file, entry, text);
                 case Parsed.Invalid<AuthorizedKey>(List<Fault> faults) -> new Content(null,
                         faults.stream().map(fault -> new Problem(file, fault.line(), "", fault.message())).toList());
             };
@@ -177,12 +185,12 @@ final class TrustDirectory {
                 + file.resolveSibling(name) + "'"));
     }
 
-    private static Content checked(Path file, AuthorizedKey entry) throws IOException {
+    private static Content checked(Path file, AuthorizedKey entry, String text) throws IOException {
         PresharedKey key = presharedKey(file, entry);
         if (key != null) {
             key.destroy();
         }
-        return new Content(entry, List.of());
+        return new Content(entry, List.of(), TrustFile.of(new TrustEntry(entry, file.toString()), text));
     }
 
     /** Reads the preshared key that an entry of this file names; null if it names none. */

@@ -10,6 +10,8 @@ import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
+import io.meshd.trust.KeySuccession;
+import io.meshd.trust.TrustFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -22,6 +24,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -52,6 +55,8 @@ public final class TrustStore {
     private final TrustReader reader = new TrustReader();
     /** The last valid content of each file. */
     private final Map<Path, AuthorizedKey> lastGood = new LinkedHashMap<>();
+    /** The same with what the comments say, by the source of the entry. */
+    private final Map<String, TrustFile> comments = new HashMap<>();
     /** The content of files that must be ignored, see {@link #ignore}. */
     private final Map<Path, AuthorizedKey> ignored = new HashMap<>();
     private @Nullable Trust last;
@@ -135,6 +140,7 @@ public final class TrustStore {
             ServiceRules newForAll, Trust.Self newSelf) {
         TrustStore successor = new TrustStore(newDirectories, newConfigured, newForAll, newSelf);
         successor.lastGood.putAll(lastGood);
+        successor.comments.putAll(comments);
         successor.ignored.putAll(ignored);
         successor.reader.learn(reader);
         successor.last = last;
@@ -433,6 +439,9 @@ public final class TrustStore {
         for (Map.Entry<Path, TrustDirectory.Content> file : seen.entrySet()) {
             TrustDirectory.Content content = file.getValue();
             problems.addAll(content.problems());
+            if (content.comments() != null) {
+                comments.put(file.getKey().toString(), content.comments());
+            }
             AuthorizedKey entry = content.entry() != null ? content.entry() : lastGood.get(file.getKey());
             if (entry != null) {
                 good.put(file.getKey(), entry);
@@ -447,6 +456,7 @@ public final class TrustStore {
         }));
         lastGood.clear();
         lastGood.putAll(good);
+        comments.keySet().retainAll(good.keySet().stream().map(Path::toString).collect(Collectors.toSet()));
         Map<Path, AuthorizedKey> present = new LinkedHashMap<>(good);
         present.replaceAll((_, entry) -> succession.present(entry, self.ranges()));
         ignored.entrySet().removeIf(file -> !file.getValue().equals(present.get(file.getKey())));
@@ -455,7 +465,27 @@ public final class TrustStore {
                 entries.add(new TrustEntry(entry, path.toString()));
             }
         });
-        return new Entries(entries, isWhole && unreadable.isEmpty());
+        return new Entries(withoutSuperseded(entries), isWhole && unreadable.isEmpty());
+    }
+
+    /** A file of the daemon in the operator's directory, where it cannot write, gives way to one in its own. */
+    private List<TrustEntry> withoutSuperseded(List<TrustEntry> entries) {
+        Predicate<TrustEntry> isMisplaced = entry -> directories.size() > 1 && !isIn(directories.getLast(), entry)
+                && described(entry).origin() != null;
+        return entries.stream().filter(entry -> !isMisplaced.test(entry) || entries.stream().noneMatch(
+                other -> isIn(directories.getLast(), other) && other.key().tunnelKey().equals(entry.key().tunnelKey())))
+                .toList();
+    }
+
+    /** An entry of {@link #find} with what the comments of its file say. */
+    public synchronized TrustFile described(TrustEntry entry) {
+        TrustFile file = comments.get(entry.source());
+        return file == null ? new TrustFile(entry, null, null) : file.with(entry.key());
+    }
+
+    /** Whether a file still says what it said at the last reading. */
+    synchronized boolean isAsRead(Path file) {
+        return Objects.equals(TrustDirectory.read(file).comments(), comments.get(file.toString()));
     }
 
     /**

@@ -134,8 +134,21 @@ public final class TrustWatcher implements AutoCloseable {
         return start(store, clock, listener, FileSystems.getDefault()::newWatchService);
     }
 
+    /** Does the same for a listener that knows an earlier reading. It also gets what has changed since. */
+    public static TrustWatcher start(TrustStore store, InstantSource clock, TrustReading known,
+            Consumer<TrustReading> listener) {
+        TrustWatcher watcher = new TrustWatcher(store, clock, listener, FileSystems.getDefault()::newWatchService);
+        if (!isSame(known, watcher.reported)) {
+            listener.accept(watcher.reported);
+        }
+        return begin(store, watcher);
+    }
+
     static TrustWatcher start(TrustStore store, InstantSource clock, Consumer<TrustReading> listener, Watches watches) {
-        TrustWatcher watcher = new TrustWatcher(store, clock, listener, watches);
+        return begin(store, new TrustWatcher(store, clock, listener, watches));
+    }
+
+    private static TrustWatcher begin(TrustStore store, TrustWatcher watcher) {
         store.listen(watcher::requestCheck);
         watcher.files.start();
         watcher.expiry.start();

@@ -10,9 +10,9 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.ServiceRules;
 import io.meshd.identity.Trust;
-import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.protocol.KeyRenewal;
+import io.meshd.trust.KeySuccession;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,17 +85,31 @@ class RenewedKeysTest {
 
     /** Otherwise a thief who renewed a stolen key would return together with its owner. */
     @Test
-    void keyOfAnUntrustedHostDoesNotReturnWithItsFormerOne() throws IOException {
+    void newKeyOutlastsADirectoryThatIsEmptyForAMoment() throws IOException {
         trust(first.publicKey());
         keys.add(KeyRenewal.sign(first, second, 1), false);
-        UntrustDetector ended = UntrustDetector.of(home, List.of());
-        List<TrustEntry> _ = ended.look(store, NOW);
-        assertThat(ended.all().keySet()).as("nobody comes back with it").containsExactly(first.publicKey());
-        assertThat(Revocations.of(home).read()).as("the operator has untrusted nobody").isEmpty();
+        KeptTrust daemon = new KeptTrust(home);
+        assertThat(daemon.settle(NOW)).isEmpty();
 
         Files.delete(home.operatorTrust().resolve("beta.pub"));
-        List<TrustEntry> _ = ended.look(store, NOW);
-        assertThat(Revocations.of(home).read().keySet()).containsExactly(second.publicKey());
+        assertThat(daemon.settle(NOW)).containsOnlyKeys(second.publicKey());
+        trust(first.publicKey());
+
+        assertThat(daemon.settle(NOW)).isEmpty();
+        assertThat(beta().key()).isEqualTo(second.publicKey());
+    }
+
+    @Test
+    void keyOfAnUntrustedHostDoesNotReturnWithItsFormerOne() throws IOException {
+        Files.writeString(home.operatorTrust().resolve("gamma.pub"),
+                new OpenSshKey(third.publicKey(), "gamma").line() + "\n");
+        trust(first.publicKey());
+        keys.add(KeyRenewal.sign(first, second, 1), false);
+        KeptTrust daemon = new KeptTrust(home);
+        assertThat(daemon.settle(NOW)).as("the operator has untrusted nobody").isEmpty();
+
+        Files.delete(home.operatorTrust().resolve("beta.pub"));
+        assertThat(daemon.settle(NOW)).containsOnlyKeys(second.publicKey());
         trust(first.publicKey());
 
         assertThat(beta().key()).isEqualTo(first.publicKey());

@@ -6,13 +6,17 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.meshd.config.files.DiskReserve;
 import io.meshd.config.files.Home;
 import io.meshd.identity.Identity;
+import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.PublicKey;
+import io.meshd.identity.ServiceRules;
+import io.meshd.identity.Trust;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Set;
+import java.time.InstantSource;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,8 +38,8 @@ final class ReserveTest {
                 ReserveTest.class.getName(), directory.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT).start();
 
-        assertThat(process.inputReader().lines()).containsExactly("newcomer: refused, whole", "trusted last: whole",
-                "revoked: used");
+        assertThat(process.inputReader().lines()).containsExactly("newcomer: refused, whole",
+                "decisions: refused, whole", "revoked: used");
     }
 
     /** Fills the disk, and prints for each change whether it used the reserve. */
@@ -56,8 +60,15 @@ final class ReserveTest {
             newcomer = "refused";
         }
         System.out.println("newcomer: " + newcomer + (Files.size(reserve) == whole ? ", whole" : ", used"));
-        UntrustDetector.of(home, Set.of()).admitted(Set.of(key));
-        System.out.println("trusted last: " + (Files.size(reserve) == whole ? "whole" : "used"));
+        String decisions = "saved";
+        try {
+            TrustStore store = new TrustStore(home.trustDirectories(), List.of(), ServiceRules.ALL,
+                    new Trust.Self(key, List.of(), OverlayAddresses.DEFAULT));
+            new StoredTrust(home, store, InstantSource.system()).remember("format 3\n");
+        } catch (IOException _) {
+            decisions = "refused";
+        }
+        System.out.println("decisions: " + decisions + (Files.size(reserve) == whole ? ", whole" : ", used"));
         Revocations.of(home).add(key, Instant.EPOCH);
         System.out.println("revoked: " + (Files.size(reserve) == whole ? "whole" : "used"));
     }

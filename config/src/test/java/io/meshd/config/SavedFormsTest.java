@@ -11,8 +11,13 @@ import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
+import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.protocol.Introduction;
+import io.meshd.trust.Facts;
+import io.meshd.trust.FileOrigin;
+import io.meshd.trust.Founders;
+import io.meshd.trust.TrustFile;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +29,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -99,15 +103,39 @@ final class SavedFormsTest {
 
     @ParameterizedTest
     @EnumSource
-    void theFileOfAnIntroducedPeerStillNamesItsIntroducer(Form form) throws IOException {
-        Introduction statement = Introduction.sign(Identity.generate(new SplittableRandom(7)), BETA, "default", "beta",
-                List.of(Prefix.parse("10.42.1.0/24").orThrow()), false, 1);
-        String comments = IntroducedFile.comments("alpha", statement, statement.prefixes()).stream()
-                .map(comment -> "# " + comment + "\n").collect(Collectors.joining());
-        write("authorized_keys/beta.pub", form.of(comments + line() + "\n"), Access.PUBLIC);
+    void aFileOfTheDaemonStillNamesItsAdministratorAndLog(Form form) throws Exception {
+        PublicKey alpha = Identity.generate(new SplittableRandom(7)).publicKey();
+        Prefix lan = Prefix.parse("10.42.1.0/24").orThrow();
+        Facts facts = new Facts(BETA, "beta", List.of(lan), true, NOW.plusSeconds(60));
+        TrustFile written = new TrustFile(new TrustEntry(facts.entry().withPrefixes(List.of()), ""),
+                new FileOrigin(alpha, "alpha", facts, Set.of(lan)), Founders.of(alpha));
+        write("authorized_keys/beta.pub", form.of(written.text()), Access.PUBLIC);
 
-        assertThat(IntroducedFile.read(directory.resolve("authorized_keys/beta.pub")))
-                .isEqualTo(new IntroducedFile(statement, Set.copyOf(statement.prefixes())));
+        assertThat(described().origin()).isEqualTo(written.origin());
+        assertThat(described().founders()).isEqualTo(written.founders());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aFileOfAnEarlierDaemonStillNamesItsIntroducer(Form form) throws Exception {
+        Prefix lan = Prefix.parse("10.42.1.0/24").orThrow();
+        Introduction statement = Introduction.sign(Identity.generate(new SplittableRandom(7)), BETA, "default", "beta",
+                List.of(lan), false, 1);
+        write("authorized_keys/beta.pub", form.of("""
+                # introduced by alpha, %s
+                # statement: %s
+                # left out: 10.42.1.0/24
+                %s
+                """.formatted(statement.introducer().peerId(), Base64.getEncoder().encodeToString(statement.encode()),
+                line())), Access.PUBLIC);
+
+        assertThat(described().origin()).isEqualTo(new FileOrigin(statement.introducer(), "",
+                new Facts(BETA, "beta", List.of(lan), false, null), Set.of(lan)));
+    }
+
+    private TrustFile described() throws ConfigException, IOException {
+        TrustStore store = Setup.store(home(), new ConfigLoader(home(), null, Overrides.NONE).load(), Setup.NOBODY);
+        return store.described(store.find().all().getFirst());
     }
 
     @ParameterizedTest

@@ -39,19 +39,27 @@ final class StandardOutput extends FilterOutputStream {
      */
     @Nullable
     IOException failure() {
-        String target = target();
+        String target = target(FILE);
         return target.startsWith("pipe:") || target.startsWith("socket:") ? null : failure;
     }
 
     /** Whether standard output is a terminal. {@code System.console()} would start a line editor to find out. */
     boolean isTerminal() {
-        String target = target();
+        return isTerminal(target(FILE));
+    }
+
+    /** Whether standard input is a terminal too. */
+    boolean isInteractive() {
+        return isTerminal() && isTerminal(target(FILE.resolveSibling("0")));
+    }
+
+    private static boolean isTerminal(String target) {
         return target.startsWith("/dev/pts/") || target.startsWith("/dev/tty");
     }
 
-    private static String target() {
+    private static String target(Path descriptor) {
         try {
-            return Files.readSymbolicLink(FILE).toString();
+            return Files.readSymbolicLink(descriptor).toString();
         } catch (IOException _) {
             return "";
         }

@@ -37,7 +37,7 @@ final class ArchitectureTest {
     private static final String[] JDK_AND_ANNOTATIONS = {"java..", "org.jspecify.."};
     /** Packages without input and output. Callers pass in time, randomness and packets; effects go to an outbox. */
     private static final String[] PURE = {"io.meshd.identity..", "io.meshd.protocol..", "io.meshd.tunnel..",
-            "io.meshd.nat..", "io.meshd.discovery..", "io.meshd.node"};
+            "io.meshd.nat..", "io.meshd.discovery..", "io.meshd.trust..", "io.meshd.node"};
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
             // ArchUnit's own option does not know the folder that "./test quick" uses. The -tests.jar files contain

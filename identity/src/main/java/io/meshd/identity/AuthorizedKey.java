@@ -75,6 +75,11 @@ public sealed interface AuthorizedKey {
                     comment);
         }
 
+        /** A copy of this entry with an end. */
+        public Member until(Expiry end) {
+            return new Member(name, key, prefixes, traffic, relay, introducer, end, seed, pskFile, comment);
+        }
+
         /** A copy of this entry with another configured address. */
         public Member at(HostPort place) {
             return new Member(name, key, prefixes, traffic, relay, introducer, expires, place, pskFile, comment);

@@ -2,6 +2,7 @@ package io.meshd.identity;
 
 import java.util.Arrays;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /** An immutable byte array with value equality, so that messages can be records. Do not use it for secrets. */
 public final class Bytes {
@@ -44,7 +45,7 @@ public final class Bytes {
     }
 
     @Override
-    public boolean equals(Object other) {
+    public boolean equals(@Nullable Object other) {
         return other instanceof Bytes bytes && Arrays.equals(content, bytes.content);
     }
 

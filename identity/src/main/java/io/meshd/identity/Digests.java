@@ -5,10 +5,10 @@ import java.security.NoSuchAlgorithmException;
 import org.bouncycastle.crypto.digests.Blake3Digest;
 
 /** The hash functions from which keys and addresses are derived. */
-final class Digests {
+public final class Digests {
     private Digests() {}
 
-    static byte[] sha256(byte[] message) {
+    public static byte[] sha256(byte[] message) {
         return jdk("SHA-256", message);
     }
 

@@ -114,7 +114,7 @@ public final class PublicKey implements Comparable<PublicKey> {
     }
 
     @Override
-    public boolean equals(Object other) {
+    public boolean equals(@Nullable Object other) {
         return other instanceof PublicKey key && Arrays.equals(encoded, key.encoded);
     }
 

@@ -2,19 +2,19 @@ package io.meshd.node;
 
 import io.meshd.identity.KeyCheck;
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.AdministratorHistory;
 import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.DecisionCodec;
-import io.meshd.protocol.DecisionStore;
-import io.meshd.protocol.Decisions;
 import io.meshd.protocol.DropReason;
-import io.meshd.protocol.Frame.DecisionState.Known;
 import io.meshd.protocol.Frame;
+import io.meshd.protocol.Frame.DecisionState.Known;
 import io.meshd.protocol.MemberDecision;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.TokenBucket;
+import io.meshd.trust.earlier.AdministratorHistory;
+import io.meshd.trust.earlier.DecisionStore;
+import io.meshd.trust.earlier.Decisions;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -147,6 +147,8 @@ final class DecisionExchange {
         questions.entrySet().removeIf(entry -> !store.followed().contains(entry.getKey())
                 || !peers.isTrusted(entry.getValue().peer));
         if (isNews) {
+            // What was forgotten with an administrator must be fetched again.
+            partners.values().forEach(partner -> partner.compared.clear());
             changed(nowNanos);
         }
     }
@@ -166,9 +168,10 @@ final class DecisionExchange {
 
     /** Takes over what an earlier run has known. */
     void restore(long nowNanos, DecisionStore.View known) {
-        known.lists().forEach(store::restore);
-        known.decisions().forEach(store::add);
-        changed(nowNanos);
+        if (store.restore(known)) {
+            changed(nowNanos);
+            isOwnNews = true;
+        }
     }
 
     private void changed(long nowNanos) {

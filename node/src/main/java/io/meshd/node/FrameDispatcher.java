@@ -11,6 +11,7 @@ import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
+import io.meshd.trust.LogExchange;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.Tunnel;
 import java.util.List;
@@ -28,6 +29,7 @@ final class FrameDispatcher {
     private final Relaying relaying;
     private final Introductions introductions;
     private final DecisionExchange decisions;
+    private final LogExchange logs;
     private final KeyRenewals renewals;
     private final SlowPath slowPath;
     private final InputFaults faults;
@@ -36,7 +38,8 @@ final class FrameDispatcher {
 
     FrameDispatcher(Tunnel tunnel, Neighbours neighbours, Guests guests, FrameTransport frameTransport,
             PeerDiscovery discovery, RecordExchange records, NatTraversal traversal, Relaying relaying,
-            Introductions introductions, DecisionExchange decisions, KeyRenewals renewals, SlowPath slowPath,
+            Introductions introductions, DecisionExchange decisions, LogExchange logs, KeyRenewals renewals,
+            SlowPath slowPath,
             InputFaults faults, NodeEnvironment environment, Counters counters, Contacts contacts) {
         this.tunnel = tunnel;
         this.neighbours = neighbours;
@@ -49,6 +52,7 @@ final class FrameDispatcher {
         this.relaying = relaying;
         this.introductions = introductions;
         this.decisions = decisions;
+        this.logs = logs;
         this.renewals = renewals;
         this.slowPath = slowPath;
         this.faults = faults;
@@ -87,13 +91,16 @@ final class FrameDispatcher {
             case Frame.Hello _ when !neighbour.helloLimit.take(nowNanos) ->
                 counters.dropped(DropReason.RATE_LIMITED);
             // The session of a former run can still receive for three minutes.
-            case Frame.Hello(NodeRecord record, _) when neighbour.isOfFormerRun(record) -> {}
-            case Frame.Hello(NodeRecord record, long digest) -> {
+            case Frame.Hello(NodeRecord record, _, _) when neighbour.isOfFormerRun(record) -> {}
+            case Frame.Hello(NodeRecord record, long digest, long ofLogs) -> {
                 records.handleHello(nowNanos, neighbour, record, outbox);
                 contacts.handleHello(nowNanos, key, outbox);
                 introductions.handleHello(nowNanos, key, record);
                 decisions.handleHello(nowNanos, key, record, digest, outbox);
                 renewals.handleHello(nowNanos, key, record, outbox);
+                if ((record.capabilities() & Capability.LOG) != 0) {
+                    logs.handleHello(nowNanos, key, ofLogs, outbox);
+                }
             }
             case Frame.Membership message -> {
                 Membership.acks(message, cid -> neighbour.pings.acked(arrivedNanos, cid));
@@ -125,6 +132,13 @@ final class FrameDispatcher {
             case Frame.DecisionState state -> decisions.handle(nowNanos, key, state, outbox);
             case Frame.DecisionsAsked asked -> decisions.handle(nowNanos, key, asked, outbox);
             case Frame.DecisionsTold told -> decisions.handle(nowNanos, key, told, outbox);
+            case Frame.LogState state -> logs.handle(nowNanos, key, state, outbox);
+            case Frame.LogTold told -> logs.handle(nowNanos, key, told, outbox);
+            case Frame.LogAsked asked -> {
+                if (!logs.handle(nowNanos, key, asked, outbox)) {
+                    counters.dropped(DropReason.UNAUTHORIZED_PEER);
+                }
+            }
             case Frame.KeyRenewed renewed -> renewals.handle(nowNanos, key, renewed, outbox);
             case Frame.KeyRenewalKnown answer -> renewals.handle(key, answer);
             case Frame.LossReport report -> {

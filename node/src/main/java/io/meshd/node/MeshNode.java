@@ -15,7 +15,6 @@ import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Deadlines;
-import io.meshd.protocol.DecisionStore;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
@@ -24,6 +23,9 @@ import io.meshd.protocol.IntroductionSet;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.MemberDecision;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.LogExchange;
+import io.meshd.trust.earlier.DecisionStore;
+import io.meshd.trust.earlier.EarlierVersions;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.Tai64n;
 import io.meshd.tunnel.Tunnel;
@@ -64,6 +66,8 @@ public final class MeshNode {
     private final Introductions introductions;
     private final DecisionExchange decisions;
     private final KeyRenewals renewals;
+    private final LogPeers logPeers;
+    private final LogExchange logs;
     // Paths to the peers.
     private final Paths paths;
     private final NatTraversal traversal;
@@ -117,8 +121,10 @@ public final class MeshNode {
         this.routes = new RouteTable(own, neighbours, dataPlane, environment);
         this.decisions = new DecisionExchange(identity.publicKey(), () -> own.settings().networkId(),
                 new DecisionPeers.OfNode(neighbours), environment, counters, random);
+        this.logPeers = new LogPeers(neighbours, environment, origin.epochOffsetNanos());
+        this.logs = new LogExchange(identity.publicKey(), logPeers, random);
         this.records = new RecordExchange(own, neighbours, paths, frameTransport, discovery, sessions, routes, counters,
-                origin.knownPeers(), decisions::digest);
+                origin.knownPeers(), peer -> new Frame.Hello(own.current(), decisions.digest(peer), logs.digest(peer)));
         this.introductions = new Introductions(neighbours, environment, counters);
         this.renewals = new KeyRenewals(identity.publicKey(), new DecisionPeers.OfNode(neighbours),
                 environment, counters, random);
@@ -128,7 +134,7 @@ public final class MeshNode {
                 random);
         this.faults = new InputFaults(tunnel, environment, outbox, this::perform);
         this.frames = new FrameDispatcher(tunnel, neighbours, guests, frameTransport, discovery, records, traversal,
-                relaying, introductions, decisions, renewals, slowPath, faults, environment, counters, contacts);
+                relaying, introductions, decisions, logs, renewals, slowPath, faults, environment, counters, contacts);
         this.events = new EventDispatcher(neighbours, sessions, records, routes, traversal, counters);
         this.inspection = new NodeInspection(faults, paths, discovery, guests, traversal, neighbours,
                 new PathDiagnosis(own, neighbours, traversal.reachability().endpoints(), traversal.signalling(),
@@ -333,6 +339,7 @@ public final class MeshNode {
         }
         guests.takeAdopted().forEach(newcomer -> events.newcomerTrusted(now, newcomer, outbox));
         guests.forwarder().trust(neighbours.keys());
+        logs.retain(peer -> neighbours.of(peer) != null);
         faults.trust(neighbours);
     }
 
@@ -359,6 +366,33 @@ public final class MeshNode {
             guests.answer(now, guest, answer, outbox);
             contacts.answer(guest, join, answer, outbox);
         });
+    }
+
+    /** Sets the logs of decisions that this node exchanges. Must also be called when the host has added to one. */
+    public void shareLogs(long nowNanos, List<LogExchange.Shared> shared) {
+        act(nowNanos, () -> logs.share(now, shared, outbox));
+    }
+
+    /** Whether a peer has said that it has the same decisions as this node. */
+    public boolean hasDecisions(PublicKey peer) {
+        return logs.isEqual(peer);
+    }
+
+    /** Whether a peer has said that it does not follow the administrators of this node. */
+    public boolean ignoresDecisions(PublicKey peer) {
+        return logs.isIgnoredBy(peer);
+    }
+
+    /** Sets what this node tells and asks hosts of versions without a log. */
+    public void offer(long nowNanos, EarlierVersions.Offer offer) {
+        introducers(nowNanos, offer.administrators());
+        administrators(nowNanos, offer.administrators(), offer.distrusted());
+        restoreDecisions(nowNanos, offer.decisions());
+        decide(nowNanos, null, List.of());
+        EarlierVersions.Lists lists = offer.lists();
+        if (lists != null) {
+            introduce(nowNanos, lists.toAll(), lists.toInvited(), lists.invited());
+        }
     }
 
     /** Sets what this node sends as an introducer; see {@link Introductions#offer}. */
@@ -433,6 +467,7 @@ public final class MeshNode {
      */
     public void clockSet(long nowNanos, long epochOffsetNanos) {
         tunnel.setWallClockOffsetNanos(epochOffsetNanos);
+        logPeers.epochOffsetNanos = epochOffsetNanos;
         act(nowNanos, () -> discovery.retryNow(now));
     }
 
@@ -590,6 +625,7 @@ public final class MeshNode {
             contacts.handleTimeout(now, outbox);
             introductions.handleTimeout(now, outbox);
             decisions.handleTimeout(now, outbox);
+            logs.handleTimeout(now, outbox);
             renewals.handleTimeout(now, outbox);
             records.handleTimeout(now, outbox);
             sessions.handleTimeout(now, outbox);
@@ -603,7 +639,7 @@ public final class MeshNode {
     /** Returns when {@link #handleTimeout} must be called next. */
     public long nextDeadlineNanos() {
         return Deadlines.earliest(tunnel.nextDeadlineNanos(), guests.nextDeadlineNanos(),
-                introductions.nextDeadlineNanos(), decisions.nextDeadlineNanos(),
+                introductions.nextDeadlineNanos(), decisions.nextDeadlineNanos(), logs.nextDeadlineNanos(),
                 renewals.nextDeadlineNanos(), records.nextDeadlineNanos(), discovery.nextDeadlineNanos(),
                 relaying.nextDeadlineNanos(), traversal.nextDeadlineNanos(), traffic.nextDeadlineNanos(),
                 routes.nextDeadlineNanos(), sessions.nextDeadlineNanos(), contacts.nextDeadlineNanos());

@@ -99,7 +99,7 @@ final class Newcomers implements UnknownInitiators {
         for (Frame frame : frameTransport.read(nowNanos, newcomer.frameState(), packet,
                 _ -> counters.dropped(DropReason.UNAUTHORIZED_SOURCE))) {
             if (newcomer.state().record == null && untrustedPeers.of(from) != null
-                    && frame instanceof Frame.Hello(var record, _)) {
+                    && frame instanceof Frame.Hello(var record, _, _)) {
                 handleHello(from, newcomer.state(), record, via);
             } else {
                 counters.dropped(DropReason.UNAUTHORIZED_PEER);

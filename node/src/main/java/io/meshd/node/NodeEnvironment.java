@@ -4,16 +4,18 @@ import io.meshd.identity.HostPort;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.lan.LanLink;
 import io.meshd.nat.mapping.MappedPort;
-import io.meshd.protocol.DecisionStore;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Introduction;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.Founders;
+import io.meshd.trust.earlier.DecisionStore;
 import io.meshd.tunnel.PacketCiphers;
 import java.net.InetSocketAddress;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives a node access to its host, which is the operating system or a simulator.
@@ -99,7 +101,13 @@ public interface NodeEnvironment {
      */
     void introduced(PublicKey introducer, List<Introduction> introductions);
 
-    /** Reports what the administrators that this node follows have decided. Called after each change. */
+    /** Reports that a log of {@link MeshNode#shareLogs} has new decisions. */
+    default void logChanged() {}
+
+    /** Reports in which log a peer says that it decides as administrator; null if in none. */
+    default void administers(PublicKey peer, @Nullable Founders founders) {}
+
+    /** Reports decisions in the form of the version before the log. Called after each change. */
     default void decided(DecisionStore.View decisions) {}
 
     /**

@@ -10,7 +10,7 @@ import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.ToLongFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +28,7 @@ final class RecordAnnouncer {
     private final Neighbours neighbours;
     private final FrameTransport frameTransport;
     private final OwnRecord own;
-    private final ToLongFunction<PublicKey> digests;
+    private final Function<PublicKey, Frame.Hello> hellos;
     private final Map<Neighbour, Waiting> waiting = new HashMap<>();
     private final DeadlineMap<Neighbour> repeats = new DeadlineMap<>();
 
@@ -45,10 +45,10 @@ final class RecordAnnouncer {
         }
     }
 
-    /** @param digests see {@link DecisionExchange#digest} */
+    /** @param hellos makes the hello for a peer */
     RecordAnnouncer(Neighbours neighbours, FrameTransport frameTransport, OwnRecord own,
-            ToLongFunction<PublicKey> digests) {
-        this.digests = digests;
+            Function<PublicKey, Frame.Hello> hellos) {
+        this.hellos = hellos;
         this.neighbours = neighbours;
         this.frameTransport = frameTransport;
         this.own = own;
@@ -83,7 +83,7 @@ final class RecordAnnouncer {
     private void sendHello(long nowNanos, Neighbour to, @Nullable Endpoint via, Outbox outbox) {
         PublicKey key = to.key();
         frameTransport.sendNow(nowNanos, to, via,
-                new Frame.Hello(own.current(), key == null ? 0 : digests.applyAsLong(key)), outbox);
+                key == null ? new Frame.Hello(own.current(), 0) : hellos.apply(key), outbox);
     }
 
     /** Stops waiting for hellos of peers that are no longer neighbours. Must be called when trust has changed. */

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.ToLongFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -28,20 +28,20 @@ final class RecordExchange {
     private final Neighbours neighbours;
     private final PeerDiscovery discovery;
     private final Sessions sessions;
-    private final ToLongFunction<PublicKey> digests;
+    private final Function<PublicKey, Frame.Hello> hellos;
     private final RecordAnnouncer announcer;
     private final ReceivedRecords received;
     private final RememberedPeers remembered;
 
     RecordExchange(OwnRecord own, Neighbours neighbours, Paths paths, FrameTransport frameTransport,
             PeerDiscovery discovery, Sessions sessions, RouteTable routes, Counters counters, List<KnownPeer> known,
-            ToLongFunction<PublicKey> digests) {
+            Function<PublicKey, Frame.Hello> hellos) {
         this.own = own;
-        this.digests = digests;
+        this.hellos = hellos;
         this.neighbours = neighbours;
         this.discovery = discovery;
         this.sessions = sessions;
-        this.announcer = new RecordAnnouncer(neighbours, frameTransport, own, digests);
+        this.announcer = new RecordAnnouncer(neighbours, frameTransport, own, hellos);
         this.received = new ReceivedRecords(own, neighbours, discovery, sessions, routes, counters);
         this.remembered = new RememberedPeers(neighbours, paths, discovery, sessions, received, known);
     }
@@ -53,7 +53,7 @@ final class RecordExchange {
         for (Neighbour neighbour : neighbours.all()) {
             if (neighbour.key() != null && neighbour.tunnel.hasSession(nowNanos)) {
                 sessions.send(nowNanos, neighbour.key(), null,
-                        new Frame.Hello(record, digests.applyAsLong(neighbour.key())), outbox);
+                        hellos.apply(neighbour.key()), outbox);
             }
         }
     }

@@ -33,7 +33,16 @@ public final class ReleasedHome {
 
     /** Copies the files there, readable only for their owner, because git does not keep such modes. */
     public static Home copyTo(Path home) {
-        Path stored = stored("home");
+        return copy(stored("home"), home);
+    }
+
+    /** A file or a host's folder of the mesh that the last version without a log left. */
+    public static Path ofMesh(String name) {
+        return Checkout.find("operator/src/test/resources/io/meshd/operator/released-administrators/" + name);
+    }
+
+    /** Copies the stored files of a host, with the same modes as {@link #copyTo}. */
+    public static Home copy(Path stored, Path home) {
         try (Stream<Path> all = Files.walk(stored)) {
             for (Path from : all.toList()) {
                 Path to = home.resolve(stored.relativize(from).toString());

@@ -78,7 +78,7 @@ public record AdministratorList(String networkId, int number, List<PublicKey> ke
     }
 
     /** This list with more votes. Of two votes of one key the later stays. */
-    AdministratorList withVotes(List<Vote> others) {
+    public AdministratorList withVotes(List<Vote> others) {
         Map<PublicKey, Vote> all = new TreeMap<>();
         votes.forEach(vote -> all.put(vote.by, vote));
         others.forEach(vote -> all.merge(vote.by, vote, (a, b) -> b.millis > a.millis ? b : a));
@@ -90,7 +90,7 @@ public record AdministratorList(String networkId, int number, List<PublicKey> ke
     }
 
     /** This list with only the votes whose signatures are valid. Costs a curve operation for each. */
-    AdministratorList verified() {
+    public AdministratorList verified() {
         return withOnly(votes.stream().filter(vote -> vote.by.verifies(message(vote.millis), vote.signature)).toList());
     }
 

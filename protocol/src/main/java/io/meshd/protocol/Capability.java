@@ -20,6 +20,8 @@ public final class Capability {
 
     /** The node serves as a {@link Contact} for the guests of its peers. */
     public static final long FORWARDS_GUESTS = 1 << 7;
+    /** The node exchanges the signed log of decisions. */
+    public static final long LOG = 1 << 6;
 
     private Capability() {}
 }

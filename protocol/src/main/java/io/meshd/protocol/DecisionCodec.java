@@ -70,7 +70,7 @@ public final class DecisionCodec {
     }
 
     /** Distinguishes decisions. Nobody but their administrator could make two with the same hash. */
-    static long hash(MemberDecision decision) {
+    public static long hash(MemberDecision decision) {
         return hash(encode(decision));
     }
 
@@ -132,14 +132,15 @@ public final class DecisionCodec {
         }
     }
 
-    static long hash(AdministratorList list) {
+    /** Distinguishes lists, whoever voted for them. */
+    public static long hash(AdministratorList list) {
         WireWriter writer = new WireWriter(TYPICAL_LIST_BYTES);
         writeContent(list, writer);
         return hash(writer.toArray());
     }
 
     /** Also depends on who voted, and when. */
-    static long hashWithVotes(AdministratorList list) {
+    public static long hashWithVotes(AdministratorList list) {
         WireWriter writer = new WireWriter(TYPICAL_LIST_BYTES);
         writeContent(list, writer);
         list.votes().forEach(vote -> writer.array(vote.by().bytes()).i64(vote.millis()));

@@ -24,7 +24,12 @@ public sealed interface Frame {
      * @param decisions a number for the decisions that the sender has for the receiver, so that two nodes with the same
      *                  ones need not compare them; 0 if it has none
      */
-    record Hello(NodeRecord record, long decisions) implements Frame {}
+    record Hello(NodeRecord record, long decisions, long logs) implements Frame {
+        /** The hello of a node without logs of decisions, whose hash is otherwise in {@code logs}. */
+        public Hello(NodeRecord record, long decisions) {
+            this(record, decisions, 0);
+        }
+    }
 
     /** One message of the membership protocol, in the encoding of the module {@code discovery}. */
     record Membership(Bytes body) implements Frame {}
@@ -201,7 +206,12 @@ public sealed interface Frame {
      * @param prefixes the newcomer's prefixes; empty for its derived addresses
      * @param relay    whether peers may send packets through the newcomer
      */
-    record Welcome(String name, List<Prefix> prefixes, boolean relay) implements Frame {
+    record Welcome(String name, List<Prefix> prefixes, boolean relay, Bytes founders) implements Frame {
+        /** The welcome of an inviter without a log of decisions, which {@code founders} names otherwise. */
+        public Welcome(String name, List<Prefix> prefixes, boolean relay) {
+            this(name, prefixes, relay, Bytes.EMPTY);
+        }
+
         public Welcome {
             prefixes = List.copyOf(prefixes);
         }
@@ -316,9 +326,9 @@ public sealed interface Frame {
          *
          * @param administrator the first 8 bytes of its key, as a number
          * @param newestMillis  the time of the last decision; -1 for none
-         * @param sum           see {@link Decisions#sum}
+         * @param sum           of the hashes of its decisions
          * @param listNumber    the number of the present {@link AdministratorList}; -1 for none
-         * @param listSum       see {@link AdministratorHistory#sum}
+         * @param listSum       of the hashes of that list and of the proposals
          */
         public record Known(long administrator, long newestMillis, long sum, int listNumber, long listSum) {}
     }
@@ -361,6 +371,57 @@ public sealed interface Frame {
      * @param former the key that no longer counts
      */
     record KeyRenewalKnown(PublicKey former) implements Frame {}
+
+    /**
+     * Says how far the sender's logs of decisions are.
+     *
+     * @param isAnswer whether the sender has fetched what it could, and expects no answer
+     * @param founders names the log in which the sender decides as administrator; empty if there is none
+     */
+    record LogState(List<Summary> logs, boolean isAnswer, Bytes founders) implements Frame {
+        /** Most logs that a host follows. */
+        public static final int LOGS_MAX = 16;
+
+        public LogState {
+            logs = List.copyOf(logs);
+        }
+
+        /**
+         * One log.
+         *
+         * @param size   the number of its decisions
+         * @param digest equal for logs with the same decisions
+         */
+        public record Summary(long log, int size, long digest) {}
+    }
+
+    /**
+     * Asks for decisions that the sender lacks.
+     *
+     * @param from  where to continue, in the receiver's order
+     * @param bytes how large the answer may be, if it has more than one decision
+     * @param known the beginnings of hashes of decisions that the sender has, and with them all earlier ones
+     */
+    record LogAsked(long log, int from, int bytes, List<Long> known) implements Frame {
+        public static final int KNOWN_MAX = 32;
+
+        public LogAsked {
+            known = List.copyOf(known);
+        }
+    }
+
+    /**
+     * Answers {@link LogAsked}.
+     *
+     * @param next where the next question continues; 0 after the last decision
+     */
+    record LogTold(long log, int from, int next, List<Bytes> decisions) implements Frame {
+        public static final int DECISIONS_MAX = 64;
+
+        public LogTold {
+            decisions = List.copyOf(decisions);
+        }
+    }
 
     /**
      * Says which messages of the receiver did not arrive, so that it repeats small packets.

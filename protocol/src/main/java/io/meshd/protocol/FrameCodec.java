@@ -67,6 +67,9 @@ public final class FrameCodec {
     private static final int GUESTS_KNOWN = 37;
     private static final int FORWARDED_JOIN = 38;
     private static final int FORWARDED_ANSWER = 39;
+    private static final int LOG_STATE = 33;
+    private static final int LOG_ASKED = 34;
+    private static final int LOG_TOLD = 35;
     private static final int HAS_FORMER = 0x80;
 
     private static final int PADDING = 0;
@@ -141,6 +144,9 @@ public final class FrameCodec {
             case Frame.GuestsKnown _ -> GUESTS_KNOWN;
             case Frame.ForwardedJoin _ -> FORWARDED_JOIN;
             case Frame.ForwardedAnswer _ -> FORWARDED_ANSWER;
+            case Frame.LogState _ -> LOG_STATE;
+            case Frame.LogAsked _ -> LOG_ASKED;
+            case Frame.LogTold _ -> LOG_TOLD;
             case Frame.Unknown unknown ->
                 throw new IllegalArgumentException("frames of type " + unknown.type() + " have no known content");
         };
@@ -148,9 +154,12 @@ public final class FrameCodec {
 
     private static void writeBody(Frame frame, WireWriter writer) {
         switch (frame) {
-            case Frame.Hello(var record, var decisions) -> {
+            case Frame.Hello(var record, var decisions, var logs) -> {
                 NodeRecordCodec.write(record, writer);
                 writer.i64(decisions);
+                if (logs != 0) {
+                    writer.i64(logs);
+                }
             }
             case Frame.Membership(var body) -> writer.bytes(body);
             case Frame.EchoRequest(var id, var sequence, var payload) ->
@@ -246,6 +255,9 @@ public final class FrameCodec {
                 require(DecisionCodec.isWritable(told), "too many decisions");
                 DecisionCodec.write(told, writer);
             }
+            case Frame.LogState state -> LogFrameCodec.write(state, writer);
+            case Frame.LogAsked asked -> LogFrameCodec.write(asked, writer);
+            case Frame.LogTold told -> LogFrameCodec.write(told, writer);
             case Frame.KeyRenewed(var renewal) -> renewal.write(writer);
             case Frame.KeyRenewalKnown(var former) -> writer.array(former.bytes());
             case Frame.LossReport(var session, var counters) -> {
@@ -340,6 +352,9 @@ public final class FrameCodec {
             case DECISIONS_TOLD -> DecisionCodec.readTold(body);
             case KEY_RENEWED -> readKeyRenewed(body);
             case KEY_RENEWAL_KNOWN -> readKeyRenewalKnown(body);
+            case LOG_STATE -> LogFrameCodec.readState(body);
+            case LOG_ASKED -> LogFrameCodec.readAsked(body);
+            case LOG_TOLD -> LogFrameCodec.readTold(body);
             case LOSS_REPORT -> readLossReport(body);
             case GUESTS_EXPECTED -> ContactCodec.readExpected(body);
             case GUESTS_KNOWN -> new Frame.GuestsKnown(body.i32());
@@ -353,7 +368,10 @@ public final class FrameCodec {
     private static @Nullable Frame readHello(WireReader body) {
         NodeRecord record = NodeRecordCodec.read(body);
         // Earlier versions do not send the number.
-        return record == null ? null : new Frame.Hello(record, body.remaining() == 0 ? 0 : body.i64());
+        return record == null
+                ? null
+                : new Frame.Hello(record, body.remaining() == 0 ? 0 : body.i64(),
+                        body.remaining() < Long.BYTES ? 0 : body.i64());
     }
 
     private static @Nullable Frame readLeave(WireReader body) {

@@ -67,6 +67,9 @@ final class JoinCodec {
     static void write(Frame.Welcome welcome, WireWriter writer) {
         writer.shortText(welcome.name()).u8(welcome.relay() ? 1 : 0);
         NodeRecordCodec.writePrefixes(welcome.prefixes(), writer);
+        if (welcome.founders().length() > 0) {
+            writer.u16(welcome.founders().length()).bytes(welcome.founders());
+        }
     }
 
     static boolean isWritable(Frame.Welcome welcome) {
@@ -77,9 +80,11 @@ final class JoinCodec {
         String name = body.shortText();
         int relay = body.u8();
         List<Prefix> prefixes = NodeRecordCodec.readPrefixes(body, NodeRecord.PREFIXES_MAX);
+        int length = body.remaining() < 2 ? 0 : body.u16();
+        Bytes founders = length > body.remaining() ? Bytes.EMPTY : body.bytes(length);
         return body.isFaulty() || !NodeName.isValid(name) || relay > 1
                 ? null
-                : new Frame.Welcome(name, prefixes, relay == 1);
+                : new Frame.Welcome(name, prefixes, relay == 1, founders);
     }
 
     // Refusal.

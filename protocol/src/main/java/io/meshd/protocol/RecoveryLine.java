@@ -1,6 +1,7 @@
 package io.meshd.protocol;
 
 import io.meshd.identity.Identity;
+import io.meshd.identity.PublicKey;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -104,6 +105,13 @@ public final class RecoveryLine {
             Arrays.fill(seed, (byte) 0);
             Arrays.fill(message, (byte) 0);
         }
+    }
+
+    /** The public half of that key. */
+    public PublicKey publicKey() {
+        Identity key = identity();
+        key.destroy();
+        return key.publicKey();
     }
 
     /** Wipes the secret. */

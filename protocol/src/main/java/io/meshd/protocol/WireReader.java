@@ -2,7 +2,10 @@ package io.meshd.protocol;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,29 +13,29 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After the first fault, every read returns zero or nothing. Offsets never leave the range given at the start.
  */
-final class WireReader {
+public final class WireReader {
     private final byte[] buffer;
     private final int end;
     private int at;
     private boolean faulty;
 
-    WireReader(byte[] buffer, int offset, int length) {
+    public WireReader(byte[] buffer, int offset, int length) {
         this.buffer = buffer;
         this.at = offset;
         this.end = offset + length;
     }
 
     /** Records a fault: a field that is present but invalid. */
-    void fail() {
+    public void fail() {
         faulty = true;
         at = end;
     }
 
-    boolean isFaulty() {
+    public boolean isFaulty() {
         return faulty;
     }
 
-    int remaining() {
+    public int remaining() {
         return end - at;
     }
 
@@ -47,20 +50,20 @@ final class WireReader {
         return start;
     }
 
-    int u8() {
+    public int u8() {
         int start = skip(Byte.BYTES);
         return start < 0 ? 0 : buffer[start] & 0xff;
     }
 
-    int u16() {
+    public int u16() {
         return (int) little(Short.BYTES);
     }
 
-    int i32() {
+    public int i32() {
         return (int) little(Integer.BYTES);
     }
 
-    long i64() {
+    public long i64() {
         return little(Long.BYTES);
     }
 
@@ -73,7 +76,7 @@ final class WireReader {
         return value;
     }
 
-    byte[] array(int length) {
+    public byte[] array(int length) {
         int start = skip(length);
         byte[] bytes = new byte[start < 0 ? 0 : length];
         if (start >= 0) {
@@ -82,13 +85,13 @@ final class WireReader {
         return bytes;
     }
 
-    Bytes bytes(int length) {
+    public Bytes bytes(int length) {
         int start = skip(length);
         return start < 0 ? Bytes.EMPTY : Bytes.copyOf(buffer, start, length);
     }
 
     /** Text with its length in one byte before it. Any byte is accepted as a character; the caller checks the text. */
-    String shortText() {
+    public String shortText() {
         return new String(array(u8()), StandardCharsets.ISO_8859_1);
     }
 
@@ -120,5 +123,16 @@ final class WireReader {
             return null;
         }
         return address;
+    }
+
+    /** A key; after a fault, one that means nothing. */
+    public PublicKey key() {
+        byte[] key = array(PublicKey.BYTES);
+        return PublicKey.of(faulty ? new byte[PublicKey.BYTES] : key);
+    }
+
+    /** A list of as many prefixes as a node may claim. */
+    public List<Prefix> prefixes() {
+        return NodeRecordCodec.readPrefixes(this, NodeRecord.PREFIXES_MAX);
     }
 }

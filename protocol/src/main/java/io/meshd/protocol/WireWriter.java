@@ -2,40 +2,43 @@ package io.meshd.protocol;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 
 /** Writes little-endian fields into a buffer that grows. The counterpart of {@link WireReader}. */
-final class WireWriter {
+public final class WireWriter {
     private byte[] buffer;
     private int length;
 
-    WireWriter(int expectedBytes) {
+    public WireWriter(int expectedBytes) {
         this.buffer = new byte[expectedBytes];
     }
 
-    int length() {
+    public int length() {
         return length;
     }
 
-    byte[] toArray() {
+    public byte[] toArray() {
         return Arrays.copyOf(buffer, length);
     }
 
-    WireWriter u8(int value) {
+    public WireWriter u8(int value) {
         return little(value, Byte.BYTES);
     }
 
-    WireWriter u16(int value) {
+    public WireWriter u16(int value) {
         return little(value, Short.BYTES);
     }
 
-    WireWriter i32(int value) {
+    public WireWriter i32(int value) {
         return little(value, Integer.BYTES);
     }
 
-    WireWriter i64(long value) {
+    public WireWriter i64(long value) {
         return little(value, Long.BYTES);
     }
 
@@ -47,19 +50,19 @@ final class WireWriter {
         return this;
     }
 
-    WireWriter array(byte[] bytes) {
+    public WireWriter array(byte[] bytes) {
         int start = grow(bytes.length);
         System.arraycopy(bytes, 0, buffer, start, bytes.length);
         return this;
     }
 
-    WireWriter bytes(Bytes bytes) {
+    public WireWriter bytes(Bytes bytes) {
         int start = grow(bytes.length());
         bytes.copyInto(buffer, start);
         return this;
     }
 
-    WireWriter shortText(String text) {
+    public WireWriter shortText(String text) {
         byte[] characters = text.getBytes(StandardCharsets.ISO_8859_1);
         return u8(characters.length).array(characters);
     }
@@ -85,5 +88,14 @@ final class WireWriter {
             buffer = Arrays.copyOf(buffer, Math.max(length, 2 * buffer.length));
         }
         return start;
+    }
+
+    public WireWriter key(PublicKey key) {
+        return array(key.bytes());
+    }
+
+    public WireWriter prefixes(List<Prefix> prefixes) {
+        NodeRecordCodec.writePrefixes(prefixes, this);
+        return this;
     }
 }

@@ -56,6 +56,38 @@ class FrameCodecTest {
     }
 
     @Test
+    void logFramesAreThoseOfTheDescription() {
+        Bytes two = Bytes.copyOf(new byte[]{5, 6});
+        assertBytes(new Frame.LogState(List.of(new Frame.LogState.Summary(1, 2, 3)), true, two),
+                "10211a00" + "01" + "01" + "0100000000000000" + "02000000" + "0300000000000000" + "0200" + "0506");
+        assertBytes(new Frame.LogAsked(1, 2, 1_200, List.of(3L)),
+                "10221700" + "0100000000000000" + "02000000" + "b004" + "01" + "0300000000000000");
+        assertBytes(new Frame.LogTold(1, 2, 3, List.of(two)),
+                "10231500" + "0100000000000000" + "02000000" + "03000000" + "01" + "0200" + "0506");
+    }
+
+    @Test
+    void logFramesWithTooManyElementsAreMalformed() {
+        assertThat(decode(HexFormat.of().parseHex("10215801" + "00" + "11" + "00".repeat(17 * 20) + "0000")))
+                .isEqualTo(MALFORMED);
+        assertThat(decode(HexFormat.of().parseHex("10221701" + "00".repeat(14) + "21" + "00".repeat(33 * 8))))
+                .isEqualTo(MALFORMED);
+        assertThat(decode(HexFormat.of().parseHex("10239300" + "00".repeat(16) + "41" + "00".repeat(65 * 2))))
+                .isEqualTo(MALFORMED);
+    }
+
+    @Test
+    void helloAndWelcomeOfEarlierVersionsNameNoLog() {
+        NodeRecord record = Samples.record(new SplittableRandom(1));
+        byte[] hello = FrameCodec.encode(new Frame.Hello(record, 1, 2));
+        assertThat(decode(withBody(hello, hello.length - 4 - Long.BYTES)))
+                .isEqualTo(new Decoded.Message<>(List.of(new Frame.Hello(record, 1))));
+        byte[] welcome = FrameCodec.encode(new Frame.Welcome("beta", List.of(), true, Bytes.copyOf(new byte[3])));
+        assertThat(decode(withBody(welcome, welcome.length - 4 - 5)))
+                .isEqualTo(new Decoded.Message<>(List.of(new Frame.Welcome("beta", List.of(), true))));
+    }
+
+    @Test
     void hybridFramesAreThoseOfTheDescription() {
         Bytes key = Bytes.copyOf(HexFormat.of().parseHex("5a".repeat(1184)));
         assertBytes(new Frame.HybridOffer(0x01020304, 5, 3, false, key),
@@ -195,12 +227,21 @@ class FrameCodecTest {
         Property.forAll(50, random -> {
             Frame frame = Samples.frame(random);
             byte[] packet = FrameCodec.encode(frame);
-            // Earlier versions write a join without its flags, and a hello without the hash of the decisions.
-            int least = packet.length - 4 - (frame instanceof Frame.Join ? 1 : frame instanceof Frame.Hello ? 8 : 0);
+            int least = packet.length - 4 - optionalBytes(frame);
             for (int body = 0; body < least && !endsWithItsFrame(frame); body++) {
                 assertThat(decode(withBody(packet, body))).as("body of %d", body).isEqualTo(MALFORMED);
             }
         });
+    }
+
+    /** The length of the last fields, which earlier versions do not write. */
+    private static int optionalBytes(Frame frame) {
+        return switch (frame) {
+            case Frame.Join _ -> 1;
+            case Frame.Hello hello -> hello.logs() == 0 ? Long.BYTES : 2 * Long.BYTES;
+            case Frame.Welcome welcome when welcome.founders().length() > 0 -> 2 + welcome.founders().length();
+            default -> 0;
+        };
     }
 
     /** Whether the content extends to the end of the frame, so that no bytes can be added or left out. */
@@ -227,6 +268,8 @@ class FrameCodecTest {
                 new Frame.Fragment(1, -1, 1, piece), new Frame.Fragment(1, 0, 256, piece),
                 new Frame.Fragment(1, 0, 1, Bytes.EMPTY), new Frame.Leave(Identity.ofSeed(new byte[32]).publicKey(), 1,
                         Bytes.EMPTY),
+                new Frame.LogAsked(1, 0, 0, Collections.nCopies(Frame.LogAsked.KNOWN_MAX + 1, 1L)),
+                new Frame.LogTold(1, 0, 0, Collections.nCopies(Frame.LogTold.DECISIONS_MAX + 1, piece)),
                 new Frame.PathProbeReply(1, new InetSocketAddress("192.0.2.1", 0)),
                 new Frame.PathProbeReply(1, InetSocketAddress.createUnresolved("example.org", 1)))) {
             assertThatIllegalArgumentException().isThrownBy(() -> FrameCodec.encode(frame));

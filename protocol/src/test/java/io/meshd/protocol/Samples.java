@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 
 /** Random messages for tests. */
 final class Samples {
-    private static final int KINDS = 34;
+    private static final int KINDS = 37;
 
     private Samples() {}
 
@@ -93,7 +93,7 @@ final class Samples {
 
     static Frame frame(SplittableRandom random) {
         return switch (random.nextInt(KINDS)) {
-            case 0 -> new Frame.Hello(record(random), random.nextLong());
+            case 0 -> new Frame.Hello(record(random), random.nextLong(), random.nextBoolean() ? 0 : random.nextLong());
             case 1 -> new Frame.Membership(bytes(random, 0, 300));
             case 2 -> new Frame.EchoRequest(random.nextInt(), random.nextInt(), bytes(random, 0, 100));
             case 3 -> new Frame.EchoReply(random.nextInt(), random.nextInt(), bytes(random, 0, 100));
@@ -112,7 +112,8 @@ final class Samples {
             case 14 -> new Frame.CallBack(random.nextInt(15, 301));
             case 15 -> JoinStatement.sign(Identity.generate(random), key(random), key(random), name(random),
                     name(random));
-            case 16 -> new Frame.Welcome(name(random), prefixes(random), random.nextBoolean());
+            case 16 -> new Frame.Welcome(name(random), prefixes(random), random.nextBoolean(),
+                    random.nextBoolean() ? Bytes.EMPTY : bytes(random, 1, 300));
             case 17 -> new Frame.JoinRefused(JoinRefusal.values()[random.nextInt(JoinRefusal.values().length)],
                     "~".repeat(random.nextInt(Frame.JoinRefused.DETAIL_LENGTH_MAX + 1)));
             case 18 -> new Frame.IntroductionsAsked(bytes(random, 16, 17), random.nextInt(1_024));
@@ -140,6 +141,14 @@ final class Samples {
             case 30 -> new Frame.GuestsKnown(random.nextInt());
             case 31 -> new Frame.ForwardedJoin(key(random), key(random), bytes(random, 0, 1001), bytes(random, 64, 65));
             case 32 -> new Frame.ForwardedAnswer(key(random), bytes(random, 0, 1001), bytes(random, 64, 65));
+            case 33 -> new Frame.LogState(IntStream.range(0, random.nextInt(Frame.LogState.LOGS_MAX + 1))
+                    .mapToObj(_ -> new Frame.LogState.Summary(random.nextLong(), random.nextInt(), random.nextLong()))
+                    .toList(), random.nextBoolean(), bytes(random, 0, 300));
+            case 34 -> new Frame.LogAsked(random.nextLong(), random.nextInt(), random.nextInt(65_536),
+                    random.longs(random.nextInt(Frame.LogAsked.KNOWN_MAX + 1)).boxed().toList());
+            case 35 -> new Frame.LogTold(random.nextLong(), random.nextInt(), random.nextInt(),
+                    IntStream.range(0, random.nextInt(Frame.LogTold.DECISIONS_MAX + 1))
+                            .mapToObj(_ -> bytes(random, 0, 100)).toList());
             default -> {
                 int count = random.nextInt(1, 256);
                 yield new Frame.Fragment(random.nextInt(), random.nextInt(count), count, bytes(random, 1, 500));

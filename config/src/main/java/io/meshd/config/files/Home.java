@@ -137,6 +137,11 @@ public record Home(@Nullable Path directory, @Nullable String network, Path conf
         return state.resolve("revoked");
     }
 
+    /** The file with the decisions of administrators, and what the daemon saw last of the trust files. */
+    public Path decisions() {
+        return state.resolve("decisions");
+    }
+
     /** The file with the new keys of hosts. */
     public Path renewedKeys() {
         return state.resolve("renewed_keys");

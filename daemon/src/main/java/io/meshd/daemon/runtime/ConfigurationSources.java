@@ -49,6 +49,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -64,7 +65,7 @@ final class ConfigurationSources implements AutoCloseable {
     private final InstantSource clock;
     private final KnownPeers known;
     private final DeviceNames names = new DeviceNames();
-    private final AdministratorDevices administratorDevices = new AdministratorDevices();
+    private final DecidedGrants decidedGrants = new DecidedGrants();
     private @Nullable TrustWatcher watcher;
 
     ConfigurationSources(Home home, ConfigLoader loader, InstantSource clock) {
@@ -151,13 +152,16 @@ final class ConfigurationSources implements AutoCloseable {
         List<PeerGrant> grants = new ArrayList<>();
         for (TrustedPeer peer : trust.peers()) {
             List<Prefix> prefixes = Stream.concat(peer.prefixes().stream(),
-                    administratorDevices.of(peer, trust, config.tun().deriveFrom()).stream()).toList();
+                    decidedGrants.of(peer, trust, config.tun().deriveFrom()).stream()).toList();
             PeerGrant grant = grant(peer, prefixes, config.policy().accept(), isExit, warnings);
             if (grant != null) {
                 grants.add(grant);
             }
         }
+        List<PeerGrant> held = decidedGrants.held(trust);
+        grants.addAll(held);
         if (ended != null) {
+            held.stream().map(PeerGrant::key).filter(Objects::nonNull).forEach(ended::add);
             grants.addAll(expected(setup, trust, ended));
         }
         NodeSettings settings = new NodeSettings(config.node().name(), config.node().networkId(),
@@ -205,7 +209,7 @@ final class ConfigurationSources implements AutoCloseable {
         return (config.relay().serve() ? Capability.RELAY : 0)
                 | (config.policy().allowRelay() ? 0 : Capability.NO_RELAYED)
                 | (config.policy().allowSignalingUpgrade() ? 0 : Capability.NO_SIGNALS)
-                | (config.tunnel().repeats() ? Capability.REPEATS : 0) | Capability.DECISIONS
+                | (config.tunnel().repeats() ? Capability.REPEATS : 0) | Capability.DECISIONS | Capability.LOG
                 | Capability.COMPLETES_CHECKSUMS
                 // An open node takes every unknown key for a newcomer.
                 | (config.policy().strictAllowlist() ? Capability.FORWARDS_GUESTS : 0);
@@ -303,9 +307,9 @@ final class ConfigurationSources implements AutoCloseable {
         names.listen(changed);
     }
 
-    /** What administrators say about their devices. When that changes, {@link #snapshot} must be called again. */
-    AdministratorDevices administratorDevices() {
-        return administratorDevices;
+    /** What decisions grant apart from trust files. When that changes, {@link #snapshot} must be called again. */
+    DecidedGrants decidedGrants() {
+        return decidedGrants;
     }
 
     private List<Seed> seeds(Config config, Trust trust) {
@@ -346,7 +350,7 @@ final class ConfigurationSources implements AutoCloseable {
 
     /** Reports every change in the trust directories, and the end of a peer's trust, within a second. */
     void watchTrust(Snapshot now, Consumer<TrustReading> changed) {
-        watcher = TrustWatcher.start(now.setup().store(), clock, changed);
+        watcher = TrustWatcher.start(now.setup().store(), clock, now.reading(), changed);
     }
 
     @Override

@@ -18,6 +18,7 @@ import io.meshd.operator.control.AdmitReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.CountersReport;
+import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.ExitsReport;
 import io.meshd.operator.control.HistoryReport;
 import io.meshd.operator.control.HistoryRequest;
@@ -79,6 +80,7 @@ final class ControlHandler implements NodeControl {
 
     private final RunningDaemon daemon;
     private final NodeThread thread;
+    private final DecisionHandler decisions;
     private final Pings pings;
     private final EventLog log;
     private final InstantSource clock;
@@ -86,6 +88,7 @@ final class ControlHandler implements NodeControl {
     ControlHandler(RunningDaemon daemon, NodeThread thread, Pings pings, EventLog log, InstantSource clock) {
         this.daemon = daemon;
         this.thread = thread;
+        this.decisions = new DecisionHandler(daemon.trust(), thread);
         this.pings = pings;
         this.log = log;
         this.clock = clock;
@@ -100,7 +103,9 @@ final class ControlHandler implements NodeControl {
             case LogRequest log -> daemon.logBuffer().last(log);
             case HistoryRequest history -> history(history);
             case InviteRequest invite -> invite(invite);
-            case AdministratorRequest change -> daemon.invitations().administrators(change);
+            case AdministratorRequest change -> decisions.administrators(change);
+            case DecideRequest decision -> decisions.decide(decision);
+            case ControlRequest.DecisionLogs(var host) -> decisions.decisions(host);
             case ControlRequest.CancelInvitation(String target) -> daemon.invitations().cancel(target);
             case PlanRequest plan -> daemon.plan(plan);
             case ControlRequest.Meet(var servers) -> meet(servers);
@@ -113,7 +118,7 @@ final class ControlHandler implements NodeControl {
     private Object answer(ControlRequest.Simple request) throws ControlException, InterruptedException {
         return switch (request) {
             case STATUS -> status();
-            case PEERS -> ask(ControlHandler::peers);
+            case PEERS -> ask(this::peers);
             case ROUTES -> ask(this::routes);
             case EXITS -> ask(this::exits);
             case SESSIONS -> ask(ControlHandler::sessions);
@@ -147,7 +152,7 @@ final class ControlHandler implements NodeControl {
     }
 
     private StatusReport status(MeshNode node, ReportBuilder reportBuilder) {
-        Collection<NeighbourView> neighbours = node.neighbours(reportBuilder.nowNanos());
+        Collection<NeighbourView> neighbours = trusted(node, reportBuilder);
         RoutesReport routes = routes(node, reportBuilder);
         int installed = (int) routes.routes().stream().filter(RoutesReport.Route::installed).count();
         OwnEndpoints own = node.inspection().ownEndpoints();
@@ -186,8 +191,14 @@ final class ControlHandler implements NodeControl {
         return (int) neighbours.stream().filter(view -> view.pathClass() == pathClass).count();
     }
 
-    private static PeersReport peers(MeshNode node, ReportBuilder reportBuilder) {
-        return reportBuilder.peers(node.neighbours(reportBuilder.nowNanos()),
+    /** The peers without the hosts on hold, which have a session and are not trusted. */
+    private List<NeighbourView> trusted(MeshNode node, ReportBuilder reportBuilder) {
+        return node.neighbours(reportBuilder.nowNanos()).stream()
+                .filter(view -> !daemon.isHeld(view.grant().tunnelKey())).toList();
+    }
+
+    private PeersReport peers(MeshNode node, ReportBuilder reportBuilder) {
+        return reportBuilder.peers(trusted(node, reportBuilder),
                 new WhyReportBuilder(node, reportBuilder)::whyNot);
     }
 

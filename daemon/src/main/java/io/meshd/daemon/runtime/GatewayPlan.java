@@ -1,12 +1,12 @@
 package io.meshd.daemon.runtime;
 
-import io.meshd.config.GrantLimits;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.Link;
 import io.meshd.netio.Route;
 import io.meshd.netio.RouteType;
 import io.meshd.operator.doctor.FirewallExceptions.Passage;
+import io.meshd.trust.GrantLimits;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

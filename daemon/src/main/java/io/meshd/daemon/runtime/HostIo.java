@@ -13,7 +13,6 @@ import io.meshd.netio.UdpTarget;
 import io.meshd.node.InputFault;
 import io.meshd.node.NodeEnvironment;
 import io.meshd.node.RouteView;
-import io.meshd.protocol.DecisionStore;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
@@ -21,6 +20,8 @@ import io.meshd.protocol.Introduction;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
+import io.meshd.trust.Founders;
+import io.meshd.trust.earlier.DecisionStore;
 import io.meshd.tunnel.PacketCiphers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -50,6 +51,7 @@ final class HostIo implements NodeEnvironment {
     private final LanSockets lan;
     private final Consumer<NodeRecord> met;
     private final InvitationHandler invitations;
+    private final TrustService trust;
     private final Consumer<KeyRenewal> renewed;
     private final Runnable offloadDoubted;
     private final NatOpener natOpener = new NatOpener();
@@ -61,7 +63,7 @@ final class HostIo implements NodeEnvironment {
     HostIo(PacketCiphers ciphers, PortSender sender, StickySources sources, BootClock clock, InterfaceWriter writer,
             StateWriter state, Pings pings, EventLog log, Faults faults, Consumer<List<RouteView>> routes,
             EphemeralPortSender ephemeral, ExtraSockets extras, DatagramStreams streams, PortMapper mapper,
-            LanSockets lan, Consumer<NodeRecord> met, InvitationHandler invitations,
+            LanSockets lan, Consumer<NodeRecord> met, InvitationHandler invitations, TrustService trust,
             Consumer<KeyRenewal> renewed, Runnable offloadDoubted) {
         this.ciphers = ciphers;
         this.sender = sender;
@@ -80,6 +82,7 @@ final class HostIo implements NodeEnvironment {
         this.lan = lan;
         this.met = met;
         this.invitations = invitations;
+        this.trust = trust;
         this.renewed = renewed;
         this.offloadDoubted = offloadDoubted;
     }
@@ -230,7 +233,17 @@ final class HostIo implements NodeEnvironment {
 
     @Override
     public void decided(DecisionStore.View decisions) {
-        invitations.decided(decisions);
+        trust.heard(decisions);
+    }
+
+    @Override
+    public void logChanged() {
+        trust.settleSoon();
+    }
+
+    @Override
+    public void administers(PublicKey peer, @Nullable Founders founders) {
+        trust.claimed(peer, founders);
     }
 
     @Override
@@ -240,7 +253,7 @@ final class HostIo implements NodeEnvironment {
 
     @Override
     public void introduced(PublicKey introducer, List<Introduction> introductions) {
-        invitations.introduced(introducer, introductions);
+        trust.heard(introducer, introductions);
     }
 
     @Override
@@ -250,6 +263,9 @@ final class HostIo implements NodeEnvironment {
 
     @Override
     public void happened(Event event) {
+        if (event instanceof Event.RecordLearned(NodeRecord record)) {
+            trust.learned(record);
+        }
         log.happened(event);
         if (event instanceof Event.RecordLearned(NodeRecord record)) {
             met.accept(record);

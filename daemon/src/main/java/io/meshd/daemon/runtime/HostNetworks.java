@@ -2,7 +2,6 @@ package io.meshd.daemon.runtime;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.meshd.config.GrantLimits;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.LocalAddress;
@@ -11,6 +10,7 @@ import io.meshd.netio.Route;
 import io.meshd.netio.RouteFilter;
 import io.meshd.netio.RouteType;
 import io.meshd.netio.dns.HostResolver;
+import io.meshd.trust.GrantLimits;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;

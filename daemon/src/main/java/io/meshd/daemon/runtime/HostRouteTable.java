@@ -1,6 +1,5 @@
 package io.meshd.daemon.runtime;
 
-import io.meshd.config.GrantLimits;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.LocalAddress;
@@ -10,8 +9,9 @@ import io.meshd.netio.RouteFilter;
 import io.meshd.netio.RouteType;
 import io.meshd.netio.RoutingRule;
 import io.meshd.netio.exit.DefaultRoutes;
-import io.meshd.node.HostRoutes.Network;
 import io.meshd.node.HostRoutes;
+import io.meshd.node.HostRoutes.Network;
+import io.meshd.trust.GrantLimits;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;

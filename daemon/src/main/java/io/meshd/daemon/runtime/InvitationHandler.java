@@ -1,20 +1,14 @@
 package io.meshd.daemon.runtime;
 
-import io.meshd.config.Admission;
 import io.meshd.config.Config;
 import io.meshd.config.Invitations;
 import io.meshd.config.Invited;
-import io.meshd.config.KeySuccession;
-import io.meshd.config.RenewedKeys;
-import io.meshd.config.TakenNames;
-import io.meshd.config.TrustLine;
-import io.meshd.config.TrustReading;
-import io.meshd.config.UntrustDetector;
-import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Bytes;
+import io.meshd.identity.Expiry;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
@@ -22,22 +16,16 @@ import io.meshd.identity.KeyCheck;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
-import io.meshd.identity.TrustEntry;
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.OwnEndpoint;
 import io.meshd.node.MeshNode;
-import io.meshd.operator.control.AdministratorRequest;
-import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.AdmitReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.InvitationsReport;
 import io.meshd.operator.control.InviteReport;
 import io.meshd.operator.control.InviteRequest;
 import io.meshd.protocol.Contact;
-import io.meshd.protocol.DecisionStore;
-import io.meshd.protocol.Decisions;
 import io.meshd.protocol.Frame;
-import io.meshd.protocol.Introduction;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.InvitationToken;
 import io.meshd.protocol.JoinRefusal;
@@ -45,9 +33,22 @@ import io.meshd.protocol.JoinStatement;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.MeetingAnswer;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.Admission;
+import io.meshd.trust.Change;
+import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.Founders;
+import io.meshd.trust.HostCommands;
+import io.meshd.trust.LocalTrust;
+import io.meshd.trust.LogEntry;
+import io.meshd.trust.Mesh;
+import io.meshd.trust.Replay;
+import io.meshd.trust.Roster;
+import io.meshd.trust.TakenNames;
+import io.meshd.trust.TrustFile;
+import io.meshd.trust.TrustLine;
+import io.meshd.trust.earlier.Decisions;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,10 +60,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,61 +69,36 @@ import org.jspecify.annotations.Nullable;
  * Creates invitations and admits the hosts that use them. Thread-safe, one request at a time; the node is told through
  * its inbox.
  *
- * <p>A decision is saved before the newcomer is told: first that the invitation is used, then the trust file. If this
- * is interrupted, the same key may ask again until the invitation expires.
+ * <p>The admission is saved before the newcomer is told. If that is interrupted, the same key may ask again until the
+ * invitation expires.
  */
-final class InvitationHandler implements Part, IntroductionFiles.Invitees {
+final class InvitationHandler {
     private static final System.Logger LOG = System.getLogger("io.meshd.node");
-
-    /** How long an answer waits for what the node has not told yet. */
-    private static final int LOOKS = 60;
-    private static final long LOOK_MILLIS = 50;
 
     private final Home home;
     private final InstantSource clock;
     private final Inbox inbox;
     private final EventLog log;
-    private final Supplier<@Nullable Snapshot> snapshot;
-    private final BackgroundExecutor background;
+    private final TrustService trust;
+    private final Supplier<Snapshot> snapshot;
+    private final TrustService.BackgroundExecutor background;
     private final Invitations invitations;
-    private final UntrustDetector ended;
-    private final IntroductionFiles introductionFiles;
-    private final Administrators administrators;
-    private volatile Predicate<String> renamer = _ -> false;
-    private volatile Consumer<DecisionStore.View> listener = _ -> {};
     /** Why the invitations could not be read at the start; null if they could. */
     private final @Nullable String unread;
     /** The present warning about the newcomer of each invitation, by the guest's key. */
     private final Map<PublicKey, String> warned = new HashMap<>();
-    /**
-     * The content of the trust files when a newcomer was last judged. Used only by the thread that judges newcomers.
-     */
-    private @Nullable TrustReading lookedAt;
-    /** Why newcomers of an open node are refused; null if they are not. Used only by the same thread. */
-    private @Nullable String refusing;
-
-    /** Runs work on a thread that may wait for files. New work replaces waiting work on the same subject. */
-    interface BackgroundExecutor {
-        void execute(Object subject, Runnable work);
-    }
 
     /** The subject of a guest's request. */
     private record Request(PublicKey guest) {}
 
-    /** The subject of an introducer's list. */
-    private record Statements(PublicKey introducer) {}
-
-    /**
-     * Reads the saved invitations.
-     *
-     * @param snapshot the present configuration and trust; null before the daemon is ready
-     */
-    InvitationHandler(Home home, InstantSource clock, Inbox inbox, EventLog log, StateFiles state,
-            Supplier<@Nullable Snapshot> snapshot, BackgroundExecutor background) {
+    /** Reads the saved invitations. */
+    InvitationHandler(Home home, InstantSource clock, Inbox inbox, EventLog log, TrustService trust,
+            Supplier<Snapshot> snapshot, TrustService.BackgroundExecutor background) {
         this.home = home;
         this.clock = clock;
         this.inbox = inbox;
         this.log = log;
+        this.trust = trust;
         this.snapshot = snapshot;
         this.background = background;
         this.invitations = Invitations.asFarAsReadable(home);
@@ -133,144 +106,37 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
         if (unread != null) {
             log.warning(unread);
         }
-        this.ended = UntrustDetector.of(home, admitted());
-        this.introductionFiles = new IntroductionFiles(home, clock, inbox, log, ended, this, HostNetworks::ofThisHost,
-                state);
-        this.administrators = new Administrators(state, inbox, log, clock);
+        trust.invitations(invitations.all());
     }
 
+    /** Must be called when there is a new node. */
     void begin() {
         // This may have to wait for the lock, which is held while an invitation is saved.
         background.execute("guests", this::open);
-        background.execute("decisions", introductionFiles::begin);
-        trustChanged();
-    }
-
-    @Override
-    public void follow(Snapshot now) {
-        trustChanged();
-    }
-
-    /** Updates introductions after a change of trust. Any thread may call this. */
-    void trustChanged() {
-        background.execute("trust", () -> {
-            Snapshot now = snapshot.get();
-            if (now != null) {
-                introductionFiles.trustChanged(now);
-                if (!introductionFiles.isInTrouble()) {
-                    // The list of revoked keys was read.
-                    setRefusing(null);
-                }
-            }
-        });
-    }
-
-    /** Retries what could not be saved. */
-    void saveAgain() {
-        if (ended.problem() != null || introductionFiles.isInTrouble()) {
-            trustChanged();
-        }
-    }
-
-    /** Applies the complete list of an introducer. Called on the node thread; another thread handles the files. */
-    void introduced(PublicKey introducer, List<Introduction> introductions) {
-        background.execute(new Statements(introducer), () -> {
-            Snapshot now = snapshot.get();
-            if (now != null) {
-                introductionFiles.introduced(now, introducer, introductions);
-            }
-        });
-    }
-
-    /** Applies what administrators have decided. Called on the node thread; another thread handles the files. */
-    void decided(DecisionStore.View decisions) {
-        listener.accept(decisions);
-        background.execute(DecisionStore.class, () -> {
-            Snapshot now = snapshot.get();
-            if (now != null) {
-                String name = introductionFiles.decided(now, decisions);
-                administrators.decided(now, decisions, ended());
-                if (name != null && renamer.test(name)) {
-                    introductionFiles.renamed(name);
-                }
-            }
-        });
-    }
-
-    /** Sets who else learns of decisions. It must not wait. */
-    void listener(Consumer<DecisionStore.View> other) {
-        listener = other;
-    }
-
-    /** Sets what gives this host another name; it returns whether that worked. */
-    void renamer(Predicate<String> action) {
-        renamer = action;
-    }
-
-    /** The keys whose trust the operator has ended; none if they cannot be read. */
-    private Set<PublicKey> ended() {
-        try {
-            return ended.all().keySet();
-        } catch (IOException _) {
-            return Set.of();
-        }
-    }
-
-    /** Answers the operator, who asks for the administrators or votes. */
-    AdministratorsReport administrators(AdministratorRequest request) throws ControlException, InterruptedException {
-        PublicKey self = current().identity().publicKey();
-        // The first host may just have joined.
-        for (int left = LOOKS; left > 0 && !admitted().isEmpty() && !administrators.isReady(self); left--) {
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-        }
-        return administrators.answer(current(), request, ended());
-    }
-
-    /** Whether this host follows the decisions of this one; null if it does not know yet whom it follows. */
-    @Nullable
-    Boolean isAdministrator(PublicKey key) {
-        return administrators.isAdministrator(key);
-    }
-
-    /**
-     * Gives this host's place among the administrators to its next key. Returns whether it has one.
-     *
-     * @param recovery the recovery line, if the operator typed it
-     */
-    boolean renewAdministrator(Identity next, @Nullable String recovery) throws ControlException {
-        return administrators.renew(current(), next, recovery);
     }
 
     /** Tells the node which guests to answer. */
     private synchronized void open() {
+        trust.invitations(invitations.all());
         List<PublicKey> guests = invitations.answered(clock.instant()).stream().map(Invited::guest).toList();
         boolean _ = inbox.offer((node, now) -> node.invite(now, guests));
         Map<PublicKey, Duration> unexpired = invitations.unexpired(clock.instant());
         boolean _ = inbox.offer((node, now) -> node.inviteThroughContacts(now, unexpired));
     }
 
-    private Snapshot current() throws ControlException {
-        Snapshot now = snapshot.get();
-        if (now == null) {
-            throw new ControlException(ControlException.Code.BUSY, "still starting: try again");
+    /** Takes over what the log says about open invitations, which a restored backup does not know. */
+    private void followLog(HostCommands hosts) throws IOException {
+        Instant now = clock.instant();
+        for (Replay decided : hosts.logs()) {
+            for (Invited one : invitations.all().stream().filter(invited -> invited.isOpen(now)).toList()) {
+                LogEntry use = decided.use(one.guest());
+                if (decided.isCancelled(one.guest())) {
+                    invitations.cancel(one, now);
+                } else if (use != null && use.change() instanceof Change.Admit admit) {
+                    invitations.use(one, new Invited.Use(admit.host(), admit.facts().name(), use.decision().time()));
+                }
+            }
         }
-        return now;
-    }
-
-    /**
-     * Prepares a check against the present content of the trust files and the keys whose trust has ended.
-     *
-     * @param names the names that are taken, to which the check adds
-     */
-    private Admission admission(Snapshot now, List<TrustEntry> entries, TakenNames names)
-            throws IOException {
-        return new Admission(home.admittedTrust(), entries, now.config().self(now.identity().publicKey()), names,
-                ended.all(), _ -> true, clock.instant());
-    }
-
-    /** The entries of all trust files. */
-    private List<TrustEntry> entries(Snapshot now) {
-        return ended.look(now.setup().store(), clock.instant());
     }
 
     /**
@@ -278,13 +144,9 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
      *
      * @param invited the name in the newcomer's invitation, which other open invitations may have too; else empty
      */
-    private TakenNames names(Snapshot now, List<TrustEntry> entries, String invited)
-            throws IOException {
-        Config config = now.config();
-        TakenNames names = TakenNames.of(home, config.names().domain(), config.node().name(),
-                now.identity().publicKey(), entries);
-        Instant moment = clock.instant();
-        invitations.all().stream().filter(one -> one.isOpen(moment)).map(Invited::name)
+    private TakenNames names(LocalTrust local, String invited) {
+        TakenNames names = local.names();
+        invitations.all().stream().filter(one -> one.isOpen(local.now())).map(Invited::name)
                 .filter(name -> !name.isEmpty() && !name.equals(invited)).forEach(name -> names.add(name, null));
         return names;
     }
@@ -300,29 +162,16 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
         return List.copyOf(places);
     }
 
-    /**
-     * Whether the trust in this key has ended, even if the disk had no room to save that. True for every key if the
-     * list cannot be read, so that nobody is admitted.
-     */
-    @SuppressWarnings("ReferenceEquality") // Each reading of the files creates a new object.
-    boolean isEnded(Snapshot now, PublicKey key) {
+    /** Whether this key was untrusted here or removed from the mesh. True if that is unknown, so that nobody gets in. */
+    boolean isEnded(PublicKey key) {
         try {
-            if (now.reading() != lookedAt) {
-                List<TrustEntry> _ = ended.look(now.setup().store(), clock.instant());
-                lookedAt = now.reading();
-            }
-            boolean isEnded = ended.all().containsKey(key);
-            setRefusing(null);
-            return isEnded;
-        } catch (IOException e) {
-            setRefusing("newcomers are refused: " + FileException.line(e));
+            return trust.ask((keeper, local) -> trust.ended(local).containsKey(key)
+                    || keeper.meshes().is(key, Roster.State.REMOVED) || keeper.meshes().is(key, Roster.State.ON_HOLD));
+        } catch (ControlException _) {
+            // The operator has a warning about the file.
+            trust.settleSoon();
             return true;
         }
-    }
-
-    private void setRefusing(@Nullable String why) {
-        log.replace(refusing, why);
-        refusing = why;
     }
 
     /** Creates an invitation without contacts. */
@@ -334,17 +183,28 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
     /** Creates an invitation, and saves it before anybody can use it. */
     synchronized InviteReport invite(InviteRequest request, @Nullable Meeting meeting,
             List<InetSocketAddress> ownAddresses, List<Contact> contacts) throws ControlException {
-        Snapshot now = current();
-        Admission admission;
-        TakenNames names;
-        try {
-            // This must come before the creation time: an invitation can admit keys again whose trust ended before it.
-            List<TrustEntry> entries = entries(now);
-            names = names(now, entries, request.name() == null ? "" : request.name());
-            admission = admission(now, entries, names);
-        } catch (IOException e) {
-            throw failed("cannot read the list of revoked keys", e);
-        }
+        return trust.command((keeper, local) -> {
+            Mesh mesh = keeper.meshes().home();
+            // Other members would not admit the newcomer that they forward.
+            List<Contact> following = contacts.stream()
+                    .filter(contact -> mesh != null && mesh.roster().administrators().contains(local.host().key())
+                            && mesh.roster().is(contact.key(), Roster.State.IN))
+                    .toList();
+            return invite(request, new HostCommands(keeper, local), local,
+                    (guest, made) -> issue(snapshot.get(), request, meeting, ownAddresses, following, guest, made));
+        });
+    }
+
+    /** Makes the token for a guest. */
+    private interface Issuer {
+        InviteReport issue(Identity guest, Instant made) throws ControlException;
+    }
+
+    private InviteReport invite(InviteRequest request, HostCommands hosts, LocalTrust local, Issuer issuer)
+            throws ControlException, DecisionRefused, IOException {
+        Snapshot now = snapshot.get();
+        TakenNames names = names(local, request.name() == null ? "" : request.name());
+        Admission admission = local.admission(names, trust.ended(local));
         Instant made = clock.instant();
         if (now.trust().peers().size() >= Decisions.NODES_MAX) {
             throw new ControlException(ControlException.Code.FAILED, "this host trusts " + Decisions.NODES_MAX
@@ -358,7 +218,8 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
         try {
             requirePossibleName(names, request.name(), guest.publicKey(), now.config().node().name());
             requireFree(admission, request, guest.publicKey(), made);
-            return issue(now, request, meeting, ownAddresses, contacts, guest, made);
+            hosts.invite(guest.publicKey(), request.trustSeconds() > 0);
+            return issuer.issue(guest, made);
         } finally {
             guest.destroy();
         }
@@ -395,13 +256,12 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
             // connects.
             AtomicFile.makeDirectory(home.admittedTrust(), home.access());
             invitations.add(new Invited(guest.publicKey(), invitation.name(), request.prefixes(), request.relay(), made,
-                    expires, null, null), made);
+                    expires, null, null, request.trustSeconds()), made);
         } catch (IOException e) {
             throw failed("cannot save the invitation", e);
         }
         if (unread != null) {
             log.resolved(unread);
-            trustChanged();
         }
         open();
         return new InviteReport(token.text(), guest.publicKey().peerId().substring(0, Invited.ID_CHARACTERS),
@@ -458,8 +318,20 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
     }
 
     /** Lists the invitations and their states. */
-    synchronized InvitationsReport invitations() {
-        return InvitationsReport.of(invitations.all(), clock.instant());
+    synchronized InvitationsReport invitations() throws ControlException {
+        return trust.ask((keeper, local) -> {
+            followLog(new HostCommands(keeper, local));
+            return InvitationsReport.of(invitations.all(), local.now());
+        });
+    }
+
+    /** Cancels all open invitations, which name the key that this host gives up. */
+    synchronized void cancelAll() throws ControlException {
+        for (Invited one : invitations.all()) {
+            if (one.isOpen(clock.instant())) {
+                InvitationsReport _ = cancel(one.guest().peerId());
+            }
+        }
     }
 
     /** Cancels an invitation. */
@@ -492,47 +364,12 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
         } catch (IOException e) {
             throw failed("cannot cancel the invitation", e);
         }
+        trust.command((keeper, local) -> {
+            new HostCommands(keeper, local).cancel(one.guest());
+            return true;
+        });
         resolve(one.guest());
         return InvitationsReport.of(List.of(Objects.requireNonNull(invitations.of(one.guest()))), now);
-    }
-
-    @Override
-    public synchronized boolean areKnown() {
-        return invitations.problem() == null;
-    }
-
-    @Override
-    public synchronized boolean isGuest(PublicKey key) {
-        return invitations.of(key) != null;
-    }
-
-    @Override
-    public boolean hasLostIntroducer(Snapshot then) {
-        Snapshot now = snapshot.get();
-        return now != null
-                && !IntroductionFiles.introducers(now.trust()).containsAll(IntroductionFiles.introducers(then.trust()));
-    }
-
-    @Override
-    public synchronized Set<PublicKey> admitted() {
-        KeySuccession succession = succession();
-        Set<PublicKey> keys = new LinkedHashSet<>();
-        for (Invited one : invitations.all()) {
-            Invited.Use use = one.use();
-            if (use != null) {
-                keys.add(succession.present(use.key()));
-            }
-        }
-        return keys;
-    }
-
-    private KeySuccession succession() {
-        try {
-            return RenewedKeys.of(home).read();
-        } catch (IOException _) {
-            // Reading the trust reports it.
-            return KeySuccession.NONE;
-        }
     }
 
     /**
@@ -555,7 +392,7 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
      * @param ours the addresses of this host; null if they are unknown
      */
     AdmitReport admit(String line, @Nullable Meeting ours) throws ControlException {
-        PublicKey self = current().identity().publicKey();
+        PublicKey self = snapshot.get().identity().publicKey();
         MeetingAnswer answer = MeetingAnswer.read(line);
         if (answer == null) {
             throw new ControlException(ControlException.Code.INVALID_ARGUMENT,
@@ -587,7 +424,7 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
         };
     }
 
-    /** Returns the answer to a newcomer; null if this daemon is not ready to decide, or has no such invitation. */
+    /** Returns the answer to a newcomer; null if this daemon has no such invitation. */
     @Nullable
     Frame decide(PublicKey guest, Frame.Join join) {
         return decide(guest, join, null);
@@ -595,17 +432,20 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
 
     /** {@code place} is the address of a newcomer that cannot reach this host by itself, else null. */
     private synchronized @Nullable Frame decide(PublicKey guest, Frame.Join join, @Nullable HostPort place) {
-        Snapshot now = snapshot.get();
-        Invited invited = invitations.of(guest);
-        if (now == null || invited == null) {
+        Invited known = invitations.of(guest);
+        if (known == null) {
             return null;
         }
         try {
-            Frame.JoinRefused refusal = refusal(now, invited, join);
-            return refusal == null ? admit(now, invited, join, place) : refusal;
-        } catch (IOException e) {
-            warn(invited, "cannot admit " + join.name() + " with the invitation " + invited.id() + ": "
-                    + FileException.line(e));
+            return trust.command((keeper, local) -> {
+                HostCommands hosts = new HostCommands(keeper, local);
+                followLog(hosts);
+                Invited invited = Objects.requireNonNullElse(invitations.of(guest), known);
+                Frame.JoinRefused refusal = refusal(snapshot.get(), invited, join);
+                return refusal == null ? admit(hosts, local, invited, join, place) : refusal;
+            });
+        } catch (ControlException e) {
+            warn(known, "cannot admit " + join.name() + " with the invitation " + known.id() + ": " + e.getMessage());
             return refused(JoinRefusal.FAILED, "");
         }
     }
@@ -622,7 +462,7 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
         if (invited.cancelled() != null) {
             return refused(JoinRefusal.CANCELLED, "");
         }
-        if (isGuest(key)) {
+        if (invitations.of(key) != null) {
             // Everybody who reads the invitation has the secret of this key, and must not get access by it.
             return refused(JoinRefusal.ALTERED, "");
         }
@@ -642,11 +482,17 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
         return null;
     }
 
-    private Frame admit(Snapshot now, Invited invited, Frame.Join join, @Nullable HostPort place)
-            throws IOException {
+    private Frame admit(HostCommands hosts, LocalTrust local, Invited invited, Frame.Join join,
+            @Nullable HostPort place)
+            throws DecisionRefused, IOException {
+        TrustFile present = local.file(join.newcomer());
+        // An invitation admits once: its host may only ask again whether it is in.
+        if (hosts.isEndedAfter(invited.guest(), join.newcomer())
+                || (invited.use() != null && (present == null || present.entry().isExpired(local.now())))) {
+            return refused(JoinRefusal.REVOKED, "");
+        }
         String wanted = invited.name().isEmpty() ? join.name() : invited.name();
-        List<TrustEntry> entries = entries(now);
-        Admission admission = admission(now, entries, names(now, entries, invited.name()));
+        Admission admission = local.admission(names(local, invited.name()), trust.ended(local));
         // A newcomer without a connection to this host cannot learn another name.
         boolean isChosen = join.isChosen() || place != null;
         Admission.Naming naming = !invited.name().isEmpty()
@@ -671,24 +517,30 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
                         + NodeRecord.PREFIXES_MAX + " prefixes here, which is too many");
                 yield refused(JoinRefusal.CONFLICT, "it has too many prefixes there");
             }
-            case Admission.Known(AuthorizedKey.Member known, String source) -> {
-                use(invited, known);
-                if (place != null && Path.of(source).equals(admission.file(known.name()))) {
-                    AtomicFile.write(Path.of(source), known.at(place).text(), Access.PUBLIC);
-                }
-                yield new Frame.Welcome(known.name(), known.prefixes(), known.relay());
-            }
+            case Admission.Known(AuthorizedKey.Member known, var _) ->
+                welcome(hosts, invited, place == null ? known : known.at(place));
             case Admission.Fits(AuthorizedKey.Member entry) -> {
-                use(invited, entry);
-                RenewedKeys.of(home).refuse(entry.key());
-                admission.write(home, entry, List.of(Admission.BY_INVITATION + invited.id()));
-                ended.admitted(Set.of(entry.key()));
-                LOG.log(System.Logger.Level.INFO, "{0} joined with the invitation {1}; members that do not trust this"
-                        + " node as introducer need: {2}", entry.name(), invited.id(),
+                Frame welcome = welcome(hosts, invited, invited.trustSeconds() == 0
+                        ? entry
+                        : entry.until(Expiry.at(
+                                local.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(invited.trustSeconds()))));
+                LOG.log(System.Logger.Level.INFO, "{0} joined with the invitation {1}; hosts that do not follow this"
+                        + " one as administrator need: {2}", entry.name(), invited.id(),
                         TrustLine.of(entry.key(), entry.name(), entry.prefixes(), entry.relay()));
-                yield new Frame.Welcome(entry.name(), entry.prefixes(), entry.relay());
+                yield welcome;
             }
         };
+    }
+
+    private Frame welcome(HostCommands hosts, Invited invited, AuthorizedKey.Member entry)
+            throws DecisionRefused, IOException {
+        Founders founders = hosts.join(invited.guest(), entry);
+        resolve(invited.guest());
+        if (invited.use() == null) {
+            invitations.use(invited, new Invited.Use(entry.key(), entry.name(), clock.instant()));
+        }
+        return new Frame.Welcome(entry.name(), entry.prefixes(), entry.relay(),
+                founders == null ? Bytes.EMPTY : founders.encode());
     }
 
     /**
@@ -702,15 +554,6 @@ final class InvitationHandler implements Part, IntroductionFiles.Invitees {
 
     private void resolve(PublicKey guest) {
         log.replace(warned.remove(guest), null);
-    }
-
-    private void use(Invited invited, AuthorizedKey.Member as) throws IOException {
-        resolve(invited.guest());
-        if (invited.use() == null) {
-            invitations.use(invited, new Invited.Use(as.key(), as.name(), clock.instant()));
-            // If the host was trusted before, no trust file changes, but others must learn that it was invited.
-            trustChanged();
-        }
     }
 
     /** Says why a newcomer is refused, on the inviter. */

@@ -2,7 +2,6 @@ package io.meshd.daemon.runtime;
 
 import io.meshd.config.ConfigException;
 import io.meshd.config.IdentityStore;
-import io.meshd.config.KeySuccession;
 import io.meshd.config.RenewedKeys;
 import io.meshd.config.Revocations;
 import io.meshd.config.files.FileException;
@@ -18,6 +17,9 @@ import io.meshd.operator.control.KeyRenewalReport;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.MemberState;
+import io.meshd.protocol.RecoveryLine;
+import io.meshd.trust.AdministratorCommands;
+import io.meshd.trust.KeySuccession;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -49,17 +51,19 @@ final class KeyRenewalHandler {
     private final Inbox inbox;
     private final EventLog log;
     private final Supplier<@Nullable Snapshot> snapshot;
+    private final TrustService trust;
     private final InvitationHandler invitations;
     private @Nullable String conflict;
 
     KeyRenewalHandler(Home home, InstantSource clock, Inbox inbox, EventLog log,
-            Supplier<@Nullable Snapshot> snapshot, InvitationHandler invitations) {
+            Supplier<@Nullable Snapshot> snapshot, TrustService trust, InvitationHandler invitations) {
         this.keys = RenewedKeys.of(home);
         this.revocations = Revocations.of(home);
         this.clock = clock;
         this.inbox = inbox;
         this.log = log;
         this.snapshot = snapshot;
+        this.trust = trust;
         this.invitations = invitations;
     }
 
@@ -106,23 +110,18 @@ final class KeyRenewalHandler {
             if (revoked.containsKey(former) && !revoked.containsKey(renewal.next())) {
                 // Others may have heard of the new key before they heard that the host is untrusted.
                 revocations.add(renewal.next(), clock.instant());
-                invitations.trustChanged();
+                trust.settleSoon();
             }
             return;
         }
         if (revoked.containsKey(renewal.next())) {
             return;
         }
-        boolean introduces = false;
-        if (peer.introducer()) {
-            Boolean isFormerAdministrator = invitations.isAdministrator(former);
-            if (isFormerAdministrator == null || isFormerAdministrator) {
-                // The list of administrators must have the new key first. The peer repeats the statement.
-                return;
-            }
-            introduces = Boolean.TRUE.equals(invitations.isAdministrator(renewal.next()));
+        if (trust.isAdministrator(former)) {
+            // The administrators must have the new key first. The peer repeats the statement.
+            return;
         }
-        keys.add(renewal, introduces);
+        keys.add(renewal, trust.isAdministrator(renewal.next()));
         LOG.log(System.Logger.Level.INFO, "{0} has a new key", log.name(former));
         tell(renewal);
         now.setup().store().renewed();
@@ -152,19 +151,32 @@ final class KeyRenewalHandler {
         } catch (IOException | ConfigException e) {
             throw new ControlException(ControlException.Code.FAILED, "cannot read the next key: " + e.getMessage());
         }
+        boolean isAdministrator;
         try {
             KeyRenewal announced = announced(self, next.publicKey());
             if (announced == null && !request.force()) {
                 requireListener(self, thread);
             }
-            if (invitations.renewAdministrator(next, request.recovery())) {
+            KeyRenewal statement = announced == null
+                    ? KeyRenewal.sign(now.identity(), next, clock.millis())
+                    : announced;
+            RecoveryLine typed = DecisionHandler.recoveryLine(request.recovery());
+            isAdministrator = trust.command((keeper, local) -> {
+                List<AdministratorCommands> meshes = AdministratorCommands.all(keeper, local, typed);
+                for (AdministratorCommands mesh : meshes) {
+                    mesh.renew(statement, next);
+                }
+                return !meshes.isEmpty();
+            });
+            if (isAdministrator) {
                 TimeUnit.MILLISECONDS.sleep(DECISION_MILLIS);
             }
-            announce(announced == null ? KeyRenewal.sign(now.identity(), next, clock.millis()) : announced);
+            announce(statement);
+            invitations.cancelAll();
         } finally {
             next.destroy();
         }
-        return awaitAnswers(self, thread);
+        return awaitAnswers(self, isAdministrator, thread);
     }
 
     /** The statement of an interrupted command about the same key, or null. */
@@ -179,7 +191,7 @@ final class KeyRenewalHandler {
 
     /** Refuses to renew the key of a host whose peers would all lose it. */
     private void requireListener(PublicKey self, NodeThread thread) throws ControlException, InterruptedException {
-        Answers answers = ask(self, thread);
+        Answers answers = ask(self, false, thread);
         KeyRenewalReport report = answers.report;
         if (!answers.isHeard && !(report.told().isEmpty() && report.away().isEmpty() && report.earlier().isEmpty())) {
             throw new ControlException(ControlException.Code.FAILED, "no other host is connected that could learn the "
@@ -198,10 +210,10 @@ final class KeyRenewalHandler {
         }
     }
 
-    private KeyRenewalReport awaitAnswers(PublicKey self, NodeThread thread)
+    private KeyRenewalReport awaitAnswers(PublicKey self, boolean isInLog, NodeThread thread)
             throws ControlException, InterruptedException {
         for (long left = ANSWERS_MILLIS;; left -= LOOK_MILLIS) {
-            Answers answers = ask(self, thread);
+            Answers answers = ask(self, isInLog, thread);
             if (answers.isComplete || left <= 0) {
                 return answers.report;
             }
@@ -217,15 +229,17 @@ final class KeyRenewalHandler {
      */
     private record Answers(KeyRenewalReport report, boolean isHeard, boolean isComplete) {}
 
-    private static Answers ask(PublicKey self, NodeThread thread) throws ControlException, InterruptedException {
+    /** {@code isInLog} says whether the decisions of this host contain its new key. */
+    private static Answers ask(PublicKey self, boolean isInLog, NodeThread thread)
+            throws ControlException, InterruptedException {
         try {
-            return thread.ask((node, now) -> answers(node, now, self), NODE_MILLIS);
+            return thread.ask((node, now) -> answers(node, now, self, isInLog), NODE_MILLIS);
         } catch (TimeoutException _) {
             throw new ControlException(ControlException.Code.TIMEOUT, "the node did not answer in time: try again");
         }
     }
 
-    private static Answers answers(MeshNode node, long now, PublicKey self) {
+    private static Answers answers(MeshNode node, long now, PublicKey self, boolean isInLog) {
         List<String> told = new ArrayList<>();
         List<String> away = new ArrayList<>();
         List<String> earlier = new ArrayList<>();
@@ -241,7 +255,7 @@ final class KeyRenewalHandler {
                     || (peer.lastHeardNanos() != null && now - peer.lastHeardNanos() < RECENT_NANOS);
             boolean canLearn = peer.record() == null
                     || (peer.record().capabilities() & Capability.DECISIONS) != 0;
-            boolean knows = node.isRenewalKnown(key, self);
+            boolean knows = node.isRenewalKnown(key, self) || (isInLog && node.hasDecisions(key));
             isHeard |= peer.state() == MemberState.ALIVE && canLearn;
             isComplete &= knows || !isThere || !canLearn;
             (knows ? told : isThere && !canLearn ? earlier : away).add(peer.grant().name());

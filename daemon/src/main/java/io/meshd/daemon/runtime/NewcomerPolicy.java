@@ -1,12 +1,12 @@
 package io.meshd.daemon.runtime;
 
 import io.meshd.config.KnownPeers;
-import io.meshd.config.TakenNames;
 import io.meshd.config.files.FileException;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.TakenNames;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -102,7 +102,9 @@ final class NewcomerPolicy implements Part {
                 return false;
             }
             // The name may belong to this host, or lie below that of a peer.
-            admitted = taken.get().keyed(name, key, other -> !all.containsKey(other));
+            TakenNames names = taken.get();
+            all.forEach(names::add);
+            admitted = names.keyed(name, key);
             if (admitted == null) {
                 refuse(name, new Refusal(null, null, "a newcomer with the name " + name
                         + " is refused, because that name is taken: change node.name on the newcomer"));

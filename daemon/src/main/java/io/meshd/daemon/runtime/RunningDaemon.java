@@ -6,6 +6,7 @@ import io.meshd.daemon.log.LogBuffer;
 import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
+import io.meshd.identity.TunnelKey;
 import io.meshd.nat.lan.LanLink;
 import io.meshd.nat.mapping.Gateway;
 import io.meshd.nat.mapping.MappedPort;
@@ -68,6 +69,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private final LanSockets lan;
     private final PromptThreads prompt = new PromptThreads();
     private final OverloadWarning overload;
+    private final TrustService trust;
     private final InvitationHandler invitations;
     private final KeyRenewalHandler renewals;
     private final StateWriter memory;
@@ -129,11 +131,12 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         EventLoopGroup group = port.group();
         this.lan = new LanSockets(group.next(), inbox, port.number(), faults);
         cleanup.add(lan::close);
-        this.invitations = new InvitationHandler(context.home(), context.clock(), inbox, log, context.state(),
-                this::snapshot, updates::submit);
-        invitations.renamer(updates::rename);
-        this.renewals = new KeyRenewalHandler(context.home(), context.clock(), inbox, log, this::snapshot, invitations);
-        invitations.listener(context.sources().administratorDevices()::decided);
+        this.trust = new TrustService(context.home(), context.clock(), inbox, log, this::snapshot, updates::submit,
+                new TrustService.Outside(HostNetworks::ofThisHost, context.sources().decidedGrants(), updates::rename));
+        this.invitations = new InvitationHandler(context.home(), context.clock(), inbox, log, trust, this::snapshot,
+                updates::submit);
+        this.renewals = new KeyRenewalHandler(context.home(), context.clock(), inbox, log, this::snapshot, trust,
+                invitations);
         this.ciphers = NodeCiphers.choose(bootClock::monotonicNanos);
         this.streams = new DatagramStreams(first.identity().publicKey().tunnelKey(), mark(), inbox, log,
                 context.clock());
@@ -146,7 +149,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         this.hostIo = new HostIo(ciphers.ciphers(), port.udp().newSender(0), stickySources, bootClock,
                 device == null ? InterfaceWriter.NOWHERE : device.newWriter(), memory, pings, log, faults, this::routes,
                 new EphemeralPortSender(group, mark()), extras, streams, port.mapper(), lan,
-                updates::met, invitations,
+                updates::met, invitations, trust,
                 renewal -> updates.submit(renewal, () -> renewals.judge(renewal)), offload::wake);
         this.nodeFactory = new NodeFactory(context.state(), context.clock(), bootClock, hostIo);
         MeshNode node = nodeFactory.first(first);
@@ -183,7 +186,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
     /** The parts that follow the operator's decisions, in this order. */
     private List<Part> parts() {
-        List<Part> all = new ArrayList<>(List.of(updates, context.log(), newcomers, invitations));
+        List<Part> all = new ArrayList<>(List.of(updates, context.log(), newcomers, trust));
         List<Part> configured = new ArrayList<>(List.of(ciphers, lan, metrics, streams, offload, watch));
         if (isFirst()) {
             configured.addFirst(now -> context.logging().configure(now.config().log()));
@@ -214,6 +217,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         port.add(this);
         cleanup.add(() -> port.remove(this));
         context.inbox().change(MeshNode::start);
+        trust.begin(context.state().knownPeers());
         follow(snapshot);
         invitations.begin();
         renewals.begin();
@@ -239,7 +243,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         context.sources().watchTrust(snapshot, updates::read);
         cleanup.add(context.sources()::close);
         context.sources().watchNames(updates::loadSoon);
-        context.sources().administratorDevices().listen(updates::loadSoon);
+        context.sources().decidedGrants().listen(updates::loadSoon);
     }
 
     /** Updates this host's lookup of mesh names after a change of the configuration or the interface. */
@@ -284,6 +288,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
             watch.lookAgain();
             port.mapper().reportAgain();
             lan.port(port.number());
+            trust.restart();
             invitations.begin();
             renewals.begin();
             LOG.log(System.Logger.Level.WARNING,
@@ -319,11 +324,9 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         if (saves || offload.isPortAwaited()) {
             offload.followPort();
         }
-        if (saves) {
-            invitations.saveAgain();
-            if (names != null) {
-                names.lookAgain();
-            }
+        trust.tick(saves);
+        if (saves && names != null) {
+            names.lookAgain();
         }
         context.logging().flushSuppressed();
         streams.tryAgain();
@@ -415,6 +418,10 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         return renewals;
     }
 
+    TrustService trust() {
+        return trust;
+    }
+
     InvitationHandler invitations() {
         return invitations;
     }
@@ -443,6 +450,11 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     /** Whether an open node has this peer although no trust file lists it. */
     boolean isNewcomer(PublicKey key) {
         return snapshot.isNewcomer(key);
+    }
+
+    /** Whether this peer is on hold. */
+    boolean isHeld(TunnelKey key) {
+        return snapshot.trust().peer(key) == null && context.sources().decidedGrants().isHeld(key);
     }
 
     LogBuffer logBuffer() {
@@ -595,7 +607,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
     @Override
     public void networksChanged() {
-        invitations.trustChanged();
+        trust.settleSoon();
     }
 
     @Override

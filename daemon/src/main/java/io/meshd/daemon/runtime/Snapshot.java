@@ -4,7 +4,6 @@ import io.meshd.config.Config;
 import io.meshd.config.ExitGrants;
 import io.meshd.config.NameConflicts;
 import io.meshd.config.Setup;
-import io.meshd.config.TakenNames;
 import io.meshd.config.TrustReading;
 import io.meshd.identity.Expiry;
 import io.meshd.identity.Identity;
@@ -16,10 +15,12 @@ import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
 import io.meshd.node.NodePlan;
 import io.meshd.operator.plan.ComparedSetup;
+import io.meshd.trust.TakenNames;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,6 +119,9 @@ record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan node, L
                 names.put(key, peer.name());
             }
         });
+        // Hosts on hold have no trust entry.
+        node.grants().stream().filter(grant -> grant.key() != null)
+                .forEach(grant -> names.putIfAbsent(Objects.requireNonNull(grant.key()), grant.name()));
         return names;
     }
 

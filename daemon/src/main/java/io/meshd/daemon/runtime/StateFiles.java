@@ -14,7 +14,6 @@ import io.meshd.config.files.DiskReserve;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.StateFileReader;
 import io.meshd.discovery.KnownPeer;
-import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
@@ -26,7 +25,6 @@ import io.meshd.protocol.Decoded;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.NodeRecordCodec;
-import io.meshd.protocol.RecoveryLine;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -62,8 +60,6 @@ final class StateFiles {
      * looks.
      */
     private static final String QUERIES = "exit_dns";
-    private static final String DECISIONS = "decisions";
-    private static final String RECOVERY = "recovery";
     static final String FORWARDING = "forwarding";
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int FILE_BYTES_MAX = 16 << 20;
@@ -77,7 +73,6 @@ final class StateFiles {
     /** Content that is not on the disk yet, by the name of the file; in the order of the first failures. */
     private final Map<String, String> unwritten = new LinkedHashMap<>();
     private String writtenPeers = "";
-    private String writtenIntroduced = "";
     /** The present warning. */
     private @Nullable String problem;
 
@@ -343,66 +338,6 @@ final class StateFiles {
             boolean _ = AtomicFile.delete(directory.resolve(FORWARDING));
         } catch (IOException e) {
             log.warning("cannot delete " + directory.resolve(FORWARDING) + ": " + FileException.line(e));
-        }
-    }
-
-    /** The nodes that this one introduced when this was last saved, by their keys. */
-    Map<PublicKey, AuthorizedKey.Member> introduced() {
-        String text = read("introduced");
-        Map<PublicKey, AuthorizedKey.Member> nodes = new LinkedHashMap<>();
-        if (text != null) {
-            writtenIntroduced = text;
-            text.lines().forEach(line -> {
-                String name = line.substring(line.lastIndexOf(' ') + 1);
-                if (AuthorizedKey.parse(name, line).orNull() instanceof AuthorizedKey.Member node
-                        && node.prefixes().size() <= NodeRecord.PREFIXES_MAX) {
-                    nodes.put(node.key(), node);
-                }
-            });
-        }
-        return nodes;
-    }
-
-    /** Saves the nodes that this one introduces, if they have changed: one line each, as in a trust file. */
-    void writeIntroduced(Collection<AuthorizedKey.Member> nodes) {
-        String text = nodes.stream().map(node -> new AuthorizedKey.Member(node.name(), node.key(), node.prefixes(),
-                node.relay(), false, null, null, null, node.name()).text()).collect(Collectors.joining());
-        if (!text.equals(writtenIntroduced)) {
-            keep("introduced", text);
-            writtenIntroduced = text;
-        }
-    }
-
-    /** The decisions that were known when this was last saved. */
-    DecisionText decisions() {
-        String text = read(DECISIONS);
-        return DecisionText.read(text == null ? "" : text);
-    }
-
-    void writeDecisions(String text) {
-        keep(DECISIONS, text);
-    }
-
-    /** The secret of this mesh's recovery key, until it is on paper; null if this host has none. */
-    @Nullable
-    RecoveryLine recovery() {
-        String text = read(RECOVERY);
-        return text == null ? null : RecoveryLine.parse(text.strip());
-    }
-
-    void writeRecovery(RecoveryLine line) {
-        keep(RECOVERY, line.text() + "\n");
-    }
-
-    /** Deletes the secret, which is on paper now. */
-    synchronized void deleteRecovery() {
-        unwritten.remove(RECOVERY);
-        try {
-            boolean _ = AtomicFile.delete(directory.resolve(RECOVERY));
-        } catch (IOException e) {
-            log.warning("delete " + directory.resolve(RECOVERY)
-                    + " yourself: whoever has it decides who the administrators "
-                    + "are: " + FileException.line(e));
         }
     }
 

@@ -92,7 +92,7 @@ final class TrustUpdates implements Part {
 
     /**
      * What the latest trust leaves of a grant from an earlier one; null if the peer is no longer trusted. What does not
-     * come from trust files stays: newcomers, and the prefixes of {@link AdministratorDevices}.
+     * come from trust files stays: newcomers, and the prefixes of {@link DecidedGrants}.
      */
     private static @Nullable PeerGrant left(PeerGrant grant, Trust then, Trust latest) {
         TrustedPeer now = latest.peer(grant.tunnelKey());
@@ -197,7 +197,7 @@ final class TrustUpdates implements Part {
     private synchronized void letIn(NodeRecord record) {
         Snapshot now = running.snapshot();
         if (now.isOpen() && newcomerPolicy.letsIn(record, now.trust(),
-                running.invitations().isEnded(now, record.node()))) {
+                running.invitations().isEnded(record.node()))) {
             admit(latest());
         }
     }

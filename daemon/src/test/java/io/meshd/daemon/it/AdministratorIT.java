@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.operator.lab.Lab;
 import io.meshd.operator.lab.MeshdHost;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -109,11 +110,12 @@ class AdministratorIT {
         beta.meshd("admin", "add", "gamma").orThrow();
         assertThat(await(LIMIT, () -> administrators(delta).size() == 3)).isTrue();
 
+        String since = Instant.now().toString();
         MeshdHost zeta = joined(gamma, "zeta");
         gamma.meshd("untrust", "delta").orThrow();
         awaitPeers(beta, "alpha", "gamma", "zeta");
-        beta.meshd("untrust", "gamma").orThrow();
-        alpha.meshd("untrust", "gamma").orThrow();
+        beta.meshd("untrust", "gamma", "--since", since).orThrow();
+        alpha.meshd("untrust", "gamma", "--since", since).orThrow();
         awaitPeers(alpha, "beta", "delta");
         awaitPeers(beta, "alpha", "delta");
         awaitPeers(delta, "alpha", "beta");

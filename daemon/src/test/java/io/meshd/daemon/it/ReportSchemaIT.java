@@ -82,6 +82,10 @@ class ReportSchemaIT {
         lines.put("invite", "invite --name tablet --prefix 10.79.1.0/24");
         lines.put("invite list", "invite list");
         lines.put("invite cancel", "invite cancel tablet");
+        // The invitation has made this host an administrator.
+        lines.put("decisions", "decisions");
+        lines.put("admin confirm", "admin confirm --all");
+        lines.put("admin withdraw", "admin withdraw");
         lines.put("peer add", "peer add phone --wireguard " + DEVICE + " --prefix 10.78.1.0/24");
         lines.put("peer config", "peer config phone");
         lines.put("plan", "plan");
@@ -98,7 +102,7 @@ class ReportSchemaIT {
             assertThat(schemas.map(file -> file.getFileName().toString()).filter(name -> name.endsWith(".json")))
                     .as("commands that this test runs").containsExactlyInAnyOrderElementsOf(
                             Stream.concat(Stream.of("common.json", "join.json", "leave.json", "admin-add.json",
-                                    "admin-remove.json", "identity-renew.json"),
+                                    "admin-remove.json", "admin-recovery.json", "identity-renew.json"),
                                     lines.keySet().stream()
                                             .map(command -> Schemas.of(command).getFileName().toString()))
                                     .collect(Collectors.toSet()));
@@ -112,8 +116,11 @@ class ReportSchemaIT {
         String token = relay.meshd("invite", "--name", "newcomer").orThrow().out().strip();
         Schemas.requireValid("join", printed(newcomer, "join " + token));
         Schemas.requireValid("identity renew", printed(newcomer, "identity renew --force"));
+        Schemas.requireValid("rename", printed(relay, "rename beta beta"));
         Schemas.requireValid("admin add", printed(relay, "admin add newcomer"));
         Schemas.requireValid("admin remove", printed(relay, "admin remove newcomer"));
+        Schemas.requireValid("admin recovery", printed(relay, "admin recovery"));
+        Schemas.requireValid("decisions", printed(relay, "decisions"));
         Schemas.requireValid("leave", printed(newcomer, "leave --yes"));
         beta.meshd("down").orThrow();
         assertThat(await(FORMATION, () -> alpha.stateOf(beta).equals("left"))).isTrue();

@@ -6,7 +6,6 @@ import io.meshd.config.ConfigLoader;
 import io.meshd.config.KnownPeers;
 import io.meshd.config.Overrides;
 import io.meshd.config.Revocations;
-import io.meshd.config.UntrustDetector;
 import io.meshd.config.files.Home;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
@@ -91,7 +90,8 @@ final class ConfigurationSourcesTest {
     @Test
     void removedFileEndsTrustBeforeThatIsWrittenDown() throws Exception {
         trust("");
-        assertThat(UntrustDetector.of(home, Set.of()).look(load().setup().store(), NOW)).hasSize(2);
+        Snapshot running = load();
+        TrustOnDisk.service(home, () -> NOW, new Inbox(), new EventLog(), () -> running, _ -> List.of()).settle();
         Files.delete(file("beta"));
         Files.delete(file("gamma"));
 

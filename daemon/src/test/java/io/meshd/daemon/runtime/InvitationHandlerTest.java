@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.Invited;
 import io.meshd.config.Overrides;
+import io.meshd.config.RenewedKeys;
 import io.meshd.config.Revocations;
 import io.meshd.config.files.Home;
 import io.meshd.identity.HostPort;
@@ -22,8 +23,10 @@ import io.meshd.protocol.Frame;
 import io.meshd.protocol.InvitationToken;
 import io.meshd.protocol.JoinRefusal;
 import io.meshd.protocol.JoinStatement;
+import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.MeetingAnswer;
+import io.meshd.trust.Founders;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +45,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests who is admitted by an invitation, and the reasons for which others are refused. */
 final class InvitationHandlerTest {
@@ -79,11 +84,15 @@ final class InvitationHandlerTest {
     }
 
     /** A daemon that has just started. */
-    private InvitationHandler invitationHandler() {
+    private InvitationHandler invitationHandler() throws IOException {
         Snapshot snapshot = snapshot();
-        return new InvitationHandler(home, () -> now, new Inbox(), log, new StateFiles(home.state(), log),
-                () -> snapshot,
-                (_, work) -> work.run());
+        return TrustOnDisk.invitations(home, () -> now, log, () -> snapshot);
+    }
+
+    /** The answer that admits a newcomer, and names the log of this host. */
+    private Frame welcome(String name, boolean relay, String... prefixes) {
+        return new Frame.Welcome(name, Stream.of(prefixes).map(text -> Prefix.parse(text).orThrow()).toList(), relay,
+                Founders.of(identity().publicKey()).encode());
     }
 
     private static InviteRequest request(String... prefixes) {
@@ -131,16 +140,17 @@ final class InvitationHandlerTest {
         InvitationHandler invitationHandler = invitationHandler();
         InvitationToken token = invite(invitationHandler, request("10.42.1.0/24"));
         Identity beta = someone();
-        Frame.Welcome welcome = new Frame.Welcome("beta", List.of(Prefix.parse("10.42.1.0/24").orThrow()), false);
+        Frame welcome = welcome("beta", false, "10.42.1.0/24");
 
         assertThat(bring(invitationHandler, token, beta, "beta")).isEqualTo(welcome);
-        assertThat(trust("beta")).contains("# admitted by the invitation", "prefix=\"10.42.1.0/24\" ssh-ed25519 ");
+        assertThat(trust("beta")).contains("# introduced by alpha, ", "# decided: ",
+                "prefix=\"10.42.1.0/24\" ssh-ed25519 ");
         assertThat(bring(invitationHandler, token, beta, "beta")).isEqualTo(welcome);
         assertRefused(bring(invitationHandler, token, someone(), "beta"), JoinRefusal.USED);
         // The next daemon must answer in the same way.
         assertThat(bring(invitationHandler(), token, beta, "beta")).isEqualTo(welcome);
         assertRefused(bring(invitationHandler(), token, someone(), "beta"), JoinRefusal.USED);
-        assertThat(invitationHandler.admitted()).containsExactly(beta.publicKey());
+        assertThat(admitted()).containsExactly(home.admittedTrust().resolve("beta.pub"));
         InvitationsReport.Entry entry = invitationHandler.invitations().invitations().getFirst();
         assertThat(entry.state()).isEqualTo(Invited.State.USED);
         assertThat(entry.trustLine()).startsWith("meshd trust 'ssh-ed25519 ").endsWith(" beta' --prefix 10.42.1.0/24");
@@ -158,21 +168,26 @@ final class InvitationHandlerTest {
                 .doesNotContain(HexFormat.of().formatHex(seed));
     }
 
-    @Test
-    void deathBetweenTheTwoFilesIsMendedByTheNextQuestion() throws Exception {
+    /** The daemon saves the decision, then the trust file, then the use of the invitation. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deathBetweenTheFilesIsMendedByTheNextQuestion(boolean hasTrustFile) throws Exception {
         InvitationHandler invitationHandler = invitationHandler();
         InvitationToken token = invite(invitationHandler, request());
         Identity beta = someone();
-        Path last = home.state().resolve("last_trusted");
-        String before = Files.readString(last);
+        Path invitations = home.state().resolve("invitations.json");
+        String before = Files.readString(invitations);
         assertThat(bring(invitationHandler, token, beta, "beta")).isInstanceOf(Frame.Welcome.class);
-        // The state after a crash in which only the use of the invitation had been saved.
-        Files.delete(home.admittedTrust().resolve("beta.pub"));
-        Files.writeString(last, before);
+        Files.writeString(invitations, before);
+        Files.writeString(home.decisions(),
+                Files.readString(home.decisions()).replaceAll("seen " + beta.publicKey().peerId() + ".*\n", ""));
+        if (!hasTrustFile) {
+            Files.delete(home.admittedTrust().resolve("beta.pub"));
+        }
 
+        assertRefused(bring(invitationHandler(), token, someone(), "gamma"), JoinRefusal.USED);
         assertThat(bring(invitationHandler(), token, beta, "beta")).isInstanceOf(Frame.Welcome.class);
         assertThat(trust("beta")).contains("ssh-ed25519");
-        assertRefused(bring(invitationHandler(), token, someone(), "gamma"), JoinRefusal.USED);
     }
 
     @Test
@@ -246,17 +261,17 @@ final class InvitationHandlerTest {
     void guestUnderEverNewNamesLeavesOneWarningThatEndsWhenItIsLetIn() throws Exception {
         InvitationToken token = invite(invitationHandler(), request("10.42.1.0/24"));
         Path contradiction = home.operatorTrust().resolve("gamma.pub");
-        Files.writeString(contradiction,
-                "prefix=\"10.42.1.0/25\" " + new OpenSshKey(someone().publicKey(), "").line() + "\n");
+        PublicKey gamma = someone().publicKey();
+        Files.writeString(contradiction, "prefix=\"10.42.1.0/25\" " + new OpenSshKey(gamma, "").line() + "\n");
         Snapshot before = snapshot();
         AtomicReference<Snapshot> trusted = new AtomicReference<>(before);
-        InvitationHandler invitationHandler = new InvitationHandler(home, () -> now, new Inbox(), log,
-                new StateFiles(home.state(), log), trusted::get, (_, work) -> work.run());
+        InvitationHandler invitationHandler = TrustOnDisk.invitations(home, () -> now, log, trusted::get);
         for (int i = 0; i < 40; i++) {
             assertRefused(bring(invitationHandler, token, someone(), "beta" + i), JoinRefusal.CONFLICT);
         }
         assertThat(log.warnings()).singleElement().asString().contains("beta39");
 
+        Revocations.of(home).add(gamma, now);
         Files.delete(contradiction);
         trusted.set(snapshot());
         assertThat(bring(invitationHandler, token, someone(), "beta")).isInstanceOf(Frame.Welcome.class);
@@ -270,7 +285,7 @@ final class InvitationHandlerTest {
         InvitationHandler invitationHandler = invitationHandler();
         Identity other = someone();
         assertThat(bring(invitationHandler, invite(invitationHandler, request()), other, "beta"))
-                .isEqualTo(new Frame.Welcome("beta-2", List.of(), false));
+                .isEqualTo(welcome("beta-2", false));
         assertThat(trust("beta-2")).contains("ssh-ed25519");
         assertThat(named(invitationHandler, "beta")).isEqualTo("beta-3");
         // A newcomer that avoids the inviter's name by itself.
@@ -320,7 +335,7 @@ final class InvitationHandlerTest {
         }
         assertThat(log.warnings()).hasSize(1);
         assertThat(invitationHandler.decide(token.guest().publicKey(), join(token, newcomer, "gamma").chosen()))
-                .isEqualTo(new Frame.Welcome("gamma", List.of(), false));
+                .isEqualTo(welcome("gamma", false));
 
         // The inviter chose the name, and its holder has a new key.
         InvitationToken named = invite(invitationHandler, new InviteRequest("beta", List.of(), false, 60, List.of()));
@@ -330,7 +345,7 @@ final class InvitationHandlerTest {
         assertThat(log.warnings()).singleElement().asString().contains("run `meshd untrust beta`");
         Files.delete(file);
         assertThat(bring(invitationHandler(), named, renewed, "gamma"))
-                .isEqualTo(new Frame.Welcome("beta", List.of(), false));
+                .isEqualTo(welcome("beta", false));
     }
 
     @Test
@@ -396,7 +411,7 @@ final class InvitationHandlerTest {
                 "prefix=\"10.42.9.0/24\",relay " + new OpenSshKey(gamma.publicKey(), "").line() + "\n");
         InvitationHandler invitationHandler = invitationHandler();
         assertThat(bring(invitationHandler, invite(invitationHandler, request()), gamma, "gamma"))
-                .isEqualTo(new Frame.Welcome("old", List.of(Prefix.parse("10.42.9.0/24").orThrow()), true));
+                .isEqualTo(welcome("old", true, "10.42.9.0/24"));
         assertThat(admitted()).hasSize(1);
     }
 
@@ -497,13 +512,12 @@ final class InvitationHandlerTest {
     void damagedInvitationsAreKeptAndAreNoEmptyList() throws Exception {
         InvitationHandler before = invitationHandler();
         bring(before, invite(before, request()), someone(), "beta");
-        assertThat(before.areKnown()).isTrue();
         Path file = home.state().resolve("invitations.json");
         for (String damaged : List.of("", "[", "{}")) {
             Files.writeString(file, damaged);
             InvitationHandler invitationHandler = invitationHandler();
 
-            assertThat(invitationHandler.areKnown()).as(damaged).isFalse();
+            assertThat(trust("beta")).as(damaged).contains("ssh-ed25519");
             assertThatThrownBy(() -> invitationHandler.invite(request(), null, PLACES))
                     .isInstanceOf(ControlException.class).hasMessageContaining(file + " is damaged");
             assertThat(Files.readString(file)).isEqualTo(damaged);
@@ -526,7 +540,7 @@ final class InvitationHandlerTest {
         // A later invitation overrides the operator's earlier decision and replaces the old entry.
         InvitationHandler later = invitationHandler();
         assertThat(bring(later, invite(later, request()), beta, "beta"))
-                .isEqualTo(new Frame.Welcome("beta", List.of(), false));
+                .isEqualTo(welcome("beta", false));
         assertThat(trust("beta")).doesNotContain("expires");
 
         Files.delete(file);
@@ -542,7 +556,7 @@ final class InvitationHandlerTest {
         bring(invitationHandler, token, beta, "beta");
         Files.delete(home.admittedTrust().resolve("beta.pub"));
         // The previous version did not have this file.
-        Files.delete(home.state().resolve("last_trusted"));
+        Files.delete(home.decisions());
         now = now.plusSeconds(1);
         assertRefused(bring(invitationHandler(), token, beta, "beta"), JoinRefusal.REVOKED);
     }
@@ -551,12 +565,13 @@ final class InvitationHandlerTest {
     void warningThatNewcomersAreRefusedEndsWithItsCause() throws Exception {
         Files.createDirectory(home.revoked());
         InvitationHandler invitationHandler = invitationHandler();
-        assertThat(invitationHandler.isEnded(snapshot(), someone().publicKey())).isTrue();
-        assertThat(log.warnings()).anyMatch(text -> text.startsWith("newcomers are refused: "));
+        assertThat(invitationHandler.isEnded(someone().publicKey())).isTrue();
+        assertThat(log.warnings()).anyMatch(text -> text.contains(home.revoked().toString()));
 
         Files.delete(home.revoked());
-        invitationHandler.trustChanged();
-        assertThat(log.warnings()).noneMatch(text -> text.startsWith("newcomers are refused: "));
+        assertThat(invitationHandler.isEnded(someone().publicKey())).isFalse();
+        invite(invitationHandler, request());
+        assertThat(log.warnings()).noneMatch(text -> text.contains(home.revoked().toString()));
     }
 
     @Test
@@ -588,5 +603,26 @@ final class InvitationHandlerTest {
         invite(invitationHandler, request());
         assertThat(log.warnings()).isEmpty();
         assertThat(bring(invitationHandler, token, someone(), "beta")).isInstanceOf(Frame.Welcome.class);
+    }
+
+    @Test
+    void timeOfAnAdmissionBeginsWhenTheHostJoins() throws Exception {
+        InvitationToken token = invite(invitationHandler(),
+                new InviteRequest(null, List.of(), false, 3_600, List.of(), null, 86_400));
+        Identity beta = someone();
+        now = now.plusSeconds(60);
+        assertThat(bring(invitationHandler(), token, beta, "beta")).isEqualTo(welcome("beta", false));
+        assertThat(trust("beta")).contains("expires=\"2026-11-22T12:01:00Z\"");
+
+        now = now.plusSeconds(60);
+        assertThat(bring(invitationHandler(), token, beta, "beta")).isEqualTo(welcome("beta", false));
+        assertThat(trust("beta")).as("asking again").contains("expires=\"2026-11-22T12:01:00Z\"");
+    }
+
+    @Test
+    void nobodyComesBackWithAFormerKey() throws Exception {
+        Identity former = someone();
+        RenewedKeys.of(home).add(KeyRenewal.sign(former, someone(), 1), false);
+        assertThat(invitationHandler().isEnded(former.publicKey())).isTrue();
     }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.config.KnownPeers;
 import io.meshd.config.Revocations;
-import io.meshd.config.TakenNames;
 import io.meshd.config.files.Home;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Identity;
@@ -12,6 +11,7 @@ import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.TakenNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,10 +3,10 @@ package io.meshd.daemon.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.config.ConfigLoader;
-import io.meshd.config.IntroducedFile;
 import io.meshd.config.KnownPeers;
 import io.meshd.config.Overrides;
 import io.meshd.config.Revocations;
+import io.meshd.config.TrustStore;
 import io.meshd.config.files.Home;
 import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Bytes;
@@ -18,6 +18,7 @@ import io.meshd.operator.control.Json;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.InvitationToken;
 import io.meshd.protocol.JoinStatement;
+import io.meshd.trust.Founders;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -60,8 +61,7 @@ final class ReleasedStateTest {
 
     private InvitationHandler invitationHandler() throws IOException {
         Snapshot snapshot = snapshot();
-        return new InvitationHandler(home, () -> ReleasedHome.NOW, new Inbox(), log, state(), () -> snapshot,
-                (_, work) -> work.run());
+        return TrustOnDisk.invitations(home, () -> ReleasedHome.NOW, log, () -> snapshot);
     }
 
     private static PublicKey key(String peerId) {
@@ -69,7 +69,7 @@ final class ReleasedStateTest {
     }
 
     @Test
-    void invitationsAreAsTheyWere() throws IOException {
+    void invitationsAreAsTheyWere() throws Exception {
         ReleasedHome.requireAllOf(ReleasedHome.printed("invite-list.json", home),
                 Json.line(invitationHandler().invitations()));
     }
@@ -83,14 +83,16 @@ final class ReleasedStateTest {
         Frame answer = invitationHandler().decide(token.guest().publicKey(), JoinStatement.sign(newcomer,
                 token.guest().publicKey(), token.invitation().inviter(), token.invitation().networkId(), "newcomer"));
 
-        assertThat(answer).isEqualTo(new Frame.Welcome("open", List.of(Prefix.parse("10.42.4.0/24").orThrow()), false));
+        assertThat(answer).isEqualTo(new Frame.Welcome("open", List.of(Prefix.parse("10.42.4.0/24").orThrow()), false,
+                Founders.of(token.invitation().inviter()).encode()));
     }
 
     @Test
     void introducedPeerStays() throws IOException {
         Path file = home.admittedTrust().resolve("delta.pub");
-        assertThat(IntroducedFile.read(file)).isNotNull()
-                .satisfies(introduced -> assertThat(introduced.statement().verify()).isTrue());
+        TrustStore store = snapshot().setup().store();
+        assertThat(store.find().all()).filteredOn(entry -> entry.source().equals(file.toString())).singleElement()
+                .satisfies(entry -> assertThat(store.described(entry).origin()).isNotNull());
 
         invitationHandler().begin();
 

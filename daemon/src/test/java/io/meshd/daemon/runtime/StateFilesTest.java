@@ -73,8 +73,7 @@ class StateFilesTest {
 
     @Test
     void whatCannotBeReadIsAWarningAndCountsAsAbsent() throws IOException {
-        for (String name : List.of("epoch", "timestamp", "known_peers.json", "mapping_secret", "routes",
-                "introduced")) {
+        for (String name : List.of("epoch", "timestamp", "known_peers.json", "mapping_secret", "routes")) {
             Files.createDirectory(directory.resolve(name));
         }
         EventLog log = new EventLog();
@@ -84,7 +83,6 @@ class StateFilesTest {
         assertThat(files.timestamp()).isEqualTo(StateFiles.Timestamp.NONE);
         assertThat(files.knownPeers()).isEmpty();
         assertThat(files.routes()).isEmpty();
-        assertThat(files.introduced()).isEmpty();
         assertThat(files.mappingSecret()).isNotNull();
         assertThat(log.warnings()).anySatisfy(
                 warning -> assertThat(warning).startsWith("cannot read " + directory.resolve("timestamp")));
@@ -115,13 +113,12 @@ class StateFilesTest {
 
     @Test
     void rubbishInEveryFileIsAsIfAbsent() throws IOException {
-        for (String name : new String[]{"epoch", "timestamp", "known_peers.json", "introduced"}) {
+        for (String name : new String[]{"epoch", "timestamp", "known_peers.json"}) {
             Files.write(directory.resolve(name), new byte[]{(byte) 0xff, 0, (byte) 0xc3, 7});
         }
 
         assertThat(nextEpoch(NOW_MILLIS)).isEqualTo(NOW_MILLIS);
         assertThat(new StateFiles(directory, new EventLog()).timestamp()).isEqualTo(StateFiles.Timestamp.NONE);
         assertThat(new StateFiles(directory, new EventLog()).knownPeers()).isEmpty();
-        assertThat(new StateFiles(directory, new EventLog()).introduced()).isEmpty();
     }
 }

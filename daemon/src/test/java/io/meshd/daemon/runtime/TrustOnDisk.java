@@ -15,10 +15,11 @@ import io.meshd.node.MeshNode;
 import io.meshd.node.PeerGrant;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.InviteRequest;
-import io.meshd.protocol.DecisionStore;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Introduction;
 import io.meshd.protocol.InvitationToken;
+import io.meshd.trust.Founders;
+import io.meshd.trust.earlier.DecisionStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -27,11 +28,13 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the trust of one simulated host in real files. The daemon's own {@link InvitationHandler} and
- * {@link IntroductionFiles} process the messages of introducers and guests and write files, from which the node gets
+ * {@link TrustService} process the messages of introducers and guests and write files, from which the node gets
  * its new trust.
  *
  * <p>Runs only in the caller's thread, by the caller's clock.
@@ -45,6 +48,7 @@ public final class TrustOnDisk implements AutoCloseable {
     private final InstantSource clock;
     private final Inbox inbox = new Inbox();
     private final EventLog log = new EventLog();
+    private final TrustService trust;
     private final InvitationHandler invitations;
     private Snapshot snapshot;
 
@@ -62,11 +66,30 @@ public final class TrustOnDisk implements AutoCloseable {
                     + "[tun]\nenabled = false\n");
             AtomicFile.write(home.identity(), IdentityFile.write(identity), Access.SECRET);
             this.snapshot = read();
-            this.invitations = new InvitationHandler(home, clock, inbox, log, new StateFiles(home.state(), log),
-                    () -> snapshot, (_, work) -> work.run());
+            this.trust = service(home, clock, inbox, log, () -> snapshot, _ -> List.of());
+            this.invitations = new InvitationHandler(home, clock, inbox, log, trust, () -> snapshot,
+                    (_, work) -> work.run());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** A service that does all its work in the caller's thread. */
+    static TrustService service(Home home, InstantSource clock, Inbox inbox, EventLog log, Supplier<Snapshot> snapshot,
+            HostNetworks networks) throws IOException {
+        return new TrustService(home, clock, inbox, log, snapshot, (_, work) -> work.run(),
+                new TrustService.Outside(networks, new DecidedGrants(), _ -> false));
+    }
+
+    /** The invitations of a daemon that has just started. */
+    static InvitationHandler invitations(Home home, InstantSource clock, EventLog log, Supplier<Snapshot> snapshot)
+            throws IOException {
+        Inbox inbox = new Inbox();
+        TrustService trust = service(home, clock, inbox, log, snapshot, _ -> List.of());
+        InvitationHandler invitations = new InvitationHandler(home, clock, inbox, log, trust, snapshot,
+                (_, work) -> work.run());
+        trust.begin(List.of());
+        return invitations;
     }
 
     private Snapshot read() throws IOException {
@@ -99,18 +122,28 @@ public final class TrustOnDisk implements AutoCloseable {
             throw new UncheckedIOException(e);
         }
         log.names(snapshot.names(), snapshot.tunnelNames());
-        invitations.trustChanged();
+        trust.follow(snapshot);
         return snapshot.node().grants();
     }
 
     /** Processes the complete set of introductions from an introducer. */
     public void introduced(PublicKey introducer, List<Introduction> introductions) {
-        invitations.introduced(introducer, introductions);
+        trust.heard(introducer, introductions);
     }
 
     /** Processes the decisions of administrators. */
     public void decided(DecisionStore.View decisions) {
-        invitations.decided(decisions);
+        trust.heard(decisions);
+    }
+
+    /** Processes in which log a peer says that it decides. */
+    public void claimed(PublicKey peer, @Nullable Founders founders) {
+        trust.claimed(peer, founders);
+    }
+
+    /** Processes the decisions that the node has added to a log. */
+    public void logChanged() {
+        trust.settleSoon();
     }
 
     /** Processes a guest's request to join. */

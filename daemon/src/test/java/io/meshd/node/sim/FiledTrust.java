@@ -44,6 +44,13 @@ final class FiledTrust implements AutoCloseable {
             disk.decided(decisions);
             reread();
         });
+        host.logKeeper((peer, founders) -> {
+            disk.claimed(peer, founders);
+            reread();
+        }, () -> {
+            disk.logChanged();
+            reread();
+        });
         host.doorman((guest, join) -> {
             disk.joining(guest, join);
             reread();

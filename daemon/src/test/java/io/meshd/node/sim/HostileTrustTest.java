@@ -8,16 +8,18 @@ import static io.meshd.node.sim.SimulatedNetwork.MILLI;
 import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 
 import io.meshd.identity.Identity;
+import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.InvitationToken;
 import io.meshd.protocol.JoinStatement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Tests hostile introducers and guests against nodes with trust in files, like that of a daemon. */
+/** Tests hostile administrators and guests against nodes with trust in files, like that of a daemon. */
 @Isolated("measures memory")
 @Tag("slow")
 class HostileTrustTest {
@@ -47,6 +49,50 @@ class HostileTrustTest {
                 for (int i = 0; i < 10; i++) {
                     introducer.change();
                     network.run(ACT_NANOS / 10);
+                }
+                network.run(2 * SECOND);
+                talk.require(0.99, 500 * MILLI);
+                requireRest(network);
+            }
+        });
+    }
+
+    @Test
+    void administratorWithALogTakesNothingFromAnybody() {
+        run("administrator", network -> {
+            List<SimulatedHost> hosts = network.mesh(3);
+            SimulatedHost beta = hosts.get(1);
+            HostileMember mallory = new HostileMember(network, "198.18.9.9", hosts);
+            HostileAdministrator administrator = new HostileAdministrator(network, mallory);
+            try (FiledTrust trust = new FiledTrust(network, beta)) {
+                trust.disk.trust("alpha", hosts.get(0).key, "");
+                trust.disk.trust("gamma", hosts.get(2).key, "");
+                trust.disk.trust("mallory", mallory.line.key, "introducer ");
+                mallory.line.witness(received -> {
+                    mallory.heard(received);
+                    if (received.frame() instanceof Frame.LogAsked asked) {
+                        administrator.answer(received.from(), asked);
+                    }
+                });
+                start(network, mallory);
+                trust.begin();
+                PublicKey sound = Identity.generate(network.random.split()).publicKey();
+                administrator.admit(beta.key, "beta");
+                administrator.admit(sound, "sound");
+                // The first state names the log. Only then does beta compare it.
+                administrator.announce(beta);
+                network.run(SECOND);
+                administrator.announce(beta);
+                network.await(5 * SECOND, "the first decisions", () -> beta.grants().containsKey(sound));
+
+                BackgroundTraffic talk = BackgroundTraffic.of(network, ACT_NANOS);
+                for (int i = 0; i < 10; i++) {
+                    administrator.change();
+                    administrator.announce(beta);
+                    network.run(ACT_NANOS / 20);
+                    Stream.of(Frame.LogState.class, Frame.LogAsked.class, Frame.LogTold.class)
+                            .forEach(kind -> mallory.line.say(beta, mallory.frames.of(kind)));
+                    network.run(ACT_NANOS / 20);
                 }
                 network.run(2 * SECOND);
                 talk.require(0.99, 500 * MILLI);

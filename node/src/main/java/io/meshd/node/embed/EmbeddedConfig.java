@@ -13,6 +13,7 @@ import io.meshd.node.NodePlan;
 import io.meshd.node.NodeSettings;
 import io.meshd.node.PeerGrant;
 import io.meshd.node.RelaySettings;
+import io.meshd.protocol.Capability;
 import io.meshd.protocol.NetworkId;
 import io.meshd.protocol.NodeRecord;
 import java.util.ArrayList;
@@ -95,7 +96,8 @@ public record EmbeddedConfig(String network, String name, List<Peer> peers, List
         require(peers.stream().noneMatch(peer -> peer.key.equals(self)), "a node is not its own peer");
         List<IpAddress> own = addresses(self);
         List<Prefix> prefixes = Stream.concat(own.stream().map(Prefix::host), claims.stream()).distinct().toList();
-        NodeSettings settings = new NodeSettings(name, network, own, prefixes, MTU, 0, RelaySettings.GUEST);
+        NodeSettings settings = new NodeSettings(name, network, own, prefixes, MTU, Capability.LOG,
+                RelaySettings.GUEST);
         List<PeerGrant> grants = new ArrayList<>();
         List<Seed> seeds = new ArrayList<>();
         for (Peer peer : peers) {

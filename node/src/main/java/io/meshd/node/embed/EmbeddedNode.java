@@ -250,6 +250,8 @@ public final class EmbeddedNode implements AutoCloseable {
 
     private void begin() {
         node.start(clock.nowNanos());
+        // It follows no administrator, and says so when one asks.
+        node.shareLogs(clock.nowNanos(), List.of());
         // The program decides where packets go, so no route of the host limits its claims.
         node.hostRoutes(clock.nowNanos(), new HostRoutes(Map.of()));
     }

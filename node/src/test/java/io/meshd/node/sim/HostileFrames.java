@@ -2,6 +2,7 @@ package io.meshd.node.sim;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
 import io.meshd.protocol.AdministratorList;
@@ -24,8 +25,13 @@ import io.meshd.protocol.RelayReason;
 import io.meshd.protocol.Removal;
 import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.SignalStatement;
+import io.meshd.trust.Change;
+import io.meshd.trust.Facts;
+import io.meshd.trust.Founders;
+import io.meshd.trust.SignedDecision;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -70,7 +76,7 @@ final class HostileFrames {
         this.strangers = IntStream.range(0, STRANGERS).mapToObj(_ -> Identity.generate(random)).toList();
         this.gossip = new HostileGossip(any, self, hosts, this::key, this::record);
         this.packets = new HostilePackets(random, self.publicKey(), hosts);
-        makers.put(Frame.Hello.class, () -> new Frame.Hello(record(), 0));
+        makers.put(Frame.Hello.class, () -> new Frame.Hello(record(), 0, any.flag() ? 0 : any.number()));
         makers.put(Frame.Membership.class, this::membership);
         makers.put(Frame.EchoRequest.class, () -> new Frame.EchoRequest(any.word(), any.word(), payload()));
         makers.put(Frame.EchoReply.class, () -> new Frame.EchoReply(any.word(), any.word(), payload()));
@@ -89,7 +95,7 @@ final class HostileFrames {
                 any.between(Frame.CallBack.SECONDS_MIN, Frame.CallBack.SECONDS_MAX)));
         makers.put(Frame.Join.class, this::join);
         makers.put(Frame.Welcome.class, () -> new Frame.Welcome(any.name(), any.prefixes(NodeRecord.PREFIXES_MAX),
-                any.flag()));
+                any.flag(), founders()));
         makers.put(Frame.JoinRefused.class, () -> new Frame.JoinRefused(any.one(List.of(JoinRefusal.values())),
                 "~".repeat(any.between(0, Frame.JoinRefused.DETAIL_LENGTH_MAX))));
         makers.put(Frame.IntroductionsAsked.class, () -> new Frame.IntroductionsAsked(digest(),
@@ -115,6 +121,11 @@ final class HostileFrames {
         makers.put(Frame.ForwardedJoin.class, () -> ContactCodec.request(signer(), key(), (Frame.Join) join()));
         makers.put(Frame.ForwardedAnswer.class, () -> new Frame.ForwardedAnswer(key(),
                 any.bytes(any.between(0, ContactCodec.CONTENT_BYTES_MAX)), any.bytes(Identity.SIGNATURE_BYTES)));
+        makers.put(Frame.LogState.class, this::logState);
+        makers.put(Frame.LogAsked.class, () -> new Frame.LogAsked(log(), any.flag() ? 0 : any.word(),
+                any.between(0, 0xffff),
+                IntStream.range(0, any.between(0, Frame.LogAsked.KNOWN_MAX)).mapToObj(_ -> any.number()).toList()));
+        makers.put(Frame.LogTold.class, this::logTold);
         makers.put(Frame.Unknown.class, () -> new Frame.Unknown(any.between(TYPE_UNKNOWN_FIRST, 255)));
     }
 
@@ -368,6 +379,54 @@ final class HostileFrames {
                 IntStream.range(0, any.between(0, 2)).mapToObj(_ -> administrators()).toList(),
                 IntStream.range(0, any.between(0, Frame.DecisionsTold.DECISIONS_MAX)).mapToObj(_ -> decision())
                         .toList());
+    }
+
+    private Bytes founders() {
+        return any.rarely(3)
+                ? any.bytes(any.between(0, 99))
+                : Founders.of(any.flag() ? self.publicKey() : key()).encode();
+    }
+
+    /** Returns the number of a log that a host has named, if there is one. */
+    private long log() {
+        Frame.LogState state = heard(Frame.LogState.class);
+        return state == null || state.logs().isEmpty() ? any.number() : any.one(state.logs()).log();
+    }
+
+    private Frame logState() {
+        return new Frame.LogState(IntStream.range(0, any.between(0, Frame.LogState.LOGS_MAX))
+                .mapToObj(_ -> new Frame.LogState.Summary(log(), any.word(), any.number())).toList(), any.flag(),
+                founders());
+    }
+
+    private Frame logTold() {
+        Frame.LogAsked asked = heard(Frame.LogAsked.class);
+        List<Bytes> decisions = new ArrayList<>();
+        List<Bytes> parents = List.of();
+        for (int left = any.between(0, 4); left > 0; left--) {
+            SignedDecision decision = SignedDecision.sign(Founders.of(self.publicKey()), signer(),
+                    any.rarely(6) ? List.of(any.bytes(32)) : parents, Instant.ofEpochSecond(any.word()), change());
+            parents = List.of(decision.hash());
+            decisions.add(any.rarely(6) ? any.bytes(any.between(0, 200)) : decision.bytes());
+        }
+        return new Frame.LogTold(asked == null ? log() : asked.log(), asked == null ? any.word() : asked.from(),
+                any.flag() ? 0 : any.word(), decisions);
+    }
+
+    /** Returns a decision about any host. */
+    Change change() {
+        return switch (random.nextInt(6)) {
+            case 0 -> new Change.Begin();
+            case 1 -> new Change.Remove(key());
+            case 2 -> new Change.Rename(key(), any.name());
+            case 3 -> new Change.Grant(key(), prefixes(), any.flag());
+            default -> new Change.Admit(new Facts(key(), any.name(), prefixes(), any.flag(), null), any.flag(),
+                    any.flag(), null);
+        };
+    }
+
+    private List<Prefix> prefixes() {
+        return any.prefixes(NodeRecord.PREFIXES_MAX).stream().distinct().toList();
     }
 
     private MemberDecision decision() {

@@ -41,9 +41,16 @@ class MeshContactTest {
         private int callers;
 
         Scene(SimulatedNetwork network) {
+            this(network, true);
+        }
+
+        /** A {@link HostileRelay} reaches only an inviter that is not behind a NAT. */
+        Scene(SimulatedNetwork network, boolean isBehindNat) {
             this.network = network;
             member = forwarding(network.host("member"));
-            inviter = forwarding(network.host("laptop", network.nat("home", NatBoxBehaviour.PORT_RESTRICTED).inside()));
+            inviter = forwarding(isBehindNat
+                    ? network.host("laptop", network.nat("home", NatBoxBehaviour.PORT_RESTRICTED).inside())
+                    : network.host("laptop"));
             network.trustAll();
             network.formMesh(20 * SECOND);
             Identity guest = identity();
@@ -143,7 +150,7 @@ class MeshContactTest {
     @Test
     void listIsRepeatedUntilItIsConfirmed() {
         Simulation.run("contact-list", SEEDS, network -> {
-            Scene scene = new Scene(network);
+            Scene scene = new Scene(network, false);
             HostileRelay peer = scene.peerOf(scene.inviter);
             scene.invite(Duration.ofDays(1));
             network.run(1_500 * MILLI);
@@ -230,7 +237,7 @@ class MeshContactTest {
     @Test
     void contactCannotEnrolAnotherKey() {
         Simulation.run("contact-enrols", SEEDS, network -> {
-            Scene scene = new Scene(network);
+            Scene scene = new Scene(network, false);
             HostileRelay peer = scene.peerOf(scene.inviter);
             scene.invite();
             Frame.ForwardedJoin genuine = ContactCodec.request(scene.token.guest(), scene.inviter.key,
@@ -264,7 +271,7 @@ class MeshContactTest {
                             scene.token.join(scene.identity(), "beta", false)),
                     new Frame.JoinRefused(JoinRefusal.USED, ""));
             for (int i = 0; i < 20; i++) {
-                network.in(i * 10 * MILLI, () -> peer.say(scene.member, forged));
+                network.in(i * 10L * MILLI, () -> peer.say(scene.member, forged));
             }
 
             scene.awaitWelcome(scene.call(0), 1);

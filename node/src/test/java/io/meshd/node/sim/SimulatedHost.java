@@ -27,7 +27,6 @@ import io.meshd.node.RouteView;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.DatagramKind;
 import io.meshd.protocol.Deadlines;
-import io.meshd.protocol.DecisionStore;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
@@ -36,6 +35,8 @@ import io.meshd.protocol.IpPacket;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.testing.discovery.ScalecubeSeeding;
+import io.meshd.trust.Founders;
+import io.meshd.trust.earlier.DecisionStore;
 import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -101,6 +102,8 @@ final class SimulatedHost implements NodeEnvironment, Station {
     private boolean exchangesDecisions;
     private boolean repeats = true;
     private Consumer<DecisionStore.View> decider = _ -> {};
+    private BiConsumer<PublicKey, @Nullable Founders> logNamed = (_, _) -> {};
+    private Runnable logGrown = () -> {};
     private DecisionStore.View decided = DecisionStore.View.EMPTY;
     private int offloadDoubts;
     private BiConsumer<PublicKey, Frame.Join> doorman = (_, _) -> {};
@@ -942,6 +945,22 @@ final class SimulatedHost implements NodeEnvironment, Station {
         network.note(name, "knows " + decisions.decisions().size() + " decisions");
         decided = decisions;
         network.in(SimulatedNetwork.MILLI, () -> decider.accept(decisions));
+    }
+
+    /** Sets the code that learns of the logs that peers name, and of new decisions in the shared ones. */
+    void logKeeper(BiConsumer<PublicKey, @Nullable Founders> named, Runnable grown) {
+        logNamed = named;
+        logGrown = grown;
+    }
+
+    @Override
+    public void administers(PublicKey peer, @Nullable Founders founders) {
+        network.in(SimulatedNetwork.MILLI, () -> logNamed.accept(peer, founders));
+    }
+
+    @Override
+    public void logChanged() {
+        network.in(SimulatedNetwork.MILLI, logGrown);
     }
 
     /** Sets the code that handles decisions. */

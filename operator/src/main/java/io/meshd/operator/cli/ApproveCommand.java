@@ -8,13 +8,15 @@ import io.meshd.identity.TrustEntry;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.StatusReport;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
-/** Grants a host the networks that it claims: here, and if this is an administrator, on all who follow one. */
+/** Grants a host the networks that it claims: here, and if this is an administrator, in the whole mesh. */
 final class ApproveCommand implements Command {
     private static final String PREFIX = "prefix";
     private static final int LOOKS = 8;
@@ -25,8 +27,8 @@ final class ApproveCommand implements Command {
         return CommandSpec.of("approve", "Give access to the networks that a host offers.")
                 .taking("NAME", 1, 1)
                 .saying("These are the networks behind the host that it claims with `meshd claim`. `meshd status` shows",
-                        "which offers wait. On an administrator of the mesh, the approval applies to all hosts that",
-                        "follow one. To use an exit node, run `meshd exit NAME` instead.")
+                        "which offers wait. On an administrator of the mesh, the approval applies to all hosts. To use",
+                        "an exit node, run `meshd exit NAME` instead.")
                 .reporting()
                 .with(CommandSpec.values(PREFIX, "CIDR", "approve only this network of the offer"))
                 .example("sudo meshd approve office", "all members can reach the LAN behind office")
@@ -51,7 +53,7 @@ final class ApproveCommand implements Command {
     }
 
     /** The answer for scripts. */
-    record Approved(String name, List<String> prefixes, boolean everywhere) {}
+    record Approved(String name, List<String> prefixes, boolean everywhere, @Nullable Delivery delivery) {}
 
     @Override
     public int run(Invocation invocation)
@@ -71,17 +73,20 @@ final class ApproveCommand implements Command {
         List<Prefix> offered = chosen.isEmpty() ? all : chosen;
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
         boolean isAdministrator = administrators != null && administrators.includesThisHost();
+        MeshDecisions decisions = new MeshDecisions(invocation);
         if (!offered.isEmpty() && present.key() instanceof AuthorizedKey.Member member) {
             AuthorizedKey.Member wider = files.adding(new AuthorizedKey.Member(name, member.key(), offered,
                     TrafficOptions.NONE, false, false, null, null, null, name));
-            files.decide(wider, present, isAdministrator).forEach(note -> invocation.warn(note.toString()));
+            isAdministrator = decisions.change(files, wider, present, true);
         }
+        Delivery delivery = isAdministrator && !offered.isEmpty() ? decisions.await() : null;
         if (asJson) {
-            invocation.json(new Approved(name, offered.stream().map(Prefix::toString).toList(), isAdministrator));
+            invocation.json(
+                    new Approved(name, offered.stream().map(Prefix::toString).toList(), isAdministrator, delivery));
         } else if (offered.isEmpty()) {
             invocation.line(name + " offers no network that this host does not grant already");
         } else {
-            invocation.line((isAdministrator ? "all hosts reach " : "this host reaches ")
+            invocation.line((isAdministrator ? "the mesh reaches " : "this host reaches ")
                     + Texts.list(offered.stream().map(Prefix::toString).toList()) + " through " + name);
         }
         return ExitStatus.DONE;

@@ -15,12 +15,19 @@ import java.util.Map;
  * @param variables        the environment variables
  * @param workingDirectory where the command was typed
  * @param isTerminal       whether {@code out} is a terminal
+ * @param isInteractive    whether {@code in} is one too, so that a person can be asked
  * @param clock            the time of day
  */
 public record CommandEnvironment(InputStream in, PrintStream out, PrintStream err, Map<String, String> variables,
-        Path workingDirectory, boolean isTerminal, InstantSource clock) {
+        Path workingDirectory, boolean isTerminal, boolean isInteractive, InstantSource clock) {
     public CommandEnvironment {
         variables = Map.copyOf(variables);
+    }
+
+    /** An environment in which either both {@code in} and {@code out} are a terminal, or neither. */
+    public CommandEnvironment(InputStream in, PrintStream out, PrintStream err, Map<String, String> variables,
+            Path workingDirectory, boolean isTerminal, InstantSource clock) {
+        this(in, out, err, variables, workingDirectory, isTerminal, isTerminal, clock);
     }
 
     /** The width of the terminal on which results appear; 0 if they do not, or if it is unknown. */

@@ -34,6 +34,8 @@ final class Commands {
         commands.add(new RenameCommand());
         commands.add(new ApproveCommand());
         commands.addAll(AdminCommand.commands());
+        commands.add(new ConfirmCommand());
+        commands.add(new DecisionsCommand());
         commands.add(new ClaimCommand(runner));
         commands.add(new ExitCommand());
         commands.add(new PeerAddCommand(runner));

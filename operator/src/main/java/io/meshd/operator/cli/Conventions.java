@@ -61,7 +61,8 @@ final class Conventions {
         meanings.put(home.identity().toString(), "The secret key of this host, mode 0600.");
         meanings.put(home.state() + "/", "What the daemon remembers between runs.");
         meanings.put(home.revoked().toString(),
-                "Keys that were untrusted. No introducer and no older invitation can admit them again.");
+                "Keys that were untrusted. No administrator and no older invitation can admit them again.");
+        meanings.put(home.decisions().toString(), "The decisions of the administrators: see `meshd decisions`.");
         meanings.put(home.knownPeers().toString(), "Names and keys of newcomers that an open node admitted.");
         meanings.put(home.state().resolve(HistoryFile.NAME).toString(), "What `meshd history` shows; always 8 MiB.");
         meanings.put(home.log().toString(), "The log of a daemon started with --detach.");

@@ -8,6 +8,7 @@ import io.meshd.identity.HostPort;
 import io.meshd.identity.NodeName;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.Prefix;
+import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.InviteReport;
 import io.meshd.operator.control.InviteRequest;
@@ -23,6 +24,7 @@ import java.util.List;
 final class InviteCommand implements Command {
     private static final String NAME = "name";
     private static final String EXPIRES = "expires";
+    private static final String FOR = "for";
     private static final String PREFIX = "prefix";
     private static final String RELAY = "relay";
     private static final String ENDPOINT = "endpoint";
@@ -36,14 +38,15 @@ final class InviteCommand implements Command {
                 .saying("Run `meshd join TOKEN` on the other host with the line that this command prints. Keep the",
                         "line secret: whoever has it can join, once.",
                         "",
-                        "This host then trusts the new one, and so do members that trust this host as introducer.",
-                        "Other members need the `meshd trust` line that `meshd invite list` shows afterwards.",
+                        "On an administrator, all hosts of the mesh then trust the new one. On another member, only",
+                        "that member does.",
                         "",
                         "Use --meet if neither host can reach the other, because both are behind NATs. `meshd join`",
                         "then prints a line. Type it here, where this command waits for it.")
                 .reporting()
                 .with(CommandSpec.value(NAME, "N", "name of the new host; default: its own"),
                         CommandSpec.value(EXPIRES, "24h", "how long it is valid: 90s, 30m, 24h, 7d, or until a DATE"),
+                        CommandSpec.value(FOR, "7d", "admit the host only for this time after it has joined"),
                         CommandSpec.values(PREFIX, "CIDR",
                                 "prefix of the new host, whose first address it gets"),
                         CommandSpec.flag(RELAY, "use the new host as a relay"),
@@ -56,6 +59,7 @@ final class InviteCommand implements Command {
                 .example("sudo meshd invite", "valid for a day")
                 .example("sudo meshd invite --name beta --prefix 10.42.1.0/24 --expires 1h --out beta.token",
                         "valid for an hour, with name and prefix, in a file")
+                .example("sudo meshd invite --name carl --for 7d", "all hosts drop carl a week after it has joined")
                 .example("sudo meshd invite --meet --stun stun.example.org:3478", "for a host behind another NAT");
     }
 
@@ -78,6 +82,12 @@ final class InviteCommand implements Command {
         invocation.note("valid once, until " + report.expires() + "; " + (out == null
                 ? "on the other host run: sudo meshd join TOKEN"
                 : "copy the file to the other host, and run there: sudo meshd join FILE"));
+        AdministratorsReport administrators = AdminCommand.administrators(invocation);
+        if (administrators != null && !administrators.administrators().isEmpty()
+                && !administrators.includesThisHost()) {
+            invocation.warn("this host is no administrator, so the new host will reach this host only. To admit it to "
+                    + "the mesh, invite it on " + AdminCommand.names(administrators));
+        }
         String name = request.name();
         if (name != null && TrustFiles.of(invocation).names().contains(name)) {
             invocation.note("there is a peer " + name + " already. If another host joins with this invitation, it is "
@@ -117,7 +127,7 @@ final class InviteCommand implements Command {
         }
         try {
             return new InviteRequest(name, prefixes, invocation.has(RELAY), seconds(invocation), endpoints,
-                    invocation.has(MEET) ? servers : null);
+                    invocation.has(MEET) ? servers : null, trustSeconds(invocation));
         } catch (IllegalArgumentException e) {
             throw invocation.usage(String.valueOf(e.getMessage()));
         }
@@ -140,5 +150,18 @@ final class InviteCommand implements Command {
                 Duration.between(now.truncatedTo(ChronoUnit.SECONDS), expiry.moment()).toSeconds();
             case Parsed.Invalid<Expiry> invalid -> throw invocation.usage("option --expires: " + invalid.message());
         };
+    }
+
+    private static int trustSeconds(Invocation invocation) throws CommandException {
+        String text = invocation.value(FOR);
+        if (text == null) {
+            return 0;
+        }
+        Instant now = invocation.environment().clock().instant().truncatedTo(ChronoUnit.SECONDS);
+        Expiry end = ExpiryOption.isSpan(text) ? ExpiryOption.parse(text, now).orNull() : null;
+        if (end == null || end.isPast(now) || Duration.between(now, end.moment()).toSeconds() > Integer.MAX_VALUE) {
+            throw invocation.malformed(FOR, text, "a duration of up to 68 years, such as 12h, 7d or 6 weeks");
+        }
+        return (int) Duration.between(now, end.moment()).toSeconds();
     }
 }

@@ -11,8 +11,8 @@ final class InviteListCommand implements Command {
     @Override
     public CommandSpec spec() {
         return CommandSpec.of("invite list", "Show the invitations of this host, and who used them.")
-                .saying("For used invitations it also prints the `meshd trust` line for members that do not trust",
-                        "this host as introducer. The output contains no secrets.")
+                .saying("For used invitations it also prints the `meshd trust` line for members that do not follow",
+                        "this host as administrator. The output contains no secrets.")
                 .reporting()
                 .example("meshd invite list", "open, used, expired and cancelled ones")
                 .example("meshd invite list --json", "the same as JSON");
@@ -48,6 +48,6 @@ final class InviteListCommand implements Command {
         }
         return lines.isEmpty()
                 ? table.text(columns)
-                : table.text(columns) + "\non members that do not trust this host as introducer, run:\n" + lines;
+                : table.text(columns) + "\non members that do not follow this host as administrator, run:\n" + lines;
     }
 }

@@ -1,7 +1,6 @@
 package io.meshd.operator.cli;
 
 import io.meshd.config.ConfigException;
-import io.meshd.config.TrustLine;
 import io.meshd.config.files.ArgumentFile;
 import io.meshd.identity.FileText;
 import io.meshd.identity.NodeName;
@@ -12,6 +11,7 @@ import io.meshd.protocol.InvitationToken;
 import io.meshd.protocol.JoinRefusal;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.MeetingAnswer;
+import io.meshd.trust.TrustLine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +64,7 @@ final class JoinCommand implements Command {
                         "If this host is already in another mesh, the command refuses, because it would merge both.",
                         "With --network NAME the host is in both, and they stay apart.",
                         "",
-                        "This host then also trusts the hosts that the inviter introduces, unless you give",
+                        "This host then follows the inviter as administrator and trusts its hosts, unless you give",
                         "--no-introducer. If the inviter used --meet, the command prints a line to type there, and",
                         "waits.")
                 .reporting()
@@ -72,7 +72,7 @@ final class JoinCommand implements Command {
                         "name of this host; default: node.name, or the host's name"),
                         CommandSpec.flag(FORCE, "leave the configured network, or give up the configured address"),
                         CommandSpec.flag(MERGE, "merge the present mesh of this host with that of the inviter"),
-                        CommandSpec.flag(NO_INTRODUCER, "do not trust the hosts that the inviter introduces"))
+                        CommandSpec.flag(NO_INTRODUCER, "trust only the inviter, and follow no administrator"))
                 .example("sudo meshd join meshd://AZ…", "with the token")
                 .example("sudo meshd join - < beta.token", "with the token from a file");
     }
@@ -238,7 +238,8 @@ final class JoinCommand implements Command {
             String inviter = joining.inviterName();
             return started + "\njoined " + joining.invitation().networkId() + " as " + welcome.name()
                     + (addresses.isEmpty() ? "" : " with " + String.join(", ", addresses)) + "; " + inviter
-                    + " has answered\non members that do not trust " + inviter + " as introducer, run:\n" + trustLine()
+                    + " has answered\non members that do not follow " + inviter + " as administrator, run:\n"
+                    + trustLine()
                     + "\n";
         }
 

@@ -1,11 +1,9 @@
 package io.meshd.operator.cli;
 
-import io.meshd.config.Admission;
 import io.meshd.config.Config;
 import io.meshd.config.ConfigEdit;
 import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigTemplate;
-import io.meshd.config.GrantLimits;
 import io.meshd.config.IdentityStore;
 import io.meshd.config.InterfaceAddress;
 import io.meshd.config.Origin;
@@ -14,8 +12,7 @@ import io.meshd.config.ProxySetting;
 import io.meshd.config.RenewedKeys;
 import io.meshd.config.Revocations;
 import io.meshd.config.Setup;
-import io.meshd.config.TakenNames;
-import io.meshd.config.TrustLine;
+import io.meshd.config.StoredTrust;
 import io.meshd.config.TrustStore;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
@@ -33,6 +30,13 @@ import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.InvitationToken;
+import io.meshd.trust.Admission;
+import io.meshd.trust.FileOrigin;
+import io.meshd.trust.Founders;
+import io.meshd.trust.GrantLimits;
+import io.meshd.trust.TakenNames;
+import io.meshd.trust.TrustFile;
+import io.meshd.trust.TrustLine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -140,7 +144,7 @@ final class Joining {
         TakenNames names = new TakenNames(config.names().domain());
         names.add(invitation.inviterName(), invitation.inviter());
         if (options.name == null || !invitation.name().isEmpty()) {
-            return names.numbered(config.node().name(), key, _ -> true);
+            return names.numbered(config.node().name(), key);
         }
         String chosen = names.chosen(options.name, key);
         String conflict = names.conflict(chosen, key);
@@ -292,8 +296,24 @@ final class Joining {
     }
 
     private Admission admission(List<Prefix> granted, String called) throws IOException {
-        TakenNames names = TakenNames.of(home, config.names().domain(), called, identity.publicKey(), trusted);
-        return new Admission(home.operatorTrust(), trusted, self(granted), names, Map.of(), limits::allows, now());
+        TakenNames names = new TakenNames(config.names().domain());
+        names.add(called, identity.publicKey());
+        StoredTrust.otherNames(home, trusted).forEach(other -> names.add(other, null));
+        return new Admission(trusted, self(granted), names, Map.of(), limits::allows, now());
+    }
+
+    /**
+     * Writes the file of a host of the mesh. If this host follows the inviter, the file is the daemon's, so that
+     * decisions about that host apply here.
+     */
+    private Path write(AuthorizedKey.Member entry, @Nullable Founders founders) throws IOException {
+        Path directory = introducer ? home.admittedTrust() : home.operatorTrust();
+        Path file = directory.resolve(entry.name() + GivenKeys.PUB);
+        AtomicFile.makeDirectory(directory, home.access());
+        AtomicFile.write(file, new TrustFile(new TrustEntry(entry, file.toString()),
+                introducer ? FileOrigin.of(invitation.inviter(), invitation.inviterName(), entry) : null,
+                introducer ? founders : null).text(), Access.PUBLIC);
+        return file;
     }
 
     private Trust.Self self(List<Prefix> granted) {
@@ -320,20 +340,20 @@ final class Joining {
             AtomicFile.makeDirectory(file.toAbsolutePath().resolve("..").normalize(), home.access());
             AtomicFile.write(file, text, Access.KEPT);
         }
+        Founders founders = Founders.decode(welcome.founders());
         switch (verdict) {
             case Admission.Fits(AuthorizedKey.Member entry) -> {
-                Admission admission = admission(granted, welcome.name());
-                admission.write(home, entry, List.of());
+                Path written = write(entry, founders);
                 inviterName = entry.name();
                 if (invitation.inviterPrefixes().stream().anyMatch(Prefix::isDefaultRoute)) {
                     invocation.note(inviterName + " offers a default route. Only you can grant that: add it to "
-                            + admission.file(inviterName));
+                            + written);
                 }
                 offered(entry, answer.inviterAt());
             }
             case Admission.Known(AuthorizedKey.Member known, String source) -> {
                 inviterName = known.name();
-                renew(known, invocation.path(source), answer.inviterAt());
+                renew(new TrustEntry(known, source), known, answer.inviterAt(), founders);
             }
             case Admission.Contradicts _,Admission.Ended _ -> throw new AssertionError("judged before");
         }
@@ -353,8 +373,8 @@ final class Joining {
                 Admission.Naming.KEYED, prefixes, contact.relay(), false, seed), Instant.MAX);
         if (verdict instanceof Admission.Fits(AuthorizedKey.Member entry) && introducer
                 && !Revocations.of(home).read().containsKey(contact.key())) {
-            admission.write(home, entry, List.of());
-        } else if (admission.present(contact.key()) == null) {
+            Path _ = write(entry, null);
+        } else if (TrustFiles.member(trusted, contact.key()) == null) {
             invocation.note("this host reaches " + inviterName + " only through " + contact.name()
                     + ", which it does not trust. To change that, run: "
                     + TrustLine.of(contact.key(), contact.name(), prefixes, contact.relay()) + " --seed " + seed);
@@ -379,14 +399,21 @@ final class Joining {
      * Keeps the entry of an inviter that was trusted already. Only its seed becomes the endpoint where it just
      * answered, and it may become an introducer.
      */
-    private void renew(AuthorizedKey.Member known, Path source, @Nullable HostPort seed) throws IOException {
+    private void renew(TrustEntry entry, AuthorizedKey.Member known, @Nullable HostPort seed,
+            @Nullable Founders founders)
+            throws CommandException, IOException {
+        Path source = invocation.path(entry.source());
         if (home.trustDirectories().contains(source.getParent())) {
             AuthorizedKey.Member renewed = new AuthorizedKey.Member(known.name(), known.key(), known.prefixes(),
                     known.traffic(), known.relay(), known.introducer() || introducer, known.expires(),
                     seed == null ? known.seed() : seed, known.pskFile(),
                     known.comment());
-            if (!renewed.equals(known)) {
-                AtomicFile.write(source, renewed.text(), Access.PUBLIC);
+            TrustStore store = Setup.store(home, config, identity.publicKey());
+            List<TrustEntry> _ = store.entries();
+            TrustFile before = store.described(entry).renewed(renewed, ranges());
+            if (!renewed.equals(known) || (introducer && founders != null)) {
+                AtomicFile.write(source, new TrustFile(before.entry(), before.origin(),
+                        introducer && founders != null ? founders : before.founders()).text(), Access.PUBLIC);
             }
         }
     }
@@ -396,7 +423,7 @@ final class Joining {
         for (TrustEntry entry : Setup.store(home, config, identity.publicKey()).entries()) {
             if (entry.key() instanceof AuthorizedKey.Member known && known.key().equals(invitation.inviter())
                     && !entry.isExpired(now())) {
-                renew(known, invocation.path(entry.source()), seed);
+                renew(entry, known, seed, null);
                 return;
             }
         }

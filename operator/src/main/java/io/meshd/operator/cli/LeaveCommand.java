@@ -1,20 +1,16 @@
 package io.meshd.operator.cli;
 
 import io.meshd.config.ConfigException;
+import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Leaves a mesh: the reverse of {@code join}. */
 final class LeaveCommand implements Command {
-    private static final String YES = "yes";
     private static final String FORGET_KEY = "forget-key";
 
     private final NodeRunner runner;
@@ -67,9 +63,9 @@ final class LeaveCommand implements Command {
                         "again if there are any. With --network NAME, the command leaves only that network, and removes",
                         "its configuration and devices.",
                         "",
-                        "Other members trust this host until you run `meshd untrust` there.")
+                        "Other members trust this host until you run `meshd untrust` on an administrator.")
                 .reporting()
-                .with(CommandSpec.flag(YES, "do not ask"),
+                .with(CommandSpec.flag(Prompt.YES, "do not ask"),
                         CommandSpec.flag(FORGET_KEY, "delete the key of this host, too"))
                 .example("sudo meshd leave", "ask, then leave")
                 .example("sudo meshd leave --network office --yes", "leave a further network without a question");
@@ -81,7 +77,10 @@ final class LeaveCommand implements Command {
         boolean asJson = invocation.isJson();
         boolean forgetsKey = invocation.has(FORGET_KEY);
         Leaving leaving = Leaving.prepare(invocation, runner, supervisor, forgetsKey);
-        if (leaving.isNeeded() && !invocation.has(YES) && !isConfirmed(invocation, leaving.question())) {
+        if (leaving.isNeeded()) {
+            warnOfOffice(invocation, leaving);
+        }
+        if (leaving.isNeeded() && !invocation.has(Prompt.YES) && !Prompt.confirms(invocation, leaving.question())) {
             throw CommandException.failed("nothing was changed: to leave without a question, use --yes");
         }
         Left left = leaving.isNeeded()
@@ -103,15 +102,20 @@ final class LeaveCommand implements Command {
         return ExitStatus.DONE;
     }
 
-    private static boolean isConfirmed(Invocation invocation, String question) throws IOException {
-        invocation.environment().err().print(question + " [y/N] ");
-        invocation.environment().err().flush();
-        String answer = new BufferedReader(
-                new InputStreamReader(invocation.environment().in(), StandardCharsets.UTF_8)).readLine();
-        if (answer == null) {
-            invocation.environment().err().println();
-            return false;
+    private static void warnOfOffice(Invocation invocation, Leaving leaving) throws CommandException, IOException {
+        AdministratorsReport report = AdminCommand.administrators(invocation);
+        if (report == null && leaving.hasInvited()) {
+            invocation.warn("this host has invited others, and may be their only administrator. To hand that over, "
+                    + "start the daemon and run `meshd admin add NAME` first");
+        } else if (report != null && report.includesThisHost() && leaving.hasMembers()) {
+            String own = report.administrators().stream().filter(AdministratorsReport.Administrator::isThisHost)
+                    .findFirst().orElseThrow().name();
+            invocation.warn(report.administrators().size() == 1
+                    ? "this host is the only administrator: without it, nobody can admit or remove hosts for the mesh "
+                            + "any more. To hand over, run `meshd admin add NAME` and `meshd admin remove " + own
+                            + " --recovery` first"
+                    : "this host is an administrator, and its key remains one until you run `meshd admin remove " + own
+                            + "`");
         }
-        return List.of("y", "yes").contains(answer.strip().toLowerCase(Locale.ROOT));
     }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.meshd.config.Config;
 import io.meshd.config.ConfigEdit;
 import io.meshd.config.ConfigException;
+import io.meshd.config.Invitations;
 import io.meshd.config.Origin;
 import io.meshd.config.PresentMesh;
 import io.meshd.config.Revocations;
@@ -129,6 +130,15 @@ final class Leaving {
         return !trustFiles.isEmpty() || Files.exists(mark) || !configured().isEmpty()
                 || (home.network() != null && Files.exists(home.config()))
                 || (forgetsKey && Files.exists(config.node().identityPath()));
+    }
+
+    boolean hasMembers() {
+        return !mesh.members().isEmpty();
+    }
+
+    /** Whether a host has joined by an invitation of this one. */
+    boolean hasInvited() {
+        return hasMembers() && Invitations.asFarAsReadable(home).all().stream().anyMatch(one -> one.use() != null);
     }
 
     String question() {

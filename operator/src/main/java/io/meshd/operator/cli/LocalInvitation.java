@@ -1,11 +1,11 @@
 package io.meshd.operator.cli;
 
-import io.meshd.config.GrantLimits;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.InvitationToken;
+import io.meshd.trust.GrantLimits;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;

@@ -5,16 +5,19 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.NodeName;
 import io.meshd.identity.TrustEntry;
 import io.meshd.operator.control.AdministratorsReport;
+import io.meshd.operator.control.Delivery;
 import java.io.IOException;
+import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/** Gives a host another name: on this host, and if this is an administrator, on all who follow one. */
+/** Gives a host another name: on this host, and if this is an administrator, in the whole mesh. */
 final class RenameCommand implements Command {
     @Override
     public CommandSpec spec() {
         return CommandSpec.of("rename", "Give a host another name.")
                 .taking("NAME NEW", 2, 2)
-                .saying("On an administrator of the mesh, the new name applies on all hosts that follow one, and the",
+                .saying("On an administrator of the mesh, the new name applies on all hosts, and the",
                         "host itself takes it. On others, only this host uses it.")
                 .reporting()
                 .example("sudo meshd rename raspberrypi attic", "the host raspberrypi is attic from now on")
@@ -22,13 +25,15 @@ final class RenameCommand implements Command {
     }
 
     /** The answer for scripts. */
-    record Renamed(String former, String name, boolean everywhere) {}
+    record Renamed(String former, String name, boolean everywhere, @Nullable Delivery delivery) {}
 
     @Override
     public int run(Invocation invocation) throws CommandException, ConfigException, IOException {
         boolean asJson = invocation.isJson();
         TrustFiles files = TrustFiles.of(invocation);
-        String former = files.nameOf(invocation.peer());
+        String given = files.nameOf(invocation.peer());
+        List<TrustEntry> found = files.names().contains(given) ? List.of() : files.find(given).entries();
+        String former = found.isEmpty() ? given : found.getFirst().key().name();
         String name = Objects.requireNonNull(invocation.argument(1));
         if (!NodeName.isValid(name)) {
             throw invocation.usage("expected a name that matches " + NodeName.RULE + ", found \"" + name + "\"");
@@ -46,18 +51,23 @@ final class RenameCommand implements Command {
         if (present == null && !isDone) {
             throw CommandException.failed("there is no host " + former + ": see `meshd trust list`");
         }
+        MeshDecisions decisions = new MeshDecisions(invocation);
         if (present != null && !former.equals(name)) {
             if (!(present.key() instanceof AuthorizedKey.Member member)) {
                 throw CommandException.failed(former + " is a WireGuard device: rename its file " + present.source());
             }
-            files.rename(new AuthorizedKey.Member(name, member.key(), member.prefixes(), member.traffic(),
-                    member.relay(), member.introducer(), member.expires(), member.seed(), member.pskFile(), name),
-                    present, isAdministrator);
+            isAdministrator = decisions.change(files,
+                    new AuthorizedKey.Member(name, member.key(), member.prefixes(), member.traffic(),
+                            member.relay(), member.introducer(), member.expires(), member.seed(), member.pskFile(),
+                            name),
+                    present, true);
         }
-        if (asJson) {
-            invocation.json(new Renamed(former, name, isAdministrator));
-        } else {
+        if (!asJson) {
             invocation.line(former + " is " + name + " now" + (isAdministrator ? "" : " on this host"));
+        }
+        Delivery delivery = isAdministrator ? decisions.await() : null;
+        if (asJson) {
+            invocation.json(new Renamed(former, name, isAdministrator, delivery));
         }
         return ExitStatus.DONE;
     }

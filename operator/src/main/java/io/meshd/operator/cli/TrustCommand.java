@@ -17,7 +17,11 @@ import io.meshd.identity.ServiceRules;
 import io.meshd.identity.TrafficOptions;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
+import io.meshd.operator.control.AdministratorsReport;
+import io.meshd.operator.control.DecideReport;
+import io.meshd.operator.control.DecideRequest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,6 +31,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Trusts keys: writes a trust file for each. */
@@ -47,7 +52,9 @@ final class TrustCommand implements Command {
                 .taking("KEY|FILE…", 1, Integer.MAX_VALUE)
                 .saying("KEY is the line that `meshd export` prints on the peer, the key in base64, or a peer_id.",
                         "With --add it can also be the name of a peer. FILE contains such a line; - is standard",
-                        "input.",
+                        "input. The name of a host that was untrusted or removed, alone, trusts that host again.",
+                        "",
+                        "On an administrator, name, prefixes, relay and expiry apply to the whole mesh.",
                         "",
                         "The peer's name is --name, else the comment of the key or the name of the file. Expiry, seed",
                         "and stricter port rules in FILE apply too. Options in FILE that grant something are shown,",
@@ -60,15 +67,17 @@ final class TrustCommand implements Command {
                                 "if several peers own the prefix, the one with the least metric is used; default: 0"),
                         TrafficArguments.ACCEPT,
                         CommandSpec.flag(RELAY, "use the peer as a relay"),
-                        CommandSpec.flag(INTRODUCER, "also trust the hosts that the peer invites"),
+                        CommandSpec.flag(INTRODUCER,
+                                "follow the peer as administrator: it admits, renames and removes hosts here"),
                         CommandSpec.flag(ADD, "keep the peer's present options, and add these; --name renames it"),
                         CommandSpec.value(EXPIRES, "DATE",
                                 "end of trust: YYYY-MM-DD (end of that day, UTC), RFC 3339, 30d from now, or never"),
                         CommandSpec.value(SEED, "HOST:PORT", "address of the peer, to contact it first"))
-                .example("sudo meshd trust alpha.pub --introducer", "trust alpha, and the hosts that it invites")
+                .example("sudo meshd trust alpha.pub --introducer", "trust alpha, and follow it as administrator")
                 .example("sudo meshd trust beta.pub --prefix 10.42.1.0/24", "trust the key in a file")
                 .example("sudo meshd trust site.pub --prefix 192.168.1.0/24 --as 10.50.1.0/24",
                         "reach the peer's network at other addresses")
+                .example("sudo meshd trust carl --add --expires 7d", "on an administrator: all drop carl in a week")
                 .example("sudo meshd trust *.pub", "trust the keys in several files")
                 .example("sudo meshd trust \"ssh-ed25519 AAAA… beta\" --seed beta.example:51821",
                         "trust the key that `meshd export` printed on beta");
@@ -81,6 +90,10 @@ final class TrustCommand implements Command {
         if (texts.size() > 1) {
             return several(invocation, texts, asJson);
         }
+        MeshDecisions decisions = new MeshDecisions(invocation);
+        if (trustsAgain(invocation, decisions, texts.getFirst().toLowerCase(Locale.ROOT), asJson)) {
+            return ExitStatus.DONE;
+        }
         TrustFiles files = TrustFiles.of(invocation);
         GivenKeys.Given known = invocation.has(ADD)
                 ? trusted(files, texts.getFirst().toLowerCase(Locale.ROOT))
@@ -88,26 +101,77 @@ final class TrustCommand implements Command {
         GivenKeys.Given given = known == null ? GivenKeys.read(invocation, texts.getFirst()) : known;
         AuthorizedKey.Member entry = entry(invocation, given, files);
         List<TrustEntry> before = files.entries();
-        TrustEntry renamed = before.stream()
-                .filter(one -> invocation.has(ADD) && one.key().tunnelKey().equals(entry.tunnelKey())
-                        && !one.key().name().equals(entry.name()))
-                .findFirst().orElse(null);
         RenewedKeys.of(invocation.home()).refuse(entry.key());
-        List<Trust.Note> notes = renamed == null ? files.write(entry) : files.rename(entry, renamed);
+        TrustEntry present = invocation.has(ADD) ? files.present(entry.key()) : null;
+        Path file;
+        boolean isForAll;
+        if (present != null) {
+            file = files.target(entry, present);
+            isForAll = decisions.change(files, entry, present, false);
+        } else {
+            files.check(entry).forEach(note -> invocation.warn(note.toString()));
+            // A host of the mesh gets its file from the daemon again. All others get the operator's own.
+            DecideReport report = decisions.ask(DecideRequest.of(DecideRequest.Action.ADMIT, entry));
+            String written = report == null ? null : report.file();
+            file = written == null ? files.file(entry.name()) : Path.of(written);
+            if (written == null) {
+                List<Trust.Note> _ = files.write(entry);
+            }
+            isForAll = isAdministrator(invocation);
+        }
         Revocations.of(invocation.home()).remove(entry.key());
-        Path file = files.file(entry.name());
         warnOfIgnoredOptions(invocation, given, entry);
         warnOfLostOptions(invocation, TrustFiles.member(before, entry.key()), entry);
         if (entry.expires() != null && entry.expires().isPast(files.now())) {
             invocation.warn("this trust has already expired: " + entry.expires());
         }
-        notes.forEach(note -> invocation.warn(note.toString()));
         if (asJson) {
             invocation.json(document(entry, given.recognised().form(), file));
         } else {
             show(invocation, entry, given.recognised().form(), file);
         }
+        if (isForAll) {
+            decisions.await();
+        } else if (invocation.has(EXPIRES) && present != null && files.isDaemons(present)) {
+            invocation.note("this applies only on this host");
+        }
         return ExitStatus.DONE;
+    }
+
+    private static boolean isAdministrator(Invocation invocation) throws CommandException, IOException {
+        AdministratorsReport administrators = AdminCommand.administrators(invocation);
+        return administrators != null && administrators.includesThisHost();
+    }
+
+    /** Trusts a host of the mesh again by its name, if that is all that the command says. Returns whether it did. */
+    private static boolean trustsAgain(Invocation invocation, MeshDecisions decisions, String name, boolean asJson)
+            throws CommandException, ConfigException, IOException {
+        if (!NodeName.isValid(name) || PublicKey.ofPeerId(name) != null || Files.exists(invocation.path(name))
+                || Stream.of(NAME, PREFIX, METRIC, RELAY, INTRODUCER, ADD, EXPIRES, SEED, TrafficArguments.AS_NAME,
+                        TrafficArguments.ACCEPT.getLongOpt()).anyMatch(invocation::has)) {
+            return false;
+        }
+        DecideReport report = decisions.ask(DecideRequest.of(DecideRequest.Action.ADMIT, name));
+        if (report == null) {
+            return false;
+        }
+        String found = report.hosts().getFirst();
+        TrustEntry entry = TrustFiles.of(invocation).entries().stream().filter(one -> one.key().name().equals(found))
+                .findFirst().orElse(null);
+        if (entry == null || !(entry.key() instanceof AuthorizedKey.Member member)) {
+            throw CommandException.failed(report.everywhere()
+                    ? found + " is admitted again, but has another name or no file here: see `meshd status`"
+                    : found + " is not in the mesh: run this command on an administrator");
+        }
+        if (asJson) {
+            invocation.json(document(member, PublicKeyText.Form.PEER_ID, Path.of(entry.source())));
+        } else {
+            show(invocation, member, PublicKeyText.Form.PEER_ID, Path.of(entry.source()));
+        }
+        if (report.everywhere()) {
+            decisions.await();
+        }
+        return true;
     }
 
     /** Returns the key of an already trusted peer by its name; null if there is none. */

@@ -1,6 +1,5 @@
 package io.meshd.operator.cli;
 
-import io.meshd.config.Admission;
 import io.meshd.config.Config;
 import io.meshd.config.ConfigException;
 import io.meshd.config.IdentityStore;
@@ -32,12 +31,14 @@ import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.NotRunningException;
 import io.meshd.operator.control.TrustReport;
 import io.meshd.operator.plan.ComparedSetup;
+import io.meshd.trust.TrustFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -296,69 +297,78 @@ final class TrustFiles {
         return checked;
     }
 
-    /** Writes an entry under another name than its key has now, and deletes its present file; returns notes. */
-    List<Trust.Note> rename(AuthorizedKey.Member entry, TrustEntry present) throws CommandException, IOException {
-        return rename(entry, present, false);
+    /** Whether the daemon wrote this entry, so that it follows the administrators. */
+    boolean isDaemons(TrustEntry entry) {
+        return store.described(entry).origin() != null;
     }
 
-    /**
-     * Does the same.
-     *
-     * @param isDecision whether this host decides as administrator, so that a later decision of another one counts here
-     */
-    List<Trust.Note> rename(AuthorizedKey.Member entry, TrustEntry present, boolean isDecision)
-            throws CommandException, IOException {
-        Path file = path(present);
-        if (file == null) {
-            throw CommandException.failed(present.key().name() + " is trusted by the configuration: change its name in "
-                    + present.source());
-        }
-        if (Files.exists(file(entry.name()))) {
-            throw CommandException.usage(file(entry.name()) + " exists already: choose another name, or run `meshd "
-                    + "untrust " + entry.name() + "` first");
-        }
-        List<Trust.Note> notes = check(entry, present);
-        writeFile(entry, comment(isDecision));
-        // In this order, the key is trusted all the time.
-        AtomicFile.delete(file);
-        return notes;
+    /** The entry of a host that counts, the operator's own before the daemon's; null if it has none. */
+    @Nullable
+    TrustEntry present(PublicKey key) {
+        return entries().stream()
+                .filter(entry -> entry.key() instanceof AuthorizedKey.Member member && member.key().equals(key))
+                .min(Comparator.comparing((TrustEntry entry) -> entry.isExpired(now)).thenComparing(this::isDaemons))
+                .orElse(null);
     }
 
-    /**
-     * Replaces the present entry of a host by another with the same name.
-     *
-     * @param isDecision as for {@link #rename}
-     * @return notes for the operator
-     */
-    List<Trust.Note> decide(AuthorizedKey.Member entry, TrustEntry present, boolean isDecision)
-            throws CommandException, IOException {
-        List<Trust.Note> notes = check(entry, present);
+    /** Checks an entry that is to {@link #replace} the present one of its host; returns notes for the operator. */
+    List<Trust.Note> checkChange(AuthorizedKey.Member entry, TrustEntry present) throws CommandException {
+        if (!entry.name().equals(present.key().name())) {
+            if (path(present) == null) {
+                throw CommandException.failed(present.key().name()
+                        + " is trusted by the configuration: change its name in " + present.source());
+            }
+            if (Files.exists(file(entry.name()))) {
+                throw CommandException.usage(file(entry.name()) + " exists already: choose another name, or run `meshd "
+                        + "untrust " + entry.name() + "` first");
+            }
+        }
+        return check(entry, path(present) == null ? null : present);
+    }
+
+    /** Replaces the present entry of a host. A file of the daemon remains one, so that a removal still applies. */
+    void replace(AuthorizedKey.Member entry, TrustEntry present) throws IOException {
         Path before = path(present);
-        writeFile(entry, comment(isDecision));
-        if (before != null && !before.equals(file(entry.name()))) {
+        Path file = target(entry, present);
+        if (before != null && isDaemons(present)) {
+            if (!before.equals(file)) {
+                AtomicFile.rename(before, file.getFileName());
+            }
+            AtomicFile.write(file, store.described(present).renewed(entry, config.tun().deriveFrom()).text(),
+                    Access.PUBLIC);
+            return;
+        }
+        writeFile(entry);
+        // In this order, the key is trusted all the time.
+        if (before != null && !before.equals(file)) {
             AtomicFile.delete(before);
         }
-        return notes;
     }
 
-    private static String comment(boolean isDecision) {
-        return isDecision ? "# " + Admission.BY_DECISION + "\n" : "";
+    /** Where {@link #replace} writes. */
+    Path target(AuthorizedKey.Member entry, TrustEntry present) {
+        Path before = path(present);
+        if (before == null || !isDaemons(present)) {
+            return file(entry.name());
+        }
+        return entry.name().equals(present.key().name()) ? before : before.resolveSibling(entry.name() + SUFFIX);
     }
 
     /** Replaces the entry in this file, and keeps its comments, because the daemon may need them. */
     void rewrite(Path file, AuthorizedKey entry) throws IOException {
+        TrustFile before = store.described(new TrustEntry(entry, file.toString()));
+        if (before.origin() != null && entry instanceof AuthorizedKey.Member member) {
+            AtomicFile.write(file, before.renewed(member, config.tun().deriveFrom()).text(), Access.PUBLIC);
+            return;
+        }
         String comments = FileText.of(StrictModes.read(file, FILE_BYTES_MAX)).orThrow().lines()
                 .filter(line -> line.strip().startsWith("#")).map(line -> line + "\n").collect(Collectors.joining());
         AtomicFile.write(file, comments + entry.text(), Access.PUBLIC);
     }
 
     private void writeFile(AuthorizedKey entry) throws IOException {
-        writeFile(entry, "");
-    }
-
-    private void writeFile(AuthorizedKey entry, String comment) throws IOException {
         AtomicFile.makeDirectory(home.operatorTrust(), home.access());
-        AtomicFile.write(file(entry.name()), comment + entry.text(), Access.PUBLIC);
+        AtomicFile.write(file(entry.name()), entry.text(), Access.PUBLIC);
     }
 
     /**

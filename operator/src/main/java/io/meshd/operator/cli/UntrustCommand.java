@@ -16,7 +16,11 @@ import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.operator.control.AdministratorsReport;
+import io.meshd.operator.control.DecideReport;
+import io.meshd.operator.control.DecideRequest;
+import io.meshd.operator.control.Delivery;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,12 +43,22 @@ final class UntrustCommand implements Command {
         return CommandSpec.of("untrust", "End the trust in peers. The daemon disconnects them within a second.")
                 .aliased("revoke", "peer remove")
                 .taking("NAME…", 1, Integer.MAX_VALUE)
-                .saying("NAME can also be a peer_id, or at least 6 characters of its beginning. Afterwards no",
-                        "introducer and no older invitation can admit the peer again; `meshd trust` can. On an open",
-                        "node, the command also frees the name of a newcomer in /var/lib/meshd/known_peers.")
+                .saying("NAME can also be a peer_id, or at least 6 characters of its beginning. On an administrator,",
+                        "this removes the host from the whole mesh. On other hosts it applies only there, and no",
+                        "administrator or older invitation can undo it. `meshd trust NAME` trusts the host again.",
+                        "",
+                        "If NAME is an administrator, it counts as stolen: run the command on two others, or once with",
+                        "--recovery. Without --since, the hosts that it admitted are on hold until `meshd admin confirm`.",
+                        "",
+                        "On an open node, the command also frees the name of a newcomer in /var/lib/meshd/known_peers.")
                 .reporting()
+                .with(CommandSpec.value(StolenAdministrator.SINCE, "TIME",
+                        "what the stolen administrator decided since then is void: 2h, 3d, 03:00, 2026-03-01"),
+                        CommandSpec.values(StolenAdministrator.KEEP, "NAME", "keep what it decided about this host"),
+                        AdminCommand.recovery(), CommandSpec.flag(Prompt.YES, "do not ask"))
                 .example("sudo meshd untrust beta", "remove authorized_keys/beta.pub")
                 .example("sudo meshd untrust beta gamma", "both")
+                .example("sudo meshd untrust alpha --since 2d --recovery", "the administrator alpha was stolen")
                 .example("meshd revoke beta --home /srv/mesh", "in another directory");
     }
 
@@ -87,9 +101,11 @@ final class UntrustCommand implements Command {
     /**
      * A peer that is no longer trusted.
      *
-     * @param removed its files
+     * @param removed    its files
+     * @param everywhere whether it is removed from the mesh
+     * @param delivery   who has that decision or vote; null if there is none
      */
-    record Ended(String name, List<String> removed) {
+    record Ended(String name, List<String> removed, boolean everywhere, @Nullable Delivery delivery) {
         Ended {
             removed = List.copyOf(removed);
         }
@@ -106,14 +122,10 @@ final class UntrustCommand implements Command {
             String newcomer = newcomer(newcomers, text);
             if (newcomer != null && newcomers.forget(newcomer)) {
                 disconnect(invocation);
-                Ended ended = report(invocation, asJson, List.of(newcomer), List.of(newcomers.file().toString()));
+                report(invocation, asJson, List.of(newcomer), List.of(newcomers.file().toString()));
                 invocation
                         .warn("while this node is open, any host can join under the name " + newcomer);
-                return ended;
-            }
-            if (found.broken().isEmpty()) {
-                throw CommandException.failed("there is no peer " + text + ": see `meshd trust list`"
-                        + Suggestion.hint(text, files.names()));
+                return new Ended(newcomer, List.of(newcomers.file().toString()), false, null);
             }
         }
         List<TrustEntry> configured = entries.stream().filter(entry -> files.path(entry) == null).toList();
@@ -126,6 +138,12 @@ final class UntrustCommand implements Command {
                 ? null
                 : files.read().trust().peer(entries.getFirst().key().tunnelKey());
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
+        DecideReport decided = decide(invocation, files, text, found, administrators);
+        if (entries.isEmpty() && found.broken().isEmpty() && (decided == null || administrators == null
+                || !administrators.includesThisHost())) {
+            throw CommandException.failed("there is no peer " + text + ": see `meshd trust list`"
+                    + Suggestion.hint(text, files.names()));
+        }
         List<String> removed = new ArrayList<>();
         IOException forgotten;
         try (EndDelay _ = EndDelay.begin()) {
@@ -136,32 +154,93 @@ final class UntrustCommand implements Command {
         }
         disconnect(invocation);
         List<String> names = names(text, entries);
-        Ended ended = report(invocation, asJson, names, removed);
+        report(invocation, asJson, names, removed);
         if (!entries.isEmpty() && !entries.getFirst().isExpired(files.now())) {
             AuthorizedKey entry = former == null ? entries.getFirst().key() : former.entry();
             invocation.note("to trust " + entry.name() + " again"
                     + (entry.pskFile() == null ? "" : ", without its preshared key") + ", run: "
                     + TrustOptions.command(entry));
         }
-        if (administrators != null && administrators.includesThisHost()) {
-            tellWhoFollows(invocation, administrators, names);
-        }
+        Delivery delivery = tellWhoFollows(invocation, names.getFirst(), decided, administrators);
         if (forgotten != null) {
             invocation.warn("the trust in " + names.getFirst()
                     + " ended, but its key could not be put on the list of revoked keys: "
                     + FileException.line(forgotten)
-                    + ". A daemon that trusted the peer adds it later. Otherwise an introducer or an older "
+                    + ". A daemon that trusted the peer adds it later. Otherwise an administrator or an older "
                     + "invitation can admit it again");
         }
-        return ended;
+        return new Ended(names.getFirst(), removed, decided != null && decided.everywhere(), delivery);
     }
 
-    private static void tellWhoFollows(Invocation invocation, AdministratorsReport administrators, List<String> names) {
-        boolean isAdministrator = administrators.administrators().stream().anyMatch(one -> names.contains(one.name()));
-        invocation.note(isAdministrator
-                ? names.getFirst() + " is an administrator. To remove it for all, run the same command on another "
-                        + "administrator, or here: sudo meshd admin remove " + names.getFirst() + " --recovery"
-                : "all hosts that follow this administrator untrust " + names.getFirst() + " too");
+    /** Asks the operator where that is due, and states the decision. Null if the daemon cannot be told. */
+    private static @Nullable DecideReport decide(Invocation invocation, TrustFiles files, String text,
+            TrustFiles.Found found, @Nullable AdministratorsReport administrators)
+            throws CommandException, IOException {
+        List<AdministratorsReport.Administrator> all = administrators == null
+                ? List.of()
+                : administrators.administrators();
+        String host = found.keys().isEmpty() ? text : found.keys().iterator().next().peerId();
+        String name = all.stream().filter(one -> !one.isThisHost())
+                .filter(one -> one.peerId().equals(host) || one.name().equals(host))
+                .map(AdministratorsReport.Administrator::name).findFirst().orElse(null);
+        boolean decides = administrators != null && administrators.includesThisHost();
+        if (name != null && !decides && !found.keys().isEmpty()
+                && all.stream().allMatch(one -> one.name().equals(name) || !files.names().contains(one.name()))) {
+            String warning = name
+                    + " is the last administrator that this host follows, so this host drops all hosts of "
+                    + "the mesh with it";
+            String answer = Prompt.isPossible(invocation)
+                    ? Prompt.ask(invocation, warning + ". Continue? [y/N]")
+                    : null;
+            if (answer == null) {
+                invocation.warn(warning);
+            } else if (!Prompt.isYes(answer)) {
+                throw CommandException.failed("nothing was changed");
+            }
+        }
+        DecideRequest request = StolenAdministrator.removal(invocation, decides ? name : null, host);
+        // A WireGuard device is no host of the mesh.
+        DecideReport report = found.keys().isEmpty() && !found.entries().isEmpty()
+                ? null
+                : new MeshDecisions(invocation).ask(request);
+        if (report == null && (request.since() != null || request.recovery() != null)) {
+            throw CommandException
+                    .failed("nothing was changed: --since and --recovery need a running daemon that knows "
+                            + text + " and the hosts of --keep: see `meshd status` and `meshd decisions`");
+        }
+        return report;
+    }
+
+    /** Says what has happened in the mesh. {@code before} are its administrators before the command. */
+    private static @Nullable Delivery tellWhoFollows(Invocation invocation, String name, @Nullable DecideReport decided,
+            @Nullable AdministratorsReport before) throws CommandException, IOException {
+        if (before == null && Files.exists(invocation.home().decisions())) {
+            invocation.note("no other host knows this yet. If this host is an administrator, its daemon tells them "
+                    + "when it runs");
+        }
+        if (decided == null || before == null || before.administrators().isEmpty()) {
+            return null;
+        }
+        boolean isAdministrator = before.administrators().stream().anyMatch(one -> one.name().equals(name));
+        if (!before.includesThisHost()) {
+            if (!isAdministrator) {
+                invocation.note("this applies only on this host. To remove " + name + " from the mesh, run the same "
+                        + "command on " + AdminCommand.names(before));
+            }
+            return null;
+        }
+        if (!decided.everywhere() && !isAdministrator) {
+            return null;
+        }
+        invocation.note(decided.everywhere()
+                ? name + " is removed from the mesh"
+                : name + " is still an administrator for the others. To remove it, run the same command on another "
+                        + "administrator, or here with --recovery");
+        Delivery delivery = new MeshDecisions(invocation).await();
+        if (isAdministrator && decided.everywhere()) {
+            AdminCommand.warnOfHold(invocation);
+        }
+        return delivery;
     }
 
     /** A killed daemon may have left the peer in the kernel's WireGuard. A running one removes it itself. */
@@ -177,9 +256,9 @@ final class UntrustCommand implements Command {
     private static void remove(TrustFiles files, TrustFiles.Found found, List<String> removed) throws IOException {
         for (TrustEntry entry : found.entries()) {
             Path file = Objects.requireNonNull(files.path(entry));
-            if (AtomicFile.delete(file)) {
-                removed.add(entry.source());
-            }
+            // The daemon may have been faster.
+            AtomicFile.delete(file);
+            removed.add(entry.source());
             // Also remove the preshared key that `peer add` wrote next to the file.
             Path secret = file.resolveSibling(entry.key().name() + PeerAddCommand.SECRET_SUFFIX);
             if (secret.getFileName().toString().equals(entry.key().pskFile())) {
@@ -240,10 +319,10 @@ final class UntrustCommand implements Command {
         return names.isEmpty() ? null : names.getFirst();
     }
 
-    private static Ended report(Invocation invocation, boolean asJson, List<String> names, List<String> removed) {
+    private static void report(Invocation invocation, boolean asJson, List<String> names, List<String> removed) {
         if (!asJson) {
-            invocation.line("no longer trusts " + String.join(", ", names) + "\nremoved " + String.join(", ", removed));
+            invocation.line("no longer trusts " + String.join(", ", names)
+                    + (removed.isEmpty() ? "" : "\nremoved " + String.join(", ", removed)));
         }
-        return new Ended(names.getFirst(), removed);
     }
 }

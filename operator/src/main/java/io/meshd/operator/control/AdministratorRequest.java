@@ -1,5 +1,6 @@
 package io.meshd.operator.control;
 
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -20,7 +21,11 @@ public record AdministratorRequest(Action action, @Nullable String target,
         LIST,
         ADD,
         REMOVE,
-        /** The recovery line is on paper, so this host forgets it. */
+        /** Withdraws the votes of this host. */
+        WITHDRAW,
+        /** Replaces the recovery line. */
+        RECOVERY,
+        /** Has no effect. Earlier versions stored the recovery line until they were told this. */
         RECOVERY_NOTED
     }
 
@@ -41,6 +46,12 @@ public record AdministratorRequest(Action action, @Nullable String target,
         return arguments;
     }
 
+    /** A change waits for the members twice. */
+    @Override
+    public Duration ownTime() {
+        return action == Action.LIST ? Duration.ZERO : LOOK_MAX.multipliedBy(2);
+    }
+
     static AdministratorRequest read(Arguments arguments) throws ControlException {
         String text = arguments.text("action");
         for (Action action : Action.values()) {
@@ -49,6 +60,6 @@ public record AdministratorRequest(Action action, @Nullable String target,
                         arguments.textOrNull("recovery"));
             }
         }
-        throw new IllegalArgumentException("\"action\" must be list, add, remove or recovery_noted");
+        throw new IllegalArgumentException("\"action\" must be list, add, remove, withdraw or recovery");
     }
 }

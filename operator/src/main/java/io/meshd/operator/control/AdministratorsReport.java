@@ -8,10 +8,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param administrators those who decide now; empty if this host follows nobody and has invited nobody
  * @param proposals      changes that one administrator wants and that need a second one
- * @param recovery       the recovery line, if this change made it valid and nobody has it on paper; else null
+ * @param recovery       the recovery line, if this change has made one; else null
+ * @param delivery       who has the change; null for a mere list
  */
 public record AdministratorsReport(List<Administrator> administrators, List<Proposal> proposals,
-        @Nullable String recovery) {
+        @Nullable String recovery, @Nullable Delivery delivery) {
     public AdministratorsReport {
         administrators = List.copyOf(administrators);
         proposals = List.copyOf(proposals);
@@ -31,8 +32,9 @@ public record AdministratorsReport(List<Administrator> administrators, List<Prop
      * @param adds    names of hosts that would become administrators
      * @param removes names of hosts that would no longer be
      * @param by      names of the administrators who want it
+     * @param stolen  whether the removed one is called stolen. Without any host, the recovery line would be replaced
      */
-    public record Proposal(List<String> adds, List<String> removes, List<String> by) {
+    public record Proposal(List<String> adds, List<String> removes, List<String> by, boolean stolen) {
         public Proposal {
             adds = List.copyOf(adds);
             removes = List.copyOf(removes);

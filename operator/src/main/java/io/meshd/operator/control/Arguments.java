@@ -48,6 +48,10 @@ record Arguments(JsonNode object) {
         return list(name, Prefix::parse);
     }
 
+    List<String> names(String name) {
+        return list(name, Parsed::valid);
+    }
+
     private <T> List<T> list(String name, Function<String, Parsed<T>> parser) {
         JsonNode values = object.path(name);
         boolean isRight = values.isMissingNode() || values.isArray();

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** What a client asks of the daemon, and its form on the control socket: a command, and arguments. */
 public sealed interface ControlRequest permits AdministratorRequest, ControlRequest.Simple, ControlRequest.Admit,
         ControlRequest.CancelInvitation, ControlRequest.Meet, ControlRequest.RenewKey, ControlRequest.StartNetwork,
-        ControlRequest.Why,
-        HistoryRequest, InviteRequest, LogRequest, PingRequest, PlanRequest {
+        ControlRequest.Why, ControlRequest.DecisionLogs, DecideRequest, HistoryRequest, InviteRequest, LogRequest,
+        PingRequest, PlanRequest {
     /** Longest time for a test of the network. */
     Duration LOOK_MAX = Duration.ofSeconds(3);
 
@@ -44,10 +44,10 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
                 case RELOAD, STOP -> false;
             };
             case AdministratorRequest request -> request.action() == AdministratorRequest.Action.LIST;
-            case Why _,PingRequest _,LogRequest _,HistoryRequest _ -> true;
+            case Why _,DecisionLogs _,PingRequest _,LogRequest _,HistoryRequest _ -> true;
             // The daemon would read files for a user who may not read them.
             case PlanRequest plan -> plan.config() == null && plan.trust() == null;
-            case InviteRequest _,CancelInvitation _,Meet _,Admit _,RenewKey _,StartNetwork _ -> false;
+            case InviteRequest _,DecideRequest _,CancelInvitation _,Meet _,Admit _,RenewKey _,StartNetwork _ -> false;
         };
     }
 
@@ -245,6 +245,8 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
     private static ControlRequest read(String command, Arguments arguments) throws ControlException {
         return switch (command) {
             case AdministratorRequest.COMMAND -> AdministratorRequest.read(arguments);
+            case DecideRequest.COMMAND -> DecideRequest.read(arguments);
+            case "decisions" -> new DecisionLogs(arguments.textOrNull("host"));
             case "why" -> new Why(arguments.text("target"));
             case "ping" -> PingRequest.read(arguments);
             case "log" -> LogRequest.read(arguments);
@@ -267,5 +269,22 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
             }
         }
         throw new ControlException(Code.UNKNOWN_COMMAND, "there is no such command");
+    }
+
+    /**
+     * Asks for a {@link DecisionsReport}.
+     *
+     * @param host only the decisions about this host and by it; null for all
+     */
+    record DecisionLogs(@Nullable String host) implements ControlRequest {
+        @Override
+        public String command() {
+            return "decisions";
+        }
+
+        @Override
+        public Map<String, Object> arguments() {
+            return host == null ? Map.of() : Map.of("host", host);
+        }
     }
 }

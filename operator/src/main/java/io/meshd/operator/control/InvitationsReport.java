@@ -1,7 +1,7 @@
 package io.meshd.operator.control;
 
 import io.meshd.config.Invited;
-import io.meshd.config.TrustLine;
+import io.meshd.trust.TrustLine;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;

@@ -20,9 +20,10 @@ import org.jspecify.annotations.Nullable;
  * @param endpoints      further endpoints of this node that it does not know itself, such as a DNS name
  * @param stunServers    servers that find the endpoints of two hosts behind NATs; null if the newcomer can reach this
  *                       node
+ * @param trustSeconds   for how long the newcomer is admitted; 0 for no end
  */
 public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolean relay, long expiresSeconds,
-        List<HostPort> endpoints, @Nullable List<HostPort> stunServers) implements ControlRequest {
+        List<HostPort> endpoints, @Nullable List<HostPort> stunServers, int trustSeconds) implements ControlRequest {
     /** A shorter invitation would expire before it is typed. */
     public static final long EXPIRES_SECONDS_MIN = 10;
     /** An invitation that is unused for longer has probably been forgotten. */
@@ -48,6 +49,7 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
         require(name == null || NodeName.isValid(name), "expected a name that matches " + NodeName.RULE);
         require(expiresSeconds >= EXPIRES_SECONDS_MIN && expiresSeconds <= EXPIRES_SECONDS_MAX,
                 "an invitation must be valid for 10 seconds to 366 days");
+        require(trustSeconds >= 0, "a host cannot be admitted for a negative time");
         require(prefixes.size() <= PREFIXES_MAX, "expected at most " + PREFIXES_MAX + " prefixes");
         require(prefixes.stream().distinct().count() == prefixes.size(), "a prefix is given twice");
         require(prefixes.stream().noneMatch(Prefix::isDefaultRoute),
@@ -58,14 +60,15 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
     /** Creates a request for a newcomer that can reach this node. */
     public InviteRequest(@Nullable String name, List<Prefix> prefixes, boolean relay, long expiresSeconds,
             List<HostPort> endpoints) {
-        this(name, prefixes, relay, expiresSeconds, endpoints, null);
+        this(name, prefixes, relay, expiresSeconds, endpoints, null, 0);
     }
 
     static InviteRequest read(Arguments arguments) {
         return new InviteRequest(arguments.has("name") ? arguments.text("name") : null, arguments.prefixes("prefixes"),
                 arguments.flag("relay"), arguments.number("expires_seconds", (int) EXPIRES_SECONDS_DEFAULT),
                 arguments.places("endpoints"),
-                arguments.has("stun_servers") ? arguments.places("stun_servers") : null);
+                arguments.has("stun_servers") ? arguments.places("stun_servers") : null,
+                arguments.number("trust_seconds", 0));
     }
 
     @Override
@@ -83,6 +86,9 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
         arguments.put("relay", relay);
         arguments.put("expires_seconds", expiresSeconds);
         arguments.put("endpoints", Arguments.texts(endpoints));
+        if (trustSeconds > 0) {
+            arguments.put("trust_seconds", trustSeconds);
+        }
         if (stunServers != null) {
             arguments.put("stun_servers", Arguments.texts(stunServers));
         }

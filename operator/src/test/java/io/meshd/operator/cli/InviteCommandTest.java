@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
+import io.meshd.operator.control.AdministratorsReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -119,5 +120,29 @@ final class InviteCommandTest {
         assertThat(daemon.node.asked().take()).isEqualTo("cancel abcdefgh");
         assertThat(shell.run("invite", "cancel", "meshd://AAAA").failed(1)).contains("damaged or incomplete");
         assertThat(shell.run("invite", "cancel").failed(2)).contains("needs ID");
+    }
+
+    @Test
+    void hostIsAdmittedForADuration() throws Exception {
+        daemon.serve();
+        shell.run("invite", "--for", "7d").done();
+        assertThat(daemon.node.asked().take()).contains("expiresSeconds=86400,", "trustSeconds=604800]");
+        shell.run("invite").done();
+        assertThat(daemon.node.asked().take()).contains("trustSeconds=0]");
+
+        for (String wrong : List.of("soon", "never", "2027-01-01", "0d", "30000d")) {
+            assertThat(shell.run("invite", "--for", wrong).failed(2)).contains("--for", "a duration");
+        }
+        assertThat(daemon.node.asked()).isEmpty();
+    }
+
+    @Test
+    void memberSaysThatItsGuestReachesOnlyItself() throws IOException {
+        daemon.serve();
+        daemon.node.willFollow(new AdministratorsReport.Administrator("alpha", "a".repeat(52), false));
+        assertThat(shell.run("invite").done().err()).contains("this host is no administrator", "invite it on alpha");
+
+        daemon.node.willFollow(new AdministratorsReport.Administrator("alpha", "a".repeat(52), true));
+        assertThat(shell.run("invite").done().err()).doesNotContain("administrator");
     }
 }

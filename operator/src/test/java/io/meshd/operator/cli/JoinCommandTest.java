@@ -160,7 +160,7 @@ final class JoinCommandTest {
                 "\nprefix_len = 24");
         shell.run("config", "validate").done();
         assertThat(shell.run("config", "show").done().out()).contains("10.42.1.1");
-        assertThat(trust("alpha")).startsWith("relay,introducer,seed=\"198.51.100.1:51821\" ssh-ed25519 ");
+        assertThat(trust("alpha")).contains("\nrelay,introducer,seed=\"198.51.100.1:51821\" ssh-ed25519 ");
         Identity made = IdentityStore.load(shell.home().identity());
         assertThat(outcome.out()).contains("the running daemon", "joined home-net as beta", "alpha has answered",
                 "meshd trust '" + "ssh-ed25519 ", " beta' --prefix 10.42.1.0/24");
@@ -380,7 +380,7 @@ final class JoinCommandTest {
         try (Stream<Path> files = Files.list(shell.home().operatorTrust())) {
             assertThat(files.map(file -> file.getFileName().toString())).containsExactly("alpha.pub");
         }
-        assertThat(trust("alpha")).startsWith("relay,introducer,seed=\"192.168.1.9:51821\" ");
+        assertThat(trust("alpha")).contains("\nrelay,introducer,seed=\"192.168.1.9:51821\" ");
     }
 
     @Test
@@ -436,7 +436,7 @@ final class JoinCommandTest {
                 List.of(everything, Prefix.parse("10.42.0.0/24").orThrow()), false, List.of(), "", List.of(), false,
                 NOW.plusSeconds(60).getEpochSecond(), List.of(PLACE));
         Shell.Outcome outcome = shell.run("join", InvitationToken.issue(alpha, guest, offer).text()).done();
-        assertThat(trust("alpha")).startsWith("prefix=\"10.42.0.0/24\",introducer,");
+        assertThat(trust("alpha")).contains("\nprefix=\"10.42.0.0/24\",introducer,");
         assertThat(outcome.err()).contains("alpha offers a default route. Only you can grant that: add it to ",
                 "alpha.pub");
     }
@@ -456,7 +456,7 @@ final class JoinCommandTest {
         Shell.Outcome outcome = shell
                 .run("join", offer(List.of("128.0.0.0/1", "10.42.0.0/24", "10.42.0.0/24", "192.168.1.0/25"), List.of()))
                 .done();
-        assertThat(trust("alpha")).startsWith("prefix=\"10.42.0.0/24\",introducer,");
+        assertThat(trust("alpha")).contains("\nprefix=\"10.42.0.0/24\",introducer,");
         assertThat(outcome.err()).contains("alpha offers 128.0.0.0/1, 192.168.1.0/25. Only you can grant that",
                 "meshd trust 'ssh-ed25519 ",
                 " alpha' --prefix 10.42.0.0/24 --prefix 128.0.0.0/1 --prefix 192.168.1.0/25 --seed 198.51.100.1:51821");

@@ -3,10 +3,17 @@ package io.meshd.operator.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.config.Invitations;
+import io.meshd.config.Invited;
 import io.meshd.config.files.Home;
+import io.meshd.identity.Identity;
+import io.meshd.operator.control.AdministratorsReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -130,5 +137,36 @@ final class LeaveCommandTest {
         assertThat(home.operatorTrust().resolve("beta.pub")).exists();
         assertThat(home.config()).content().contains("home-net");
         assertThat(leave(shell, "--network", "office").done().out()).isEqualTo("this host is in no network office\n");
+    }
+
+    @Test
+    void administratorIsWarnedBeforeTheQuestion() throws IOException {
+        AdministratorsReport.Administrator self = new AdministratorsReport.Administrator("alpha", "a".repeat(52), true);
+        AdministratorsReport.Administrator beta = new AdministratorsReport.Administrator("beta", "b".repeat(52), false);
+        try (FakeDaemon daemon = new FakeDaemon(home)) {
+            daemon.serve();
+            daemon.node.willFollow(self);
+            assertThat(leave(shell.typing("n\n")).err()).containsSubsequence("this host is the only administrator",
+                    "meshd admin add NAME", "[y/N]", "nothing was changed");
+
+            daemon.node.willFollow(self, beta);
+            assertThat(leave(shell).err()).containsSubsequence("until you run `meshd admin remove alpha`", "[y/N]");
+
+            daemon.node.willFollow(beta);
+            assertThat(leave(shell).err()).doesNotContain("administrator");
+        }
+        assertThat(home.operatorTrust().resolve("beta.pub")).exists();
+    }
+
+    @Test
+    void inviterWithoutADaemonIsWarnedAndScriptsGoOn() throws IOException {
+        SplittableRandom random = new SplittableRandom(1);
+        Instant then = Instant.parse("2026-11-21T11:00:00Z");
+        Invitations.of(home).add(new Invited(Identity.generate(random).publicKey(), "", List.of(), false, then,
+                then.plusSeconds(60), null, new Invited.Use(Identity.generate(random).publicKey(), "beta", then), 0),
+                then);
+
+        assertThat(leave(shell, "--yes").done().err()).contains("may be their only administrator");
+        assertThat(home.operatorTrust().resolve("beta.pub")).doesNotExist();
     }
 }

@@ -12,6 +12,7 @@ import io.meshd.config.files.Home;
 import io.meshd.operator.Schemas;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -20,13 +21,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /** Runs command lines in this JVM as a shell would, with their own home and working directory. */
 final class Shell {
     private final Path directory;
     private final Map<String, String> variables = new HashMap<>();
     private final List<Started> started = new ArrayList<>();
-    private byte[] input = new byte[0];
+    private Supplier<InputStream> input = InputStream::nullInputStream;
     private Path workingDirectory;
     private boolean terminal;
     private Instant now = Instant.parse("2026-11-21T12:00:00Z");
@@ -111,7 +113,25 @@ final class Shell {
     }
 
     Shell typing(String text) {
-        input = text.getBytes(StandardCharsets.UTF_8);
+        input = () -> new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
+        return this;
+    }
+
+    /** Types a text and does not end the input. A command that reads further would wait for ever, so it fails. */
+    Shell typingWithoutEnd(String text) {
+        input = () -> new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)) {
+            @Override
+            public synchronized int read() {
+                assertThat(available()).as("typed bytes that are left").isPositive();
+                return super.read();
+            }
+
+            @Override
+            public synchronized int read(byte[] bytes, int offset, int length) {
+                assertThat(available()).as("typed bytes that are left").isPositive();
+                return super.read(bytes, offset, length);
+            }
+        };
         return this;
     }
 
@@ -129,7 +149,7 @@ final class Shell {
     Outcome run(String... arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
-        CommandEnvironment environment = new CommandEnvironment(new ByteArrayInputStream(input),
+        CommandEnvironment environment = new CommandEnvironment(input.get(),
                 new PrintStream(out, true, StandardCharsets.UTF_8), new PrintStream(err, true, StandardCharsets.UTF_8),
                 variables, workingDirectory, terminal, () -> now);
         int status = new Cli(runner, environment).run(List.of(arguments));

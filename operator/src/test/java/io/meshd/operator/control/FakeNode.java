@@ -17,6 +17,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Imitates a node that returns fixed values, for tests of everything that uses {@link NodeControl}. */
@@ -29,6 +30,9 @@ public final class FakeNode implements NodeControl {
             new LogLine(THEN, Config.Level.INFO, "node", "beta is alive", Map.of("peer", "beta")),
             new LogLine(THEN, Config.Level.ERROR, "daemon", "the disk failed",
                     Map.of("error", "full", "suppressed", 7)));
+
+    private static final Delivery DELIVERY = new Delivery(List.of("delta"), List.of("phone"), List.of(),
+            List.of("attic"));
 
     private final BlockingQueue<String> asked = new LinkedBlockingQueue<>();
     private final CountDownLatch interrupted = new CountDownLatch(1);
@@ -43,6 +47,9 @@ public final class FakeNode implements NodeControl {
     private volatile ExitsReport exits = new ExitsReport(null, List.of());
 
     private volatile boolean stuck;
+    private final BlockingQueue<ControlRequest> changes = new LinkedBlockingQueue<>();
+    private volatile AdministratorsReport administrators = new AdministratorsReport(List.of(), List.of(), null, null);
+    private volatile DecisionsReport decisions = new DecisionsReport(List.of(), true);
     private volatile StatusReport status = status(List.of("trust: gamma.pub is broken"));
 
     /** A status with these warnings. */
@@ -128,11 +135,58 @@ public final class FakeNode implements NodeControl {
         status = report;
     }
 
+    /** Sets the administrators. Without any, the node knows no host about which it could decide. */
+    public void willFollow(AdministratorsReport.Administrator... all) {
+        administrators = new AdministratorsReport(List.of(all), List.of(), null, null);
+    }
+
+    /** Sets the log of decisions. */
+    public void willHave(DecisionsReport report) {
+        decisions = report;
+    }
+
+    /** The requests for a decision or a vote that the node received, in order. */
+    public BlockingQueue<ControlRequest> changes() {
+        return changes;
+    }
+
+    private AdministratorsReport administrators(AdministratorRequest request) {
+        if (request.action() == AdministratorRequest.Action.LIST) {
+            return administrators;
+        }
+        changes.add(request);
+        return new AdministratorsReport(administrators.administrators(),
+                List.of(new AdministratorsReport.Proposal(List.of(), List.of("beta"), List.of("alpha"), true)), null,
+                DELIVERY);
+    }
+
+    /** An administrator decides alone about other hosts, and with the recovery line about administrators. */
+    private DecideReport decide(DecideRequest request) throws ControlException {
+        if (administrators.administrators().isEmpty()) {
+            throw new ControlException(ControlException.Code.NOT_FOUND, "there is no such host");
+        }
+        if (request.action() == DecideRequest.Action.AWAIT) {
+            return new DecideReport(List.of(), true, null, DELIVERY);
+        }
+        changes.add(request);
+        boolean needsVote = request.recovery() == null
+                && administrators.administrators().stream().anyMatch(one -> one.peerId().equals(request.host()));
+        return new DecideReport(Stream.ofNullable(request.host()).toList(),
+                administrators.includesThisHost() && !needsVote, null, null);
+    }
+
+    private DecisionsReport decisions(@Nullable String host) throws ControlException {
+        note("decisions " + host);
+        return decisions;
+    }
+
     @Override
     public Object answer(ControlRequest request) throws ControlException, InterruptedException {
         return switch (request) {
             case ControlRequest.Simple simple -> answer(simple);
-            case AdministratorRequest _ -> new AdministratorsReport(List.of(), List.of(), null);
+            case AdministratorRequest administrator -> administrators(administrator);
+            case DecideRequest decide -> decide(decide);
+            case ControlRequest.DecisionLogs(var host) -> decisions(host);
             case ControlRequest.Why(String peer) -> why(peer);
             case PingRequest ping -> ping(ping);
             case LogRequest log -> log(log);

@@ -52,10 +52,11 @@ public final class NotTyped {
             Map.of("docs/relays.md", Set.of(
                     "sudo meshd invite --meet --stun stun.example.org:3478 --stun stun.example.net:3478",
                     "sudo meshd join meshd://AbQx7mT…")),
-            "does not end by itself; ObservabilityIT reads the first lines",
-            Map.of(LOGS, Set.of("sudo meshd log -f --level debug")),
-            "does not end by itself; WebIT opens its address",
-            Map.of("docs/web.md", Set.of("sudo meshd web")),
+            "do not end by themselves; ObservabilityIT reads the first lines, and WebIT opens the address",
+            Map.of(LOGS, Set.of("sudo meshd log -f --level debug"), "docs/web.md", Set.of("sudo meshd web")),
+            "waits for the recovery line; StolenAdministratorIT types it, with the time of its theft",
+            Map.of("docs/trust.md", Set.of("sudo meshd untrust alpha --since 2d --recovery")),
+
             "needs an SSH server; build/newcomer.sh has one",
             Map.of("README.md", Set.of("ssh beta.mesh")),
             "an example of the notation",

@@ -1,0 +1,261 @@
+package io.meshd.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.meshd.config.files.Access;
+import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.FileException;
+import io.meshd.config.files.Home;
+import io.meshd.config.files.StateFileReader;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.TrustEntry;
+import io.meshd.protocol.RecoveryLine;
+import io.meshd.trust.KeySuccession;
+import io.meshd.trust.TrustDisk;
+import io.meshd.trust.TrustFile;
+import io.meshd.trust.TrustMemory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The trust of a host on its disk. One thread at a time. */
+public final class StoredTrust implements TrustDisk {
+    /** Enough for the largest log, in base64. */
+    private static final int MEMORY_BYTES_MAX = 128 << 20;
+    private static final int LIST_BYTES_MAX = 1 << 21;
+    /** Earlier versions kept these, and the decisions have replaced them. */
+    private static final String LAST_TRUSTED = "last_trusted";
+    private static final String INTRODUCED = "introduced";
+
+    private final Home home;
+    private final TrustStore store;
+    private final InstantSource clock;
+    private final Revocations revocations;
+    private final RenewedKeys renewedKeys;
+    /** As last read, so that a list that becomes unreadable admits nobody. */
+    private @Nullable Set<PublicKey> untrusted;
+    private @Nullable String unread;
+    private @Nullable String problem;
+
+    public StoredTrust(Home home, TrustStore store, InstantSource clock) {
+        this.home = home;
+        this.store = store;
+        this.clock = clock;
+        this.revocations = Revocations.of(home);
+        this.renewedKeys = RenewedKeys.of(home);
+    }
+
+    /** What could not be read or deleted, for the operator. */
+    public List<String> problems() {
+        return Stream.of(unread, problem).filter(Objects::nonNull).toList();
+    }
+
+    /** Whether that may be over at the next listing. */
+    public boolean isInTrouble() {
+        return problem != null;
+    }
+
+    @Override
+    public Listing list() throws IOException {
+        problem = null;
+        store.ignored().forEach(this::remove);
+        TrustStore.Entries found = store.find();
+        List<TrustEntry> entries = new ArrayList<>(found.all());
+        // Once the operator has added an entry for a key, only that counts, even after it is removed.
+        for (TrustEntry entry : store.overruled(entries, clock.instant())) {
+            entries.remove(entry);
+            remove(Path.of(entry.source()));
+        }
+        List<String> names = otherNames(home, entries);
+        entries.removeAll(store.ended(entries, clock.instant()).keySet());
+        return new Listing(entries.stream().map(store::described).toList(), found.isWhole(), names);
+    }
+
+    /** The names of further networks and of trust files with an error, which no host may get. */
+    public static List<String> otherNames(Home home, List<TrustEntry> entries) throws IOException {
+        List<String> names = new ArrayList<>(home.network() == null ? home.networks() : List.of());
+        Set<String> valid = entries.stream().map(TrustEntry::source).collect(Collectors.toSet());
+        for (Path directory : home.trustDirectories()) {
+            TrustStore.files(directory, _ -> true).stream().filter(file -> !valid.contains(file.toString()))
+                    .map(TrustStore::name).forEach(names::add);
+        }
+        return names;
+    }
+
+    private void remove(Path file) {
+        try {
+            AtomicFile.delete(file);
+            store.removed(file);
+        } catch (IOException e) {
+            problem = file + " has no effect any more, but the daemon cannot delete it: " + FileException.line(e);
+        }
+    }
+
+    /** The next listing deletes the file. So trust in a thousand hosts ends at once, however slow the disk is. */
+    @Override
+    public void delete(TrustFile file) {
+        if (store.file(file.entry()) != null) {
+            store.ignore(file.entry());
+        }
+    }
+
+    @Override
+    public TrustFile write(TrustFile file, @Nullable TrustFile replaced) throws IOException {
+        AuthorizedKey entry = file.entry().key();
+        Path directory = home.admittedTrust();
+        Path former = replaced == null ? null : store.file(replaced.entry());
+        boolean isHere = former != null && directory.equals(former.getParent());
+        Path path = former != null && isHere && TrustStore.name(former).equals(entry.name())
+                ? former
+                : directory.resolve(entry.name() + TrustDirectory.SUFFIX);
+        try {
+            if ((former != null && !store.isAsRead(former)) || (!path.equals(former) && Files.exists(path)
+                    && WrittenKeys.in(path).stream().noneMatch(key -> key.tunnelKey().equals(entry.tunnelKey())))) {
+                throw new FileException("somebody else has just changed the file of " + entry.name());
+            }
+            byte[] text = text(file, former);
+            AtomicFile.makeDirectory(directory, home.access());
+            if (former != null && isHere && !former.equals(path)) {
+                AtomicFile.rename(former, path.getFileName());
+            }
+            // The reserve of a full disk is for the operator.
+            AtomicFile.writeWithoutReserve(path, text, Access.PUBLIC);
+        } catch (IOException e) {
+            throw new IOException(FileException.line(e), e);
+        }
+        if (former != null && !isHere && Files.isWritable(home.operatorTrust())) {
+            remove(former);
+        }
+        return new TrustFile(new TrustEntry(entry, path.toString()), file.origin(), file.founders());
+    }
+
+    /** Keeps the operator's comments, unless they would make the file too large to be read. */
+    private static byte[] text(TrustFile file, @Nullable Path former) throws IOException {
+        String notes = former == null ? "" : TrustFile.notes(TrustDirectory.anyText(former));
+        byte[] whole = (notes + file.text()).getBytes(UTF_8);
+        return whole.length <= TrustDirectory.FILE_MAX_BYTES ? whole : file.text().getBytes(UTF_8);
+    }
+
+    @Override
+    public String memory() {
+        try {
+            return Objects.requireNonNullElse(read(home.decisions(), MEMORY_BYTES_MAX), "");
+        } catch (IOException e) {
+            unread = "cannot read " + home.decisions() + ", so the daemon starts without it: " + FileException.line(e);
+            return "";
+        }
+    }
+
+    private static @Nullable String read(Path file, int bytesMax) throws IOException {
+        try {
+            return new String(StateFileReader.read(file, bytesMax), UTF_8);
+        } catch (NoSuchFileException _) {
+            return null;
+        }
+    }
+
+    @Override
+    public void remember(String text) throws IOException {
+        try {
+            AtomicFile.makeDirectory(home.state(), Access.SECRET);
+            AtomicFile.writeWithoutReserve(home.decisions(), text.getBytes(UTF_8), Access.SECRET);
+            AtomicFile.delete(home.state().resolve(LAST_TRUSTED));
+            AtomicFile.delete(home.state().resolve(INTRODUCED));
+        } catch (IOException e) {
+            throw new IOException(FileException.line(e), e);
+        }
+    }
+
+    /** The keys that had a trust entry when a daemon of this home last looked. */
+    static Set<PublicKey> seen(Home home) throws IOException {
+        Set<PublicKey> keys = new HashSet<>(Objects.requireNonNullElse(lastTrusted(home), Set.of()));
+        keys.addAll(TrustMemory.seenKeys(Objects.requireNonNullElse(read(home.decisions(), MEMORY_BYTES_MAX), "")));
+        return keys;
+    }
+
+    @Override
+    public Set<PublicKey> untrusted() throws IOException {
+        try {
+            untrusted = revocations.read().keySet();
+        } catch (IOException e) {
+            problem = "cannot read the list of revoked keys: " + FileException.line(e);
+            if (untrusted == null) {
+                throw new IOException(FileException.line(e), e);
+            }
+        }
+        return untrusted;
+    }
+
+    /** When the trust in each of these keys ended. */
+    public Map<PublicKey, Instant> ends() throws IOException {
+        return revocations.read();
+    }
+
+    @Override
+    public void untrust(Collection<PublicKey> again, Collection<PublicKey> ended, Instant now) throws IOException {
+        Instant end = ended.isEmpty() ? now : Invitations.afterAll(home, now);
+        try {
+            revocations.change(again, ended.stream().collect(Collectors.toMap(key -> key, _ -> end)));
+        } catch (IOException e) {
+            throw new IOException(FileException.line(e), e);
+        }
+    }
+
+    @Override
+    public KeySuccession renewals() throws IOException {
+        return renewedKeys.read();
+    }
+
+    @Override
+    public void renewals(KeySuccession changed) throws IOException {
+        renewedKeys.write(changed);
+        store.renewed();
+    }
+
+    @Override
+    public @Nullable Set<PublicKey> earlierTrusted() throws IOException {
+        return lastTrusted(home);
+    }
+
+    private static @Nullable Set<PublicKey> lastTrusted(Home home) throws IOException {
+        String text = read(home.state().resolve(LAST_TRUSTED), LIST_BYTES_MAX);
+        return text == null
+                ? null
+                : text.lines().map(line -> PublicKey.ofPeerId(line.strip())).filter(Objects::nonNull)
+                        .collect(Collectors.toSet());
+    }
+
+    private Path recovery() {
+        return home.state().resolve("recovery");
+    }
+
+    @Override
+    public @Nullable RecoveryLine earlierRecovery() {
+        try {
+            String text = Files.exists(recovery()) ? read(recovery(), LIST_BYTES_MAX) : null;
+            return text == null ? null : RecoveryLine.parse(text);
+        } catch (IOException _) {
+            // Only hosts of the earlier version depend on it, and the operator is told to upgrade those.
+            return null;
+        }
+    }
+
+    @Override
+    public void forgetEarlierRecovery() throws IOException {
+        AtomicFile.delete(recovery());
+    }
+}

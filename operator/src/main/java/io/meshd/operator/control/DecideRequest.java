@@ -1,0 +1,123 @@
+package io.meshd.operator.control;
+
+import io.meshd.identity.AuthorizedKey;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the daemon to decide about a host, for a {@link DecideReport}. On an administrator, the decision applies to the
+ * mesh.
+ *
+ * @param host     its name or peer_id, also if it was removed
+ * @param entry    its new trust entry, in place of {@code host}
+ * @param since    for a stolen administrator: what this host has received from it since then is void
+ * @param keep     hosts about which its decisions since then stay
+ * @param recovery the recovery line, if the operator typed it
+ */
+public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.@Nullable Member entry,
+        @Nullable Instant since, List<String> keep, @Nullable String recovery) implements ControlRequest {
+    static final String COMMAND = "decide";
+
+    /** What to do. */
+    public enum Action {
+        REMOVE,
+        /** Gives a trusted host the options of {@code entry}. */
+        CHANGE,
+        /** The same, and makes the host known to all who follow this administrator. */
+        SHARE,
+        /** Trusts a host again. */
+        ADMIT,
+        /** Admits a host that is on hold; without {@code host}, all of them. */
+        CONFIRM,
+        /** Waits a moment for members to confirm that they have this host's decisions. */
+        AWAIT
+    }
+
+    public DecideRequest {
+        keep = List.copyOf(keep);
+        if (switch (action) {
+            case CHANGE, SHARE -> entry == null;
+            case REMOVE, ADMIT -> entry == null && host == null;
+            case CONFIRM, AWAIT -> false;
+        }) {
+            throw new IllegalArgumentException("this action needs \"host\", or \"name\" and \"entry\"");
+        }
+    }
+
+    public static DecideRequest of(Action action, @Nullable String host) {
+        return new DecideRequest(action, host, null, null, List.of(), null);
+    }
+
+    public static DecideRequest of(Action action, AuthorizedKey.Member entry) {
+        return new DecideRequest(action, null, entry, null, List.of(), null);
+    }
+
+    @Override
+    public String command() {
+        return COMMAND;
+    }
+
+    @Override
+    public Map<String, Object> arguments() {
+        Map<String, Object> arguments = new LinkedHashMap<>(Map.of("action", action.name().toLowerCase(Locale.ROOT)));
+        if (host != null) {
+            arguments.put("host", host);
+        }
+        if (entry != null) {
+            arguments.putAll(Map.of("name", entry.name(), "entry", entry.text()));
+        }
+        if (since != null) {
+            arguments.putAll(Map.of("since", since.toString(), "keep", keep));
+        }
+        if (recovery != null) {
+            arguments.put("recovery", recovery);
+        }
+        return arguments;
+    }
+
+    @Override
+    public Duration ownTime() {
+        return LOOK_MAX;
+    }
+
+    static DecideRequest read(Arguments arguments) {
+        String text = arguments.text("action");
+        Action action = Stream.of(Action.values()).filter(one -> one.name().toLowerCase(Locale.ROOT).equals(text))
+                .findFirst().orElseThrow(() -> new IllegalArgumentException(
+                        "\"action\" must be remove, change, share, admit, confirm or await"));
+        return new DecideRequest(action, arguments.textOrNull("host"), entry(arguments), since(arguments),
+                arguments.names("keep"), arguments.textOrNull("recovery"));
+    }
+
+    private static AuthorizedKey.@Nullable Member entry(Arguments arguments) {
+        if (!arguments.has("entry")) {
+            return null;
+        }
+        if (AuthorizedKey.parse(arguments.text("name"), arguments.text("entry"))
+                .orNull() instanceof AuthorizedKey.Member member) {
+            return member;
+        }
+        throw new IllegalArgumentException("\"entry\" must be the line of a trust file for a meshd host");
+    }
+
+    private static @Nullable Instant since(Arguments arguments) {
+        try {
+            return arguments.has("since") ? Instant.parse(arguments.text("since")) : null;
+        } catch (DateTimeException e) {
+            throw new IllegalArgumentException("\"since\" must be an RFC 3339 time", e);
+        }
+    }
+
+    /** Does not show the recovery line. */
+    @Override
+    public String toString() {
+        return "DecideRequest " + action;
+    }
+}

@@ -1,0 +1,21 @@
+package io.meshd.operator.control;
+
+import java.util.List;
+
+/**
+ * Who has the decisions of this host, by name.
+ *
+ * @param confirmed      these members have said so
+ * @param unconfirmed    these have not yet; they get the decisions from any member
+ * @param notFollowing   these follow no administrator of this mesh, so the decisions do not apply there
+ * @param earlierVersion these cannot say, because they or an administrator have an earlier version
+ */
+public record Delivery(List<String> confirmed, List<String> unconfirmed, List<String> notFollowing,
+        List<String> earlierVersion) {
+    public Delivery {
+        confirmed = confirmed.stream().sorted().toList();
+        unconfirmed = unconfirmed.stream().sorted().toList();
+        notFollowing = notFollowing.stream().sorted().toList();
+        earlierVersion = earlierVersion.stream().sorted().toList();
+    }
+}

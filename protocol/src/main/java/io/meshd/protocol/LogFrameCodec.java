@@ -1,0 +1,57 @@
+package io.meshd.protocol;
+
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Reads and writes the frames with which nodes exchange logs of decisions. The decisions stay bytes here. */
+final class LogFrameCodec {
+    private LogFrameCodec() {}
+
+    static void write(Frame.LogState state, WireWriter writer) {
+        count(state.logs(), Frame.LogState.LOGS_MAX, writer.u8(state.isAnswer() ? 1 : 0));
+        state.logs().forEach(log -> writer.i64(log.log()).i32(log.size()).i64(log.digest()));
+        writer.u16(state.founders().length()).bytes(state.founders());
+    }
+
+    static Frame.LogState readState(WireReader body) {
+        boolean isAnswer = (body.u8() & 1) != 0;
+        List<Frame.LogState.Summary> logs = list(body, Frame.LogState.LOGS_MAX,
+                () -> new Frame.LogState.Summary(body.i64(), body.i32(), body.i64()));
+        return new Frame.LogState(logs, isAnswer, body.bytes(body.u16()));
+    }
+
+    static void write(Frame.LogAsked asked, WireWriter writer) {
+        count(asked.known(), Frame.LogAsked.KNOWN_MAX, writer.i64(asked.log()).i32(asked.from()).u16(asked.bytes()));
+        asked.known().forEach(writer::i64);
+    }
+
+    static Frame.LogAsked readAsked(WireReader body) {
+        return new Frame.LogAsked(body.i64(), body.i32(), body.u16(), list(body, Frame.LogAsked.KNOWN_MAX, body::i64));
+    }
+
+    static void write(Frame.LogTold told, WireWriter writer) {
+        count(told.decisions(), Frame.LogTold.DECISIONS_MAX, writer.i64(told.log()).i32(told.from()).i32(told.next()));
+        told.decisions().forEach(decision -> writer.u16(decision.length()).bytes(decision));
+    }
+
+    static Frame.LogTold readTold(WireReader body) {
+        return new Frame.LogTold(body.i64(), body.i32(), body.i32(),
+                list(body, Frame.LogTold.DECISIONS_MAX, () -> body.bytes(body.u16())));
+    }
+
+    private static void count(List<?> list, int most, WireWriter writer) {
+        if (list.size() > most) {
+            throw new IllegalArgumentException("a list has at most " + most + " elements, not " + list.size());
+        }
+        writer.u8(list.size());
+    }
+
+    private static <T> List<T> list(WireReader body, int most, Supplier<T> element) {
+        int count = body.u8();
+        if (count > most) {
+            body.fail();
+        }
+        return Stream.generate(element).limit(body.isFaulty() ? 0 : count).toList();
+    }
+}

@@ -1,0 +1,201 @@
+package io.meshd.trust;
+
+import io.meshd.identity.Identity;
+import io.meshd.identity.PublicKey;
+import io.meshd.protocol.KeyRenewal;
+import io.meshd.protocol.RecoveryLine;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out the operator's commands about administrators. An instance serves one command, and
+ * {@link TrustKeeper#settle} must follow it.
+ */
+public final class AdministratorCommands {
+    private final TrustKeeper keeper;
+    private final LocalTrust local;
+    private final PublicKey self;
+    private final Mesh mesh;
+    private final @Nullable RecoveryLine typed;
+
+    /**
+     * Begins a command after {@link TrustKeeper#look}.
+     *
+     * @param typed the recovery line, if the operator has typed it
+     * @throws DecisionRefused if this host is no administrator, or the line is not that of the mesh
+     */
+    public AdministratorCommands(TrustKeeper keeper, LocalTrust local, @Nullable RecoveryLine typed)
+            throws DecisionRefused {
+        this(keeper, local, typed, keeper.meshes.home());
+    }
+
+    /** The commands in each mesh in which this host is an administrator; a member may be one for its guests. */
+    public static List<AdministratorCommands> all(TrustKeeper keeper, LocalTrust local, @Nullable RecoveryLine typed)
+            throws DecisionRefused {
+        List<AdministratorCommands> all = new ArrayList<>();
+        for (Mesh mesh : keeper.meshes.deciding()) {
+            all.add(new AdministratorCommands(keeper, local, mesh.equals(keeper.meshes.home()) ? typed : null, mesh));
+        }
+        return all;
+    }
+
+    private AdministratorCommands(TrustKeeper keeper, LocalTrust local, @Nullable RecoveryLine typed,
+            @Nullable Mesh home) throws DecisionRefused {
+        this.keeper = keeper;
+        this.local = local;
+        this.self = local.host().key();
+        this.typed = typed;
+        if (home == null) {
+            throw new DecisionRefused("this host has not invited anybody yet: run `meshd invite` first");
+        }
+        if (!home.roster().administrators().contains(self)) {
+            throw new DecisionRefused("only an administrator can do that: run the command on "
+                    + TrustText.join(home.roster().administrators().stream().map(this::name).toList(), " or "));
+        }
+        this.mesh = home;
+        if (typed != null && !typed.publicKey().equals(home.recovery())) {
+            throw new DecisionRefused("this is the recovery line of another mesh, or one that was replaced");
+        }
+    }
+
+    private String name(PublicKey key) {
+        return TrustKeeper.name(key, local, keeper.meshes);
+    }
+
+    private Set<PublicKey> administrators() {
+        return mesh.roster().administrators();
+    }
+
+    /** Votes for another administrator. Returns the new recovery line if it is the second one, else null. */
+    public @Nullable RecoveryLine add(PublicKey key, RandomGenerator random) throws DecisionRefused {
+        if (administrators().contains(key)) {
+            withdraw(proposal -> key.equals(proposal.end()));
+            return null;
+        }
+        Roster.Host host = mesh.roster().host(key);
+        if (host == null || !host.isIn() || !host.key().equals(key) || host.admitted().isExpired(local.now())) {
+            throw new DecisionRefused(name(key) + " is not in the mesh: invite it first");
+        }
+        if (administrators().size() >= Authority.ADMINISTRATORS_MAX) {
+            throw new DecisionRefused("a mesh has at most " + Authority.ADMINISTRATORS_MAX + " administrators");
+        }
+        RecoveryLine line = administrators().size() == 1 && typed == null ? RecoveryLine.generate(random) : null;
+        vote(new Change.Proposal(key, null, false, line == null ? null : line.publicKey()), null);
+        return line;
+    }
+
+    /** Votes to make an administrator an ordinary host. If this host has called it stolen, that is what is voted for. */
+    public void end(PublicKey key) throws DecisionRefused {
+        if (!administrators().contains(key)) {
+            withdraw(proposal -> key.equals(proposal.add()));
+        } else if (local.isUntrusted(key) && !keeper.memory.gone.containsKey(key)) {
+            endStolen(key, null, List.of());
+        } else {
+            requireAnother();
+            vote(new Change.Proposal(null, key, false, null), null);
+        }
+    }
+
+    /** Whether {@link #endStolen} is the way to remove this host. A former administrator may have been stolen before. */
+    public boolean wasAdministrator(PublicKey key) {
+        return mesh.wasAdministrator(key);
+    }
+
+    /**
+     * Votes to remove a stolen administrator from the mesh.
+     *
+     * @param since see {@link Mesh#vote}
+     * @param kept  hosts that stay as they are now, in or out, whatever it has decided about them
+     */
+    public void endStolen(PublicKey key, @Nullable Instant since, List<PublicKey> kept) throws DecisionRefused {
+        if (key.equals(self)) {
+            throw new DecisionRefused(
+                    "this host cannot remove itself as stolen: run the command on another administrator");
+        }
+        for (PublicKey one : kept) {
+            if (mesh.roster().host(one) == null) {
+                throw new DecisionRefused("nobody has decided anything about " + name(one) + " that could be kept");
+            }
+        }
+        for (PublicKey one : kept) {
+            Roster.Host host = Objects.requireNonNull(mesh.roster().host(one));
+            mesh.decide(host.state() == Roster.State.REMOVED
+                    ? new Change.Remove(host.key())
+                    : new Change.Admit(host.facts(local.host().ranges()), host.forInvited(), false, null), local.now());
+        }
+        vote(new Change.Proposal(null, key, true, null), since);
+    }
+
+    private void requireAnother() throws DecisionRefused {
+        if (administrators().size() == 1) {
+            throw new DecisionRefused("this is the only administrator: first add another");
+        }
+    }
+
+    /** Votes for another recovery line and returns it; null if this agrees to the line that another one has shown. */
+    public @Nullable RecoveryLine replaceRecovery(RandomGenerator random) throws DecisionRefused {
+        requireAnother();
+        for (Authority.Pending pending : typed == null ? mesh.pending() : List.<Authority.Pending>of()) {
+            if (pending.proposal().recovery() != null && !pending.voters().contains(self)) {
+                vote(pending.proposal(), null);
+                return null;
+            }
+        }
+        withdraw(proposal -> proposal.recovery() != null);
+        RecoveryLine line = RecoveryLine.generate(random);
+        vote(new Change.Proposal(null, null, false, line.publicKey()), null);
+        return line;
+    }
+
+    /** Withdraws the votes of this host, if one of them is for such a proposal. */
+    public void withdraw(Predicate<Change.Proposal> which) throws DecisionRefused {
+        List<Change.Proposal> own = mesh.pending().stream().filter(pending -> pending.voters().contains(self))
+                .map(Authority.Pending::proposal).toList();
+        if (own.stream().anyMatch(which)) {
+            if (!mesh.decide(new Change.Withdraw(), local.now())) {
+                throw new DecisionRefused("an administrator has an earlier version of meshd, in which votes cannot be "
+                        + "withdrawn: upgrade it, which ends all votes");
+            }
+            // The vote came with the end of this host's own trust.
+            own.stream().filter(proposal -> proposal.isTheft() && which.test(proposal))
+                    .forEach(proposal -> keeper.edits.trust(Objects.requireNonNull(proposal.end())));
+        }
+    }
+
+    /** Gives this host's place to its next key. */
+    public void renew(KeyRenewal statement, Identity next) throws DecisionRefused {
+        if (typed == null && administrators().size() > 1) {
+            throw new DecisionRefused("this host is an administrator, so its new key needs the recovery line: add "
+                    + "--recovery. Without that line, let another administrator take its place: see `meshd admin remove "
+                    + "--help`");
+        }
+        keeper.earlier.renewing(next);
+        if (mesh instanceof LoggedMesh log) {
+            log.decide(new Change.Renew(statement), local.now());
+            keeper.memory.anchors.add(new TrustMemory.Anchor(next.publicKey(), log.log().founders()));
+        }
+        vote(new Change.Proposal(next.publicKey(), self, false, null), null);
+    }
+
+    private void vote(Change.Proposal proposal, @Nullable Instant since) throws DecisionRefused {
+        if (typed == null && since == null && mesh.pending().stream()
+                .anyMatch(pending -> pending.proposal().equals(proposal) && pending.voters().contains(self))) {
+            return;
+        }
+        Identity recovery = typed == null ? null : typed.identity();
+        try {
+            mesh.vote(proposal, since, recovery, local.now());
+            keeper.earlier.voted(mesh, local, recovery);
+        } finally {
+            if (recovery != null) {
+                recovery.destroy();
+            }
+        }
+    }
+}

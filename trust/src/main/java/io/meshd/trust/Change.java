@@ -1,0 +1,97 @@
+package io.meshd.trust;
+
+import io.meshd.identity.Bytes;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.protocol.KeyRenewal;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The content of a decision. Each kind changes one fact, so that a new name, for example, admits nobody. */
+public sealed interface Change {
+    /** A change that concerns one host. */
+    sealed interface OfHost extends Change {
+        /** The host's key at the time of the decision. */
+        PublicKey host();
+    }
+
+    /** Its author has entered all hosts that the mesh had before this log. */
+    record Begin() implements Change {}
+
+    /**
+     * Admits a host, unless there is a removal that the author did not know.
+     *
+     * @param forInvited whether only hosts that joined by invitation admit it: it comes from an administrator's own file
+     * @param isImported whether it was in the mesh before the log, so that every other decision is later
+     * @param invitation the guest key of the invitation that it used, or null
+     */
+    record Admit(Facts facts, boolean forInvited, boolean isImported,
+            @Nullable PublicKey invitation) implements OfHost {
+        @Override
+        public PublicKey host() {
+            return facts.key();
+        }
+    }
+
+    record Remove(PublicKey host) implements OfHost {}
+
+    record Rename(PublicKey host, String name) implements OfHost {}
+
+    /** Replaces the prefixes of a host, and says whether it is a relay. */
+    record Grant(PublicKey host, List<Prefix> prefixes, boolean relay) implements OfHost {
+        public Grant {
+            prefixes = List.copyOf(prefixes);
+        }
+    }
+
+    /** Sets when the trust in a host ends; null for never. */
+    record Expire(PublicKey host, @Nullable Instant at) implements OfHost {}
+
+    /** Passes on a host's own statement that it has a new key. */
+    record Renew(KeyRenewal statement) implements OfHost {
+        @Override
+        public PublicKey host() {
+            return statement.former();
+        }
+    }
+
+    /** Records an invitation, and so which removals its author knew. */
+    record Invite(PublicKey guest) implements Change {}
+
+    /** Cancels an invitation, also for a restored copy of the inviter. */
+    record Cancel(PublicKey guest) implements Change {}
+
+    /**
+     * A change of the administrators. Each part may be absent; a new key of an administrator has the first two.
+     *
+     * @param add      becomes an administrator
+     * @param end      is none any more
+     * @param isTheft  whether {@code end} was stolen, which also removes it from the mesh
+     * @param recovery the next recovery key
+     */
+    record Proposal(@Nullable PublicKey add, @Nullable PublicKey end, boolean isTheft,
+            @Nullable PublicKey recovery) {}
+
+    /**
+     * Votes for a proposal.
+     *
+     * @param kept  after a theft, the hashes of the last decisions that stay; null if nobody was asked
+     * @param proof signature of the recovery key, in place of a second vote; else empty
+     */
+    record Vote(Proposal proposal, @Nullable List<Bytes> kept, Bytes proof) implements Change {
+        public Vote {
+            kept = kept == null ? null : List.copyOf(kept);
+        }
+    }
+
+    /** Withdraws the earlier votes of its author that nobody has seconded. */
+    record Withdraw() implements Change {}
+
+    /**
+     * A kind of a later version. It is stored and passed on.
+     *
+     * @param isCritical whether a host that does not follow it must warn
+     */
+    record Unknown(int kind, boolean isCritical, Bytes body) implements Change {}
+}

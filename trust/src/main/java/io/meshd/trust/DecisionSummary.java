@@ -1,0 +1,67 @@
+package io.meshd.trust;
+
+import io.meshd.identity.Bytes;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.protocol.KeyRenewal;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A decision in words.
+ *
+ * @param kind one word for programs
+ * @param host the host that it concerns, or null
+ */
+public record DecisionSummary(String kind, @Nullable PublicKey host, String text) {
+    /** The characters of the guest's peer_id that identify an invitation. */
+    private static String invitation(PublicKey guest) {
+        return "the invitation " + TrustText.shortName(guest);
+    }
+
+    public static DecisionSummary of(Change change, Function<PublicKey, String> names) {
+        return switch (change) {
+            case Change.Begin _ -> new DecisionSummary("begin", null, "began the log");
+            case Change.Admit(Facts facts, var _, var _, var guest) -> new DecisionSummary("admit", facts.key(),
+                    "admitted " + facts.name()
+                            + (facts.prefixes().isEmpty() ? "" : " with " + TrustText.join(facts.prefixes(), ", "))
+                            + (facts.relay() ? " as a relay" : "")
+                            + (facts.expires() == null ? "" : " until " + facts.expires())
+                            + (guest == null ? "" : " by " + invitation(guest)));
+            case Change.Remove(PublicKey host) -> new DecisionSummary("remove", host, "removed " + names.apply(host));
+            case Change.Rename(PublicKey host, String name) ->
+                new DecisionSummary("rename", host, "renamed " + TrustText.shortName(host) + " to " + name);
+            case Change.Grant(PublicKey host, List<Prefix> prefixes, boolean relay) -> new DecisionSummary("grant",
+                    host, "granted " + names.apply(host) + " "
+                            + (prefixes.isEmpty() ? "its derived addresses" : TrustText.join(prefixes, ", "))
+                            + (relay ? ", as a relay" : ""));
+            case Change.Expire(PublicKey host, var at) -> new DecisionSummary("expire", host,
+                    "let " + names.apply(host) + (at == null ? " stay without an end" : " stay until " + at));
+            case Change.Renew(KeyRenewal statement) -> new DecisionSummary("renew", statement.former(),
+                    "passed on the new key of " + names.apply(statement.next()));
+            case Change.Invite(PublicKey guest) -> new DecisionSummary("invite", null, "made " + invitation(guest));
+            case Change.Cancel(PublicKey guest) ->
+                new DecisionSummary("cancel", null, "cancelled " + invitation(guest));
+            case Change.Vote(Change.Proposal proposal, var _, Bytes proof) -> new DecisionSummary("vote",
+                    proposal.end() != null ? proposal.end() : proposal.add(),
+                    "voted to " + text(proposal, names) + (proof.length() > 0 ? ", with the recovery line" : ""));
+            case Change.Withdraw _ -> new DecisionSummary("withdraw", null, "withdrew its votes");
+            case Change.Unknown(int kind, var _, var _) ->
+                new DecisionSummary("unknown", null, "made a decision of a later version, kind " + kind);
+        };
+    }
+
+    private static String text(Change.Proposal proposal, Function<PublicKey, String> names) {
+        PublicKey add = proposal.add();
+        PublicKey end = proposal.end();
+        if (end == null) {
+            return add == null ? "replace the recovery line" : "make " + names.apply(add) + " an administrator";
+        }
+        return add != null
+                ? "give the administrator " + names.apply(add) + " a new key"
+                : proposal.isTheft()
+                        ? "remove the stolen administrator " + names.apply(end)
+                        : "make " + names.apply(end) + " an ordinary host";
+    }
+}

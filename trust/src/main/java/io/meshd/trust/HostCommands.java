@@ -1,0 +1,242 @@
+package io.meshd.trust;
+
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.OverlayAddresses;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.Trust;
+import io.meshd.identity.TrustEntry;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out the operator's commands about hosts. An instance serves one command, and {@link TrustKeeper#settle} must
+ * follow it.
+ */
+public final class HostCommands {
+    private final TrustKeeper keeper;
+    private final Meshes meshes;
+    private final LocalTrust local;
+
+    /**
+     * What a command has done.
+     *
+     * @param isDecided whether it concerns the mesh; else only this host
+     * @param file      the daemon's file of the host; null if the command must write the operator's own
+     */
+    public record Outcome(boolean isDecided, @Nullable TrustFile file) {}
+
+    /** Begins a command after {@link TrustKeeper#look}. */
+    public HostCommands(TrustKeeper keeper, LocalTrust local) {
+        this.keeper = keeper;
+        this.meshes = keeper.meshes;
+        this.local = local;
+    }
+
+    /** Finds a host by its name or the beginning of its peer_id, also a removed one. Null if there is not just one. */
+    public @Nullable PublicKey find(String text) {
+        List<Roster.Host> hosts = Stream
+                .concat(untrustedAdministrators(), meshes.all().stream().flatMap(one -> one.roster().hosts().stream()))
+                .toList();
+        List<PublicKey> keys = Stream.of(local.members().keySet().stream(), Stream.of(local.host().key()),
+                // Of removed hosts with one name, the last one is meant.
+                hosts.reversed().stream().sorted(Comparator.comparing(Roster.Host::state)).map(Roster.Host::key))
+                .flatMap(Function.identity()).distinct().toList();
+        List<PublicKey> begun = text.length() < Trust.PEER_ID_PREFIX_MIN
+                ? List.of()
+                : keys.stream().filter(key -> key.peerId().startsWith(text)).toList();
+        return keys.stream().filter(key -> name(key).equals(text)).findFirst()
+                .orElse(begun.size() == 1 ? begun.getFirst() : null);
+    }
+
+    public String name(PublicKey key) {
+        return untrustedAdministrators().filter(host -> host.key().equals(key) && local.file(key) == null)
+                .map(Roster.Host::name).findFirst().orElseGet(() -> TrustKeeper.name(key, local, meshes));
+    }
+
+    /** The administrators of logs that this host no longer follows because the operator has untrusted them. */
+    private Stream<Roster.Host> untrustedAdministrators() {
+        return keeper.memory.logs().stream().filter(log -> !meshes.all().contains(log))
+                .flatMap(log -> log.roster().administrators().stream().filter(local::isUntrusted)
+                        .map(log.roster()::host))
+                .filter(Objects::nonNull);
+    }
+
+    /** Removes a host for all. Returns false if this host is no administrator of it, or if it is one itself. */
+    public boolean remove(PublicKey key) throws DecisionRefused {
+        return keeper.edits.remove(key, local.now());
+    }
+
+    /**
+     * Gives a trusted host other options. Name, prefixes, relay and expiry reach the mesh if this host is an
+     * administrator. The host's file remains the daemon's, if it is.
+     *
+     * @param isForAll whether the host shall be known to all, although it comes from an own file
+     */
+    public Outcome change(AuthorizedKey.Member entry, boolean isForAll) throws DecisionRefused, IOException {
+        TrustFile present = local.file(entry.key());
+        if (present == null) {
+            throw new DecisionRefused(
+                    entry.name() + " is no longer trusted: see `meshd decisions " + entry.name() + "`");
+        }
+        TrustFile file = present.renewed(entry, local.host().ranges());
+        boolean isDecided = keeper.edits.sign(local, file, Facts.of(Objects.requireNonNull(present.member())));
+        for (Mesh mesh : isForAll ? meshes.deciding() : List.<Mesh>of()) {
+            Roster.Host host = mesh.roster().host(entry.key());
+            if (host != null && host.isIn() && host.forInvited()) {
+                mesh.decide(new Change.Admit(host.facts(local.host().ranges()), false, false, null), local.now());
+            }
+        }
+        return new Outcome(isDecided && isHome(entry.key()), present.origin() == null ? null : write(file, present));
+    }
+
+    /** Whether this host decides about that one in the mesh that the operator means. */
+    public boolean isHome(PublicKey key) {
+        Mesh home = meshes.home();
+        return home != null && meshes.deciding().contains(home) && home.roster().host(key) != null;
+    }
+
+    private TrustFile write(TrustFile file, @Nullable TrustFile present) throws IOException {
+        keeper.save();
+        TrustFile written = keeper.disk.write(file, present);
+        AuthorizedKey.Member entry = Objects.requireNonNull(file.member());
+        keeper.memory.seen.put(entry.key(), Facts.of(entry));
+        return written;
+    }
+
+    /**
+     * Trusts a host again that was untrusted here, removed or put on hold. On an administrator, this is the admission
+     * in knowledge of the removal.
+     *
+     * @param entry its options; null for those that the mesh had
+     */
+    public Outcome admit(PublicKey key, AuthorizedKey.@Nullable Member entry) throws DecisionRefused, IOException {
+        OverlayAddresses ranges = local.host().ranges();
+        boolean isDecided = false;
+        for (Mesh mesh : meshes.deciding()) {
+            Roster.Host host = mesh.roster().host(key);
+            if (host != null && (!host.isIn() || !host.key().equals(key))
+                    && !mesh.roster().administrators().contains(host.key())
+                    && (!isDecided || !mesh.equals(meshes.own()))) {
+                Facts facts = entry == null ? host.facts(ranges) : Facts.of(entry);
+                isDecided |= facts.fitsDecision()
+                        && mesh.decide(new Change.Admit(facts, host.forInvited(), false, null), local.now());
+            }
+            if (mesh.pending().stream().anyMatch(pending -> key.equals(pending.proposal().end())
+                    && pending.proposal().isTheft() && pending.voters().contains(local.host().key()))) {
+                isDecided |= mesh.decide(new Change.Withdraw(), local.now());
+            }
+        }
+        Roster.Host host = meshes.all().stream().map(mesh -> mesh.roster().host(key))
+                .filter(one -> one != null && one.isIn()).findFirst().orElse(null);
+        // Without a mesh, the log that this host followed last knows that the host was not the operator's own.
+        host = host != null
+                ? host
+                : keeper.memory.logs().stream().map(log -> log.roster().host(key))
+                        .filter(one -> one != null && one.isIn() && entry != null && entry.introducer()).findFirst()
+                        .or(() -> untrustedAdministrators().filter(one -> one.key().equals(key)).findFirst())
+                        .orElse(null);
+        if (host == null) {
+            return new Outcome(false, null);
+        }
+        Stream.concat(Stream.of(key), host.keys().stream()).forEach(keeper.edits::trust);
+        TrustFile present = local.file(key);
+        boolean isAnchor = keeper.memory.anchors.stream().anyMatch(anchor -> anchor.key().equals(key));
+        if (present != null || !host.key().equals(key) || (entry == null && !isAnchor && meshes.host(key) != null)) {
+            return new Outcome(isDecided, null);
+        }
+        Facts facts = host.facts(ranges);
+        AuthorizedKey.Member wanted = entry != null
+                ? entry
+                : new AuthorizedKey.Member(facts.name(), key, facts.prefixes(), facts.relay(), isAnchor,
+                        facts.entry().expires(), null, null, facts.name());
+        if (local.admission(local.names(), Map.of()).check(wanted) instanceof Admission.Contradicts(var _, var why)) {
+            throw new DecisionRefused(why);
+        }
+        // What the command does not name is left to the mesh. Only the operator grants what the limits forbid.
+        Set<Prefix> leftOut = facts.prefixes().stream().filter(prefix -> !wanted.prefixes().contains(prefix))
+                .collect(Collectors.toSet());
+        return new Outcome(isDecided, write(new TrustFile(new TrustEntry(wanted, ""), new FileOrigin(host.by(),
+                name(host.by()), new Facts(key, facts.name(), facts.prefixes(), facts.relay() && wanted.relay(),
+                        wanted.expires() == null ? null : facts.expires()),
+                leftOut), null), null));
+    }
+
+    /**
+     * Records an invitation. A host that is no administrator begins a log of its own for its guests.
+     *
+     * @param expires whether the newcomer is admitted only for a time
+     */
+    public void invite(PublicKey guest, boolean expires) throws DecisionRefused {
+        if (meshes.deciding().isEmpty() && !meshes.own().isBegun(null) && meshes.exchanged().contains(meshes.own())) {
+            Founding.begin(keeper, meshes.own(), null, local);
+        }
+        for (Mesh mesh : meshes.deciding().stream().limit(1).toList()) {
+            if (!mesh.decide(new Change.Invite(guest), local.now()) && expires) {
+                throw new DecisionRefused("an administrator has an earlier version of meshd, which knows no expiry for "
+                        + "all hosts: upgrade it first");
+            }
+        }
+        keeper.save();
+    }
+
+    public void cancel(PublicKey guest) throws DecisionRefused {
+        for (Mesh mesh : meshes.deciding().stream().limit(1).toList()) {
+            mesh.decide(new Change.Cancel(guest), local.now());
+        }
+    }
+
+    /** The logs that may know what became of this host's invitations. */
+    public List<Replay> logs() {
+        return meshes.exchanged().stream().map(LoggedMesh::replay).toList();
+    }
+
+    /** Whether a host was removed by a decision that this host did not know when it made an invitation. */
+    public boolean isEndedAfter(PublicKey guest, PublicKey key) {
+        return logs().stream().anyMatch(log -> log.isEndedAfter(guest, key, local.now())
+                // A member may invite, as its own guest, a host that its administrators removed earlier.
+                && (log.hasInvitation(guest) || (meshes.home() instanceof LoggedMesh home
+                        && meshes.deciding().contains(home) && log.equals(home.replay()))));
+    }
+
+    /**
+     * Admits a host that has used an invitation.
+     *
+     * @param entry how {@link Admission} has judged it
+     * @return the log that the newcomer shall follow, or null
+     */
+    public @Nullable Founders join(PublicKey guest, AuthorizedKey.Member entry) throws DecisionRefused, IOException {
+        PublicKey key = entry.key();
+        Mesh mesh = meshes.deciding().stream().findFirst().orElse(null);
+        Roster.Host host = mesh == null ? null : mesh.roster().host(key);
+        TrustFile present = local.file(key);
+        boolean isTrusted = present != null && !present.entry().isExpired(local.now());
+        if (mesh != null
+                && (host == null || !host.isIn() || host.forInvited() || !host.key().equals(key) || !isTrusted)) {
+            mesh.decide(new Change.Admit(Facts.of(entry), false, false, guest), local.now());
+        }
+        Stream.concat(Stream.of(key), host == null ? Stream.empty() : host.keys().stream())
+                .forEach(keeper.edits::trust);
+        if (local.renewals().isFormer(key)) {
+            keeper.disk.renewals(local.renewals().refusing(List.of(key)));
+        }
+        if (!isTrusted || (present != null && present.origin() != null && !entry.equals(present.member()))) {
+            // Seed and port rules of an entry that counts stay. The file of a former administrator's guest is its own.
+            write(isTrusted && present != null
+                    ? present.renewed(entry, local.host().ranges())
+                    : new TrustFile(new TrustEntry(entry, ""), mesh == null
+                            ? null
+                            : FileOrigin.of(local.host().key(), local.host().facts().name(), entry), null),
+                    present == null || present.origin() == null ? null : present);
+        }
+        return mesh instanceof LoggedMesh log ? log.log().founders() : null;
+    }
+}

@@ -1,0 +1,195 @@
+package io.meshd.trust;
+
+import io.meshd.identity.PublicKey;
+import io.meshd.trust.earlier.EarlierVersions;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The meshes that this host follows. One thread at a time.
+ *
+ * <p>The operator marks a peer as {@code introducer}. That peer names its log, once, and from then on the host follows
+ * all administrators of this log, also after the peer has left their ranks. So a stolen administrator cannot lead hosts
+ * to another log. Until a peer has a log, the adapter for earlier versions stands in.
+ */
+public final class Meshes {
+    private final PublicKey self;
+    private final TrustMemory memory;
+    private final EarlierVersions earlier;
+    /** What peers have said about their logs in this run; null for those that have none. */
+    private final Map<PublicKey, @Nullable Founders> claims = new HashMap<>();
+    private List<Mesh> followed = List.of();
+    private Set<LoggedMesh> exchanged = Set.of();
+
+    Meshes(PublicKey self, TrustMemory memory, EarlierVersions earlier) {
+        this.self = self;
+        this.memory = memory;
+        this.earlier = earlier;
+    }
+
+    void claimed(PublicKey peer, @Nullable Founders founders) {
+        claims.put(peer, founders);
+    }
+
+    /** The log that this host begins if it invites somebody while it is no administrator. */
+    LoggedMesh own() {
+        return memory.log(Founders.of(self));
+    }
+
+    /** Finds the meshes for these files. */
+    void follow(LocalTrust local) {
+        claims.keySet().removeIf(peer -> local.file(peer) == null);
+        Set<PublicKey> marked = new LinkedHashSet<>();
+        local.members().forEach((key, file) -> {
+            if (local.isIntroducer(key)) {
+                marked.add(key);
+                Founders named = file.founders();
+                if (named != null) {
+                    memory.anchors.add(new TrustMemory.Anchor(key, named));
+                }
+            }
+        });
+        for (TrustMemory.Anchor anchor : List.copyOf(memory.anchors)) {
+            PublicKey present = local.renewals().present(anchor.key());
+            if (!present.equals(anchor.key()) && (marked.contains(present) || present.equals(self))) {
+                memory.anchors.remove(anchor);
+                memory.anchors.add(new TrustMemory.Anchor(present, anchor.log()));
+            }
+        }
+        Set<PublicKey> anchors = earlier.follow(local, marked);
+        anchors.forEach(this::bind);
+
+        Set<LoggedMesh> logs = new LinkedHashSet<>();
+        Set<PublicKey> served = new HashSet<>();
+        memory.anchors.forEach(anchor -> memory.log(anchor.log()));
+        LoggedMesh own = own();
+        memory.logs().forEach(log -> log.refresh(local.untrusted()));
+        for (TrustMemory.Anchor anchor : memory.anchors) {
+            LoggedMesh log = memory.log(anchor.log());
+            if (log.isBegun(null)) {
+                served.add(anchor.key());
+            }
+            if (follows(anchor.key(), log, local) || log.roster().administrators().contains(self)) {
+                logs.add(log);
+            }
+        }
+        // A backup from before the mesh had several administrators begins a log that nobody else follows.
+        if (logs.stream().noneMatch(log -> !log.equals(own) && log.log().founders().keys().contains(self))) {
+            logs.add(own);
+        }
+        // What a log has replaced is outdated, also for a former key, and while this host does not follow that log.
+        Stream.concat(Stream.of(self), anchors.stream().filter(anchor -> local.file(anchor) == null
+                || logs.stream().anyMatch(log -> log.isBegun(null) && log.wasAdministrator(anchor))))
+                .filter(key -> memory.logs().stream().anyMatch(log -> log.isBegun(null) && log.wasAdministrator(key)))
+                .forEach(served::add);
+        exchanged = logs;
+        followed = Stream.<Mesh>concat(logs.stream().filter(log -> log.isBegun(null)),
+                anchors.stream().filter(anchor -> !served.contains(anchor)).map(earlier::mesh).distinct()
+                        .filter(mesh -> mesh.roster().administrators().stream().noneMatch(served::contains)
+                                || mesh.roster().administrators().isEmpty()))
+                .toList();
+    }
+
+    /** Notes the log of a peer that has none yet. In a mesh of an earlier version, any administrator can name it. */
+    private void bind(PublicKey anchor) {
+        if (memory.anchors.stream().anyMatch(one -> one.key().equals(anchor))
+                || (anchor.equals(self) && !own().log().authority().isUnchanged())) {
+            return;
+        }
+        Stream.concat(Stream.of(anchor), earlier.mesh(anchor).roster().administrators().stream()).map(claims::get)
+                .filter(Objects::nonNull).findFirst()
+                .ifPresent(log -> memory.anchors.add(new TrustMemory.Anchor(anchor, log)));
+    }
+
+    private boolean follows(PublicKey anchor, LoggedMesh log, LocalTrust local) {
+        Set<PublicKey> administrators = log.roster().administrators();
+        if (anchor.equals(self)) {
+            return true;
+        }
+        if (local.untrusted().containsAll(administrators)) {
+            return false;
+        }
+        if (local.file(anchor) != null && !local.isUntrusted(anchor)) {
+            // The operator may have written a new file for a former administrator, which says nothing about the mesh.
+            return local.isIntroducer(anchor) || log.replay().authority().hasEnded(anchor);
+        }
+        // Without a file, an administrator is untrusted here, has an error in its file, or another mesh has removed it.
+        // Or this log has removed it, and has appointed it again since.
+        return log.isBegun(null)
+                ? !administrators.contains(anchor) || local.isUntrusted(anchor) || memory.seen.containsKey(anchor)
+                        || log.replay().authority().hasEnded(anchor)
+                : !local.isUntrusted(anchor);
+    }
+
+    /**
+     * The log that this host should begin for a mesh of an earlier version; null if it must wait. The administrator with
+     * the smallest key begins it when all others have this version and have named no log.
+     */
+    @Nullable
+    LoggedMesh successor(Mesh mesh) {
+        List<PublicKey> keys = List.copyOf(mesh.roster().administrators());
+        if (mesh instanceof LoggedMesh || !keys.contains(self) || !keys.getFirst().equals(self)
+                || memory.anchors.stream().anyMatch(anchor -> anchor.key().equals(self))
+                || keys.stream().skip(1).anyMatch(key -> !claims.containsKey(key) || claims.get(key) != null)) {
+            return null;
+        }
+        return keys.size() == 1 ? own() : memory.log(new Founders(keys, mesh.recovery()));
+    }
+
+    public List<Mesh> all() {
+        return followed;
+    }
+
+    /** The logs that this host exchanges, including those that are still empty. */
+    Set<LoggedMesh> exchanged() {
+        return exchanged;
+    }
+
+    /** The meshes in which this host is an administrator. Its invitations go into the first. */
+    public List<Mesh> deciding() {
+        return followed.stream().filter(mesh -> mesh.roster().administrators().contains(self))
+                .sorted(Comparator.comparingInt((Mesh mesh) -> -mesh.roster().administrators().size())
+                        .thenComparing(mesh -> mesh.equals(own())))
+                .toList();
+    }
+
+    /** A mesh of other administrators into which this host was invited, or null. */
+    @Nullable
+    Mesh joined() {
+        return followed.stream().filter(mesh -> {
+            Roster.Host host = mesh.roster().host(self);
+            return !mesh.roster().administrators().contains(self) && host != null && !host.forInvited();
+        }).findFirst().orElse(null);
+    }
+
+    /** The mesh that the operator means by "the mesh". A member that has invited a guest is still a member. */
+    public @Nullable Mesh home() {
+        Mesh first = deciding().stream().findFirst().orElse(null);
+        boolean isAlone = first == null || (first.equals(own()) && first.roster().administrators().size() == 1);
+        Mesh joined = isAlone ? joined() : null;
+        return joined != null ? joined : first != null ? first : followed.stream().findFirst().orElse(null);
+    }
+
+    /** Whether any mesh has this key in this state. */
+    public boolean is(PublicKey key, Roster.State state) {
+        return followed.stream().anyMatch(mesh -> mesh.roster().is(key, state));
+    }
+
+    public boolean isAdministrator(PublicKey key) {
+        return followed.stream().anyMatch(mesh -> mesh.roster().administrators().contains(key));
+    }
+
+    /** The host with this key in the {@link #home} mesh, else in any other; or null. */
+    public Roster.@Nullable Host host(PublicKey key) {
+        return Stream.concat(Stream.ofNullable(home()), followed.stream()).map(mesh -> mesh.roster().host(key))
+                .filter(Objects::nonNull).findFirst().orElse(null);
+    }
+}

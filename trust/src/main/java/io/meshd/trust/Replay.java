@@ -1,0 +1,369 @@
+package io.meshd.trust;
+
+import io.meshd.identity.NodeName;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.protocol.KeyRenewal;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the {@link Roster} of a log. It depends on the set of decisions alone, not on their order of arrival or on a
+ * clock.
+ *
+ * <p>A host is in if one of its admissions knew all its removals. For name, grants and expiry, the last decision in
+ * {@link LogEntry#ORDER} counts.
+ */
+public final class Replay {
+    /** Limits the search for an admission that knew all removals. Each administrator may have made one at once. */
+    private static final int ADMISSIONS_TRIED_MAX = Authority.ADMINISTRATORS_MAX;
+    /** How many characters of the peer_id distinguish two hosts that got the same name. */
+    private static final int SUFFIX_CHARACTERS = 6;
+
+    /** What became of a decision. */
+    public enum Effect {
+        COUNTS,
+        /** It admits a host that is on hold. */
+        ON_HOLD,
+        /** It lost against a concurrent decision. */
+        OVERRULED,
+        /** Its author had no right to make it, or was stolen. */
+        VOID,
+        /** It is a vote that has had no effect. */
+        NOT_SECONDED
+    }
+
+    /** The decisions about one host, in order. */
+    private static final class History {
+        final Set<PublicKey> keys = new LinkedHashSet<>();
+        final List<LogEntry> entries = new ArrayList<>();
+    }
+
+    private record Found(Roster.Host host, LogEntry named, LogEntry granted) {}
+
+    private final Authority authority;
+    private final List<LogEntry> entries;
+    private final Map<PublicKey, Integer> distrusted;
+    private final Map<PublicKey, History> histories = new HashMap<>();
+    private final Map<PublicKey, LogEntry> invitations = new HashMap<>();
+    private final Set<PublicKey> cancelled = new HashSet<>();
+    private final Map<PublicKey, LogEntry> uses = new HashMap<>();
+    private final Set<LogEntry> overruled = new HashSet<>();
+    private final Authority.Standing[] standings;
+    private final boolean isPartial;
+    private final Roster roster;
+
+    /**
+     * Computes the roster.
+     *
+     * @param distrusted administrators that the operator has untrusted, with the size of the log at that time. Their
+     *                   later decisions do not count on this host
+     */
+    public Replay(SignedLog log, Map<PublicKey, Integer> distrusted) {
+        synchronized (log) {
+            this.authority = log.authority();
+            this.entries = log.entries();
+            this.isPartial = log.isPartial();
+        }
+        this.distrusted = Map.copyOf(distrusted);
+        this.standings = entries.stream().map(this::judge).toArray(Authority.Standing[]::new);
+        List<LogEntry> ordered = entries.stream().sorted(LogEntry.ORDER).toList();
+        ordered.forEach(this::link);
+        List<History> all = new ArrayList<>();
+        for (LogEntry entry : ordered) {
+            PublicKey key = subject(entry);
+            if (key != null && (entry.change() instanceof Change.OfHost || authority.hasWon(entry))) {
+                History history = history(key);
+                if (history.entries.isEmpty()) {
+                    all.add(history);
+                }
+                history.entries.add(entry);
+            }
+        }
+        this.roster = new Roster(authority.administrators(),
+                distinct(all.stream().map(this::host).filter(Objects::nonNull).toList()),
+                !isPartial && entries.stream().anyMatch(entry -> entry.change() instanceof Change.Begin));
+    }
+
+    private Authority.Standing judge(LogEntry entry) {
+        return entry.index() >= distrusted.getOrDefault(entry.author(), Integer.MAX_VALUE)
+                ? Authority.Standing.VOID
+                : authority.standing(entry);
+    }
+
+    /** The host that a decision changes, or null. */
+    private static @Nullable PublicKey subject(LogEntry entry) {
+        return switch (entry.change()) {
+            case Change.OfHost change -> change.host();
+            case Change.Vote vote when vote.proposal().isTheft() -> vote.proposal().end();
+            default -> null;
+        };
+    }
+
+    private History history(PublicKey key) {
+        History history = histories.computeIfAbsent(key, _ -> new History());
+        history.keys.add(key);
+        return history;
+    }
+
+    /** Notes which keys are one host, and what became of invitations. */
+    private void link(LogEntry entry) {
+        switch (entry.change()) {
+            // Both keys have signed it, so it does not matter who passed it on.
+            case Change.Renew(KeyRenewal statement) when !authority.administrators().contains(statement.former())
+                    && !histories.containsKey(statement.next()) -> {
+                History history = history(statement.former());
+                history.keys.add(statement.next());
+                histories.put(statement.next(), history);
+            }
+            case Change.Invite(PublicKey guest) -> invitations.putIfAbsent(guest, entry);
+            case Change.Cancel(PublicKey guest) when standing(entry) != Authority.Standing.VOID -> cancelled.add(guest);
+            case Change.Admit(var _, var _, var _, PublicKey guest) when guest != null ->
+                uses.putIfAbsent(guest, entry);
+            default -> {}
+        }
+    }
+
+    private Authority.Standing standing(LogEntry entry) {
+        return standings[entry.index()];
+    }
+
+    /** The same, but an admission is void if the same inviter, restored from a backup, has cancelled its invitation. */
+    private Authority.Standing ofAdmission(LogEntry entry) {
+        return entry.change() instanceof Change.Admit admit && cancelled.contains(admit.invitation())
+                && entries.stream().anyMatch(other -> other.change() instanceof Change.Cancel(PublicKey guest)
+                        && guest.equals(admit.invitation()) && other.author().equals(entry.author()))
+                                ? Authority.Standing.VOID
+                                : standing(entry);
+    }
+
+    private boolean isRemoval(LogEntry entry) {
+        return entry.change() instanceof Change.Vote
+                || (entry.change() instanceof Change.Remove && standing(entry) != Authority.Standing.VOID);
+    }
+
+    private @Nullable Found host(History history) {
+        PublicKey administrator = history.keys.stream().filter(authority.administrators()::contains).findFirst()
+                .orElse(null);
+        // An appointment admits a host without an expiry, also beyond the end of its office.
+        Predicate<LogEntry> appointed = authority.afterAppointment(history.keys);
+        Predicate<LogEntry> counts = appointed == null ? _ -> true : appointed;
+        List<LogEntry> removals = history.entries.stream().filter(this::isRemoval).filter(counts).toList();
+        List<LogEntry> admissions = history.entries.reversed().stream()
+                .filter(entry -> entry.change() instanceof Change.Admit)
+                .sorted(Comparator.comparing(this::ofAdmission)).limit(ADMISSIONS_TRIED_MAX).toList();
+        if (admissions.isEmpty()) {
+            return removals.isEmpty() || administrator != null ? null : removedStranger(history, removals.getLast());
+        }
+        List<LogEntry> valid = admissions.stream()
+                .filter(entry -> ofAdmission(entry) != Authority.Standing.VOID && knowsAll(entry, removals)).toList();
+        LogEntry admission = valid.isEmpty() ? admissions.getFirst() : valid.getFirst();
+        Roster.State state = administrator != null || (appointed != null && removals.isEmpty())
+                ? Roster.State.IN
+                : valid.isEmpty()
+                        ? Roster.State.REMOVED
+                        : standing(admission) == Authority.Standing.COUNTS ? Roster.State.IN : Roster.State.ON_HOLD;
+        if (state == Roster.State.REMOVED && !removals.isEmpty()) {
+            history.entries.stream().filter(entry -> !isRemoval(entry) && isConcurrent(entry, removals.getLast()))
+                    .forEach(overruled::add);
+        }
+
+        // One administrator can neither rename another nor let it expire.
+        Predicate<LogEntry> mayName = entry -> administrator == null || history.keys.contains(entry.author())
+                || authority.appointment(administrator).stream().anyMatch(vote -> vote.knows(entry));
+        LogEntry named = last(history, Change.Rename.class, mayName, admission);
+        LogEntry granted = last(history, Change.Grant.class, _ -> true, admission);
+        LogEntry dated = last(history, Change.Expire.class, _ -> true, admission);
+        Facts facts = facts(history, named, granted, administrator == null && counts.test(dated) ? dated : null,
+                admission);
+        boolean forInvited = administrator == null && appointed == null
+                && valid.stream().allMatch(entry -> ((Change.Admit) entry.change()).forInvited());
+        PublicKey by = (state == Roster.State.REMOVED && !removals.isEmpty() ? removals.getLast() : admission).author();
+        return new Found(new Roster.Host(facts, administrator == null ? key(history, admission) : administrator,
+                history.keys, state, forInvited && !valid.isEmpty(), by, List.of()), named, granted);
+    }
+
+    /** A host that was removed before there was a log, which has nothing but its key. */
+    private static Found removedStranger(History history, LogEntry removal) {
+        PublicKey key = history.keys.iterator().next();
+        Facts facts = new Facts(key, TrustText.shortName(key), List.of(), false, null);
+        return new Found(new Roster.Host(facts, key, history.keys, Roster.State.REMOVED, false, removal.author(),
+                List.of()), removal, removal);
+    }
+
+    private static boolean knowsAll(LogEntry entry, List<LogEntry> others) {
+        if (others.isEmpty() || !entry.knows(others.getLast())) {
+            return others.isEmpty();
+        }
+        BitSet known = LogEntry.closure(List.of(entry), others.stream().mapToInt(LogEntry::index).min().orElse(0));
+        return others.stream().allMatch(other -> known.get(other.index()));
+    }
+
+    private static boolean isConcurrent(LogEntry one, LogEntry other) {
+        return one.index() != other.index() && !one.knows(other) && !other.knows(one);
+    }
+
+    /** The decision that sets a fact: one of this kind, or an admission. */
+    private LogEntry last(History history, Class<? extends Change> kind, Predicate<LogEntry> may, LogEntry otherwise) {
+        List<LogEntry> setting = history.entries.stream()
+                .filter(entry -> (kind.isInstance(entry.change()) || entry.change() instanceof Change.Admit)
+                        && ofAdmission(entry).compareTo(Authority.Standing.LATE) < 0 && may.test(entry))
+                .sorted(Comparator
+                        .comparing(entry -> !(entry.change() instanceof Change.Admit one && one.isImported())))
+                .toList();
+        if (setting.size() > 1 && kind.isInstance(setting.get(setting.size() - 2).change())
+                && isConcurrent(setting.get(setting.size() - 2), setting.getLast())) {
+            overruled.add(setting.get(setting.size() - 2));
+        }
+        return setting.isEmpty() ? otherwise : setting.getLast();
+    }
+
+    private static Facts facts(History history, LogEntry named, LogEntry granted, @Nullable LogEntry dated,
+            LogEntry admission) {
+        String name = named.change() instanceof Change.Rename rename ? rename.name() : admitted(named).name();
+        Instant expires = dated == null
+                ? null
+                : dated.change() instanceof Change.Expire expire ? expire.at() : admitted(dated).expires();
+        if (granted.change() instanceof Change.Grant grant) {
+            // A grant for a later key names the addresses itself.
+            PublicKey key = history.keys.contains(grant.host()) ? grant.host() : admitted(admission).key();
+            return new Facts(key, name, grant.prefixes(), grant.relay(), expires);
+        }
+        Facts facts = admitted(granted);
+        return new Facts(facts.key(), name, facts.prefixes(), facts.relay(), expires);
+    }
+
+    private static Facts admitted(LogEntry admission) {
+        return ((Change.Admit) admission.change()).facts();
+    }
+
+    /** The present key. An admission that knew a renewal and names the former key brings that key back. */
+    private static PublicKey key(History history, LogEntry admission) {
+        PublicKey key = admitted(admission).key();
+        for (LogEntry entry : history.entries) {
+            if (entry.change() instanceof Change.Renew(KeyRenewal statement) && statement.former().equals(key)
+                    && history.keys.contains(statement.next()) && !admission.knows(entry)) {
+                key = statement.next();
+            }
+        }
+        return key;
+    }
+
+    /** Of two hosts that got the same name or prefix from different administrators, the earlier one keeps it. */
+    private List<Roster.Host> distinct(List<Found> found) {
+        List<Found> present = found.stream().filter(one -> one.host.state() != Roster.State.REMOVED).toList();
+        Set<String> names = new HashSet<>();
+        Set<PublicKey> second = new HashSet<>();
+        present.stream()
+                .sorted(Comparator.comparing((Found one) -> !authority.administrators().contains(one.host.key()))
+                        .thenComparing(Found::named, LogEntry.ORDER))
+                .filter(one -> !names.add(one.host.name()))
+                .forEach(one -> second.add(one.host.key()));
+        NavigableSet<Prefix> taken = new TreeSet<>();
+        Map<PublicKey, List<Prefix>> disputed = new HashMap<>();
+        present.stream().filter(one -> !one.host.admitted().prefixes().isEmpty())
+                .sorted(Comparator.comparing(Found::granted, LogEntry.ORDER)).forEach(one -> {
+                    Map<Boolean, List<Prefix>> isTaken = one.host.admitted().prefixes().stream()
+                            .filter(prefix -> !prefix.isDefaultRoute())
+                            .collect(Collectors.partitioningBy(prefix -> Stream
+                                    .of(taken.floor(prefix), taken.ceiling(prefix))
+                                    .anyMatch(other -> other != null && other.overlaps(prefix))));
+                    disputed.put(one.host.key(), isTaken.getOrDefault(true, List.of()));
+                    taken.addAll(isTaken.getOrDefault(false, List.of()));
+                });
+        return found.stream().map(Found::host).map(host -> new Roster.Host(
+                second.contains(host.key()) ? host.admitted().named(keyed(host)) : host.admitted(), host.key(),
+                host.keys(), host.state(), host.forInvited(), host.by(), disputed.getOrDefault(host.key(), List.of())))
+                .toList();
+    }
+
+    private static String keyed(Roster.Host host) {
+        String name = host.name();
+        return name.substring(0, Math.min(name.length(), NodeName.LENGTH_MAX - SUFFIX_CHARACTERS - 1)) + "-"
+                + host.admitted().key().peerId().substring(0, SUFFIX_CHARACTERS);
+    }
+
+    public Roster roster() {
+        return roster;
+    }
+
+    public Authority authority() {
+        return authority;
+    }
+
+    /** The decisions in the order in which this host got them. */
+    public List<LogEntry> entries() {
+        return entries;
+    }
+
+    /** Whether this is the replay of a log as it is now. */
+    boolean isOf(SignedLog log, Map<PublicKey, Integer> distrustedNow) {
+        return entries.size() == log.size() && isPartial == log.isPartial() && distrusted.equals(distrustedNow);
+    }
+
+    /** All decisions about the host with this key, in order. */
+    public List<LogEntry> about(PublicKey key) {
+        History history = histories.get(key);
+        return history == null ? List.of() : history.entries;
+    }
+
+    public Effect effect(LogEntry entry) {
+        if (entry.change() instanceof Change.Vote) {
+            return authority.hasWon(entry)
+                    ? Effect.COUNTS
+                    : authority.isDefeated(entry) ? Effect.OVERRULED : Effect.NOT_SECONDED;
+        }
+        Authority.Standing standing = ofAdmission(entry);
+        if (standing == Authority.Standing.VOID) {
+            return Effect.VOID;
+        }
+        return switch (entry.change()) {
+            case Change.Remove(PublicKey host) -> {
+                Predicate<LogEntry> appointed = authority.afterAppointment(Set.of(host));
+                yield appointed != null && !appointed.test(entry)
+                        && authority.appointment(host).stream().noneMatch(vote -> vote.knows(entry))
+                                ? Effect.OVERRULED
+                                : Effect.COUNTS;
+            }
+            case Change.Admit admit when roster.is(admit.host(), Roster.State.ON_HOLD) -> Effect.ON_HOLD;
+            case Change.Rename _,Change.Grant _,Change.Expire _ when standing == Authority.Standing.LATE -> Effect.VOID;
+            default -> overruled.contains(entry) ? Effect.OVERRULED : Effect.COUNTS;
+        };
+    }
+
+    boolean hasInvitation(PublicKey guest) {
+        return invitations.containsKey(guest);
+    }
+
+    public boolean isCancelled(PublicKey guest) {
+        return cancelled.contains(guest);
+    }
+
+    /** The admission of the first host that used this invitation, or null. */
+    public @Nullable LogEntry use(PublicKey guest) {
+        return uses.get(guest);
+    }
+
+    /** Whether this host is out by a decision that the author of an invitation did not know. */
+    boolean isEndedAfter(PublicKey guest, PublicKey key, Instant now) {
+        Roster.Host host = roster.host(key);
+        LogEntry invitation = invitations.get(guest);
+        return host != null && (!host.isIn() || host.admitted().isExpired(now) || !host.key().equals(key))
+                && (invitation == null || !knowsAll(invitation, about(key)));
+    }
+}

@@ -1,0 +1,59 @@
+package io.meshd.trust;
+
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.OverlayAddresses;
+import io.meshd.identity.TrustEntry;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A trust entry with what the comments of its file say.
+ *
+ * @param origin   how the daemon made the file; null for the operator's own entry
+ * @param founders the log that this host was told to follow when the peer invited it, or null
+ */
+public record TrustFile(TrustEntry entry, @Nullable FileOrigin origin, @Nullable Founders founders) {
+    private static final String LOG = "# log: ";
+
+    /** Reads the comments of a file with this text and entry. */
+    public static TrustFile of(TrustEntry entry, String text) {
+        if (!(entry.key() instanceof AuthorizedKey.Member member) || text.indexOf('#') < 0) {
+            return new TrustFile(entry, null, null);
+        }
+        String log = FileOrigin.value(text, LOG);
+        return new TrustFile(entry, FileOrigin.read(text, member),
+                log == null ? null : Founders.decode(TrustText.decode(log)));
+    }
+
+    /** The text of the file. */
+    public String text() {
+        return (origin == null ? "" : origin.comments())
+                + (founders == null ? "" : LOG + TrustText.encode(founders.encode()) + "\n") + entry.key().text();
+    }
+
+    /** The comments that the operator has added to a file with this text. */
+    public static String notes(String text) {
+        return text.lines().map(String::strip)
+                .filter(line -> line.startsWith("#") && !line.startsWith(LOG) && !FileOrigin.isComment(line))
+                .map(line -> line + "\n").collect(Collectors.joining());
+    }
+
+    /** The same file with another entry. */
+    public TrustFile with(AuthorizedKey other) {
+        return new TrustFile(new TrustEntry(other, entry.source()), origin, founders);
+    }
+
+    /** The same for an entry that may have the host's new key. Comments about the former one would not count. */
+    public TrustFile renewed(AuthorizedKey.Member other, OverlayAddresses ranges) {
+        return new TrustFile(new TrustEntry(other, entry.source()), origin == null
+                ? null
+                : new FileOrigin(origin.by(), origin.byName(), origin.decided().renewed(other.key(), ranges),
+                        origin.leftOut()),
+                founders);
+    }
+
+    /** Null for a WireGuard device. */
+    public AuthorizedKey.@Nullable Member member() {
+        return entry.key() instanceof AuthorizedKey.Member member ? member : null;
+    }
+}

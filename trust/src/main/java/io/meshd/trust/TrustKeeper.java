@@ -1,0 +1,313 @@
+package io.meshd.trust;
+
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Identity;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.protocol.KeyRenewal;
+import io.meshd.trust.earlier.EarlierVersions;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the trust of one host: signs the operator's edits, and makes the daemon's trust files follow the decisions. The
+ * host trusts what its files say afterwards. One thread at a time.
+ */
+public final class TrustKeeper {
+    /** Two hosts that swap names or prefixes need a round each. */
+    private static final int ROUNDS_MAX = 3;
+
+    /**
+     * What the node and the operator must know.
+     *
+     * @param held      the hosts on hold, which get sessions and no prefixes
+     * @param devices   the prefixes that administrators name for themselves, among them those of their devices
+     * @param newName   the name that the administrators have just given this host, or null; see {@link #renamed}
+     * @param news      what has changed, for the log
+     * @param isWaiting whether {@link #settle} has more to do soon, although nothing changes
+     */
+    public record State(List<LogExchange.Shared> logs, List<Facts> held, Map<PublicKey, List<Prefix>> devices,
+            @Nullable String newName, List<String> warnings, List<String> news, boolean isWaiting,
+            EarlierVersions.Offer earlier) {
+        public State {
+            logs = List.copyOf(logs);
+            held = List.copyOf(held);
+            devices = Map.copyOf(devices);
+            warnings = List.copyOf(warnings);
+            news = List.copyOf(news);
+        }
+    }
+
+    final Identity identity;
+    final TrustDisk disk;
+    final TrustMemory memory;
+    final EarlierVersions earlier;
+    final Meshes meshes;
+    final Edits edits;
+    private final List<String> news = new ArrayList<>();
+    private @Nullable String unsaved;
+
+    /** Reads what earlier runs have left. */
+    public TrustKeeper(Identity identity, TrustDisk disk) throws IOException {
+        String text = disk.memory();
+        this.identity = identity;
+        this.disk = disk;
+        this.memory = new TrustMemory(identity, text);
+        this.earlier = new EarlierVersions(identity, disk, text);
+        this.meshes = new Meshes(identity.publicKey(), memory, earlier);
+        this.edits = new Edits(memory, meshes);
+    }
+
+    /** Notes in which log a peer says that it decides; null if in none. */
+    public void claimed(PublicKey peer, @Nullable Founders founders) {
+        meshes.claimed(peer, founders);
+    }
+
+    public EarlierVersions earlier() {
+        return earlier;
+    }
+
+    /** The meshes as of the last {@link #settle} or {@link #look}. */
+    public Meshes meshes() {
+        return meshes;
+    }
+
+    /** Reads the files, and signs what the operator has changed. A command begins with this. */
+    public LocalTrust look(ThisHost host, Instant now) throws IOException {
+        LocalTrust local = new LocalTrust(disk, host, now);
+        if (memory.isNew) {
+            // What was deleted while no daemon ran must not come back.
+            Objects.requireNonNullElse(disk.earlierTrusted(), host.invited()).stream()
+                    .filter(key -> local.file(key) == null).forEach(key -> memory.seen.put(key,
+                            new Facts(key, TrustText.shortName(key), List.of(), false, null)));
+            earlier.administers(!host.invited().isEmpty() && local.members().values().stream().noneMatch(
+                    file -> file.origin() != null && !Objects.requireNonNull(file.origin()).byName().isEmpty()));
+        }
+        edits.look(local);
+        memory.isNew = false;
+        meshes.follow(local);
+        try {
+            Founding.succeed(this, local);
+            saveEdits(now);
+            edits.sign(local);
+            passOnRenewals(local);
+        } catch (DecisionRefused e) {
+            news.add(String.valueOf(e.getMessage()));
+        }
+        return local;
+    }
+
+    /** The memory comes first: a key that is listed as untrusted and not as gone counts as removed by a command. */
+    private void saveEdits(Instant now) {
+        unsaved = null;
+        if (!edits.ended.isEmpty() || !edits.again.isEmpty()) {
+            if (!edits.ended.isEmpty()) {
+                save();
+            }
+            try {
+                disk.untrust(edits.again, edits.ended, now);
+                edits.again.clear();
+                edits.ended.clear();
+            } catch (IOException e) {
+                unsaved = "revoked keys are known only until this daemon ends, because they cannot be saved: "
+                        + e.getMessage();
+            }
+        }
+    }
+
+    /** Writes the memory. If that fails, decisions count nevertheless, and the next {@link #settle} tries again. */
+    void save() {
+        try {
+            memory.save(disk, earlier.text());
+        } catch (IOException e) {
+            unsaved = Objects.requireNonNullElse(unsaved, "cannot save the decisions, trying again: " + e.getMessage());
+        }
+    }
+
+    /** Enters new keys, which members tell each other, into the log, where hosts that join later find them. */
+    private void passOnRenewals(LocalTrust local) throws DecisionRefused {
+        for (Mesh mesh : meshes.deciding()) {
+            for (KeyRenewal statement : local.renewals().renewals().values()) {
+                Roster.Host host = mesh.roster().host(statement.former());
+                if (host != null && host.state() != Roster.State.REMOVED && host.key().equals(statement.former())
+                        && !host.keys().contains(statement.next()) && mesh.roster().host(statement.next()) == null
+                        && !mesh.roster().administrators().contains(statement.former())) {
+                    mesh.decide(new Change.Renew(statement), local.now());
+                }
+            }
+        }
+    }
+
+    /** Makes the new keys that this host knows agree with the logs. Returns whether they have changed. */
+    private boolean followRenewals(LocalTrust local) throws IOException {
+        KeySuccession known = local.renewals();
+        for (KeyRenewal statement : local.renewals().renewals().values()) {
+            Roster.Host host = meshes.host(statement.former());
+            PublicKey present = local.renewals().present(statement.former());
+            // The former key is admitted again, or must not lead to the new one if it ever is.
+            boolean isEnded = local.isUntrusted(present) && !Instant.MAX.equals(memory.gone.get(present));
+            if (isEnded || (host != null && !present.equals(identity.publicKey())
+                    && (host.isIn()
+                            ? host.key().equals(statement.former()) && host.keys().contains(statement.next())
+                            : host.state() == Roster.State.REMOVED && meshes.home() instanceof LoggedMesh
+                                    && !meshes.is(present, Roster.State.IN) && local.file(present) == null))) {
+                known = known.refusing(List.of(statement.former()));
+            }
+        }
+        for (LoggedMesh mesh : meshes.exchanged()) {
+            for (Roster.Host host : mesh.roster().hosts()) {
+                for (LogEntry entry : host.isIn() && host.keys().size() > 1
+                        ? mesh.replay().about(host.key())
+                        : List.<LogEntry>of()) {
+                    if (entry.change() instanceof Change.Renew(KeyRenewal statement) && known.accepts(statement)
+                            && !statement.former().equals(host.key()) && local.file(statement.former()) != null
+                            && !local.isUntrusted(statement.next())) {
+                        known = known.with(statement, mesh.wasAdministrator(statement.next()));
+                    }
+                }
+            }
+        }
+        boolean hasChanged = !known.equals(local.renewals());
+        if (hasChanged) {
+            disk.renewals(known);
+        }
+        return hasChanged;
+    }
+
+    /**
+     * Brings decisions and files into agreement. Must be called whenever one of them or {@code host} has changed.
+     *
+     * @throws IOException if the files cannot be read; nothing has changed then
+     */
+    public State settle(ThisHost host, Instant now) throws IOException {
+        LocalTrust local = look(host, now);
+        String problem = null;
+        FileOutput output;
+        for (int round = 1;; round++) {
+            output = new FileOutput(disk, memory, meshes, local, news::add);
+            boolean hasChanged = false;
+            try {
+                hasChanged = delete(output) || followRenewals(local) || write(output);
+            } catch (IOException e) {
+                problem = "cannot apply the decisions of administrators, trying again: " + e.getMessage();
+            }
+            if (!hasChanged || round == 2 * ROUNDS_MAX) {
+                break;
+            }
+            local = look(host, now);
+        }
+        forgetOwnRemovals(local);
+        boolean hasEndedVotes = forgetOwnVotes(local);
+        EarlierVersions.Offer offer = earlier.offer(meshes, local);
+        String newName = newName(host);
+        save();
+        List<String> warnings = new ArrayList<>(output.refusals());
+        warnings.addAll(new TrustWarnings(meshes, local, memory).all());
+        Stream.of(problem, unsaved).filter(Objects::nonNull).forEach(warnings::add);
+        State state = new State(shared(), output.held(), devices(), newName, warnings, news,
+                problem != null || unsaved != null || hasEndedVotes || edits.isWaiting(), offer);
+        news.clear();
+        return state;
+    }
+
+    private boolean delete(FileOutput output) {
+        Map<TrustFile, String> outdated = output.outdated();
+        if (!outdated.isEmpty()) {
+            output.forget(outdated.keySet());
+            save();
+            outdated.forEach((file, why) -> {
+                disk.delete(file);
+                news.add(file.entry().key().name() + " is no longer trusted: " + why);
+            });
+        }
+        return !outdated.isEmpty();
+    }
+
+    private boolean write(FileOutput output) throws IOException {
+        // A file must not outlive the decision for it.
+        save();
+        return output.write();
+    }
+
+    /** An administrator's removal is in the log, where another one can admit the host again, also for this host. */
+    private void forgetOwnRemovals(LocalTrust local) {
+        if (meshes.home() instanceof LoggedMesh home && meshes.deciding().contains(home)) {
+            local.untrusted().stream().filter(key -> home.roster().is(key, Roster.State.REMOVED)
+                    && Objects.requireNonNull(home.roster().host(key)).by().equals(identity.publicKey())
+                    && local.file(key) == null && !meshes.is(key, Roster.State.IN)).forEach(edits::trust);
+            saveForgotten(local.now());
+        }
+    }
+
+    /** The same for a vote against a thief that another administrator has seconded. Returns whether there was one. */
+    private boolean forgetOwnVotes(LocalTrust local) {
+        List<PublicKey> keys = meshes.exchanged().stream().flatMap(LoggedMesh::votedOut).toList();
+        if (!keys.isEmpty()) {
+            keys.forEach(edits::trust);
+            saveForgotten(local.now());
+        }
+        return !keys.isEmpty();
+    }
+
+    private void saveForgotten(Instant now) {
+        if (!edits.again.isEmpty()) {
+            save();
+            if (unsaved == null) {
+                saveEdits(now);
+            }
+        }
+    }
+
+    private List<LogExchange.Shared> shared() {
+        Mesh first = meshes.deciding().stream().findFirst().orElse(null);
+        return meshes.exchanged().stream().map(mesh -> new LogExchange.Shared(mesh.log(),
+                mesh.roster().hosts().stream().filter(host -> host.state() != Roster.State.REMOVED)
+                        .map(Roster.Host::key).collect(Collectors.toSet()),
+                mesh.equals(first))).toList();
+    }
+
+    private Map<PublicKey, List<Prefix>> devices() {
+        Map<PublicKey, List<Prefix>> named = new HashMap<>();
+        for (Mesh mesh : meshes.all()) {
+            mesh.roster().administrators().stream().map(mesh.roster()::host).filter(Objects::nonNull)
+                    .forEach(host -> named.put(host.key(), host.admitted().prefixes()));
+        }
+        return named;
+    }
+
+    /** At first, administrators may use another name than the host itself, which is no reason to change anything. */
+    private @Nullable String newName(ThisHost host) {
+        Mesh home = meshes.home();
+        Roster.Host own = home == null ? null : home.roster().host(host.key());
+        if (own == null || !own.isIn() || own.name().equals(memory.called)) {
+            return null;
+        }
+        if (host.facts().name().equals(memory.called) && !meshes.isAdministrator(host.key())) {
+            return own.name();
+        }
+        renamed(own.name());
+        return null;
+    }
+
+    /** Must be called when this host has taken the {@link State#newName}. */
+    public void renamed(String name) {
+        memory.called = name;
+    }
+
+    /** This host's name for a key: that of its file, else that in a mesh, also if the host was removed. */
+    public static String name(PublicKey key, LocalTrust local, Meshes meshes) {
+        AuthorizedKey.Member entry = local.entry(key);
+        Roster.Host host = entry == null ? meshes.host(key) : null;
+        return key.equals(local.host().key())
+                ? local.host().facts().name()
+                : entry != null ? entry.name() : host != null ? host.name() : TrustText.shortName(key);
+    }
+}

@@ -1,0 +1,133 @@
+package io.meshd.trust;
+
+import io.meshd.identity.PublicKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** Finds where this host differs from its mesh, or hosts from each other. Each warning ends with its cause. */
+final class TrustWarnings {
+    /** How long the author of a decision that lost is told so. */
+    private static final Duration LATELY = Duration.ofDays(7);
+    private static final int EACH_MAX = 4;
+
+    private final Meshes meshes;
+    private final LocalTrust local;
+    private final TrustMemory memory;
+    private final PublicKey self;
+    private final List<String> warnings = new ArrayList<>();
+
+    TrustWarnings(Meshes meshes, LocalTrust local, TrustMemory memory) {
+        this.meshes = meshes;
+        this.local = local;
+        this.memory = memory;
+        this.self = local.host().key();
+    }
+
+    List<String> all() {
+        stillTrusted();
+        List<PublicKey> gone = memory.gone.entrySet().stream()
+                .filter(one -> one.getValue().equals(Instant.MAX) && !meshes.deciding().isEmpty()
+                        && meshes.is(one.getKey(), Roster.State.IN))
+                .map(Map.Entry::getKey).toList();
+        add(gone, "the trust files of %s are gone, so this host does not trust them, but the others do. Put the files "
+                + "back or run `meshd trust NAME`; to remove a host for all, run `meshd untrust NAME`");
+        for (Mesh mesh : meshes.all()) {
+            administrators(mesh);
+            if (mesh instanceof LoggedMesh logged) {
+                decisions(logged.replay());
+            }
+        }
+        return warnings;
+    }
+
+    private String name(PublicKey key) {
+        return TrustKeeper.name(key, local, meshes);
+    }
+
+    private void add(Collection<PublicKey> hosts, String text) {
+        if (!hosts.isEmpty()) {
+            warnings.add(text.formatted(TrustText.names(hosts.stream().map(this::name).toList())));
+        }
+    }
+
+    private void stillTrusted() {
+        Mesh home = meshes.home();
+        local.members().values().stream().filter(file -> !file.entry().isExpired(local.now())).flatMap(file -> {
+            PublicKey key = Objects.requireNonNull(file.member()).key();
+            Roster.Host host = Stream.concat(Stream.of(key), local.renewals().renewals().keySet().stream()
+                    .filter(former -> local.renewals().present(former).equals(key))).map(meshes::host)
+                    .filter(Objects::nonNull).findFirst().orElse(null);
+            boolean isExpired = host != null && file.origin() == null && host.admitted().isExpired(local.now());
+            if (host == null || (host.isIn() && !isExpired)) {
+                return Stream.empty();
+            }
+            String name = name(key);
+            return Stream.of(name + (isExpired
+                    ? " has expired in the mesh"
+                    : host.state() == Roster.State.ON_HOLD ? " is on hold in the mesh" : " was removed from the mesh")
+                    + ", but this host still trusts it by " + file.entry().source() + ": run `meshd untrust " + name
+                    + "`"
+                    + (meshes.deciding().contains(home) && !isExpired
+                            ? ", or `meshd trust " + name + "` to admit it for all"
+                            : ""));
+        }).limit(EACH_MAX).forEach(warnings::add);
+    }
+
+    private void administrators(Mesh mesh) {
+        Roster roster = mesh.roster();
+        boolean decides = roster.administrators().contains(self);
+        add(roster.hosts().stream().filter(host -> host.state() == Roster.State.ON_HOLD).map(Roster.Host::key).toList(),
+                "on hold, because a former administrator admitted them and a thief may have: %s. "
+                        + (decides
+                                ? "Run `meshd admin confirm NAME…` for your own hosts, "
+                                        + "and `meshd untrust NAME…` for the others"
+                                : "Run `meshd status` on an administrator"));
+        add(roster.administrators().stream().filter(key -> local.isUntrusted(key) && !memory.gone.containsKey(key))
+                .toList(), "this host does not trust %s, but the others follow it as administrator: see `meshd admin`");
+        List<PublicKey> earlier = roster.hosts().stream().filter(Roster.Host::isIn).map(Roster.Host::key)
+                .filter(local.host()::isEarlier).toList();
+        if (mesh instanceof LoggedMesh) {
+            add(decides ? earlier : List.of(), "an earlier version of meshd runs on %s. It follows removals and expiry "
+                    + "only while an administrator runs, and may obey a stolen one: upgrade it");
+        } else {
+            add(roster.administrators().stream().filter(local.host()::isEarlier).toList(),
+                    "an earlier version of meshd runs on the administrator %s. Until all administrators are upgraded, "
+                            + "a restore or a wrong clock can undo a removal, and expiry stays local");
+            add(decides ? earlier.stream().filter(key -> !roster.administrators().contains(key)).toList() : List.of(),
+                    "an earlier version of meshd runs on %s: upgrade it");
+        }
+    }
+
+    private void decisions(Replay replay) {
+        boolean lacksKind = false;
+        List<String> lost = new ArrayList<>();
+        for (LogEntry entry : replay.entries()) {
+            lacksKind |= entry.change() instanceof Change.Unknown unknown && unknown.isCritical()
+                    && replay.effect(entry) == Replay.Effect.COUNTS;
+            if (entry.author().equals(self) && replay.effect(entry) == Replay.Effect.OVERRULED
+                    && Duration.between(entry.received(), local.now()).abs().compareTo(LATELY) < 0
+                    && !isSettled(replay, entry)) {
+                lost.add("another decision at the same time overruled that of this host, \""
+                        + DecisionSummary.of(entry.change(), this::name).text() + "\": see `meshd decisions`");
+            }
+        }
+        lost.reversed().stream().limit(EACH_MAX).forEach(warnings::add);
+        if (lacksKind) {
+            warnings.add("an administrator has made a decision that this version of meshd cannot follow: upgrade it");
+        }
+    }
+
+    /** Whether this host has decided about the same subject again. */
+    private boolean isSettled(Replay replay, LogEntry lost) {
+        return (lost.change() instanceof Change.OfHost change
+                ? replay.about(change.host()).stream()
+                : replay.entries().stream().filter(entry -> entry.change() instanceof Change.Vote))
+                .anyMatch(entry -> entry.author().equals(self) && entry.knows(lost));
+    }
+}
