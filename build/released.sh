@@ -1,27 +1,84 @@
 #!/usr/bin/env bash
-# Builds the first released version from the history, once, into .build/released, and sees that its nodes mesh with those
-# of the present version. The test needs root. Usage: build/released.sh [build], which leaves the test out.
+# Builds the earlier versions from the history, once, into .build/released/COMMIT, and tests that their nodes mesh with
+# those of the present version, and that their meshes can be upgraded. The tests need root.
+# Usage: build/released.sh build          leaves the tests out
+#        build/released.sh [OPTION...]    gives the options to Maven, such as -Dmeshd.upgrade.orders=all
 set -euo pipefail
 cd "$(dirname "$0")/.."
-commit=be90367
-folder=.build/released
+. build/needs.sh
+# ReleasedMeshd.Version has the same list. All of them use the libraries of the last one.
+commits=(be90367 00e76e0 3a20039)
+folder=$PWD/.build/released
+dist=daemon/target/dist
 
-if [[ ! -e $folder ]]; then
-    if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
-        echo "error: the released version is commit $commit, which is not here: this needs a clone with its history" >&2
-        exit 1
+fail() {
+    echo "error: $*" >&2
+    exit 1
+}
+
+for home in "${JAVA_HOME:-}" /usr/lib/jvm/*; do
+    if [[ -x $home/bin/javac ]] && grep -Eqs '^JAVA_VERSION="(2[5-9]|[3-9][0-9])' "$home/release"; then
+        jdk=$home
+        break
     fi
-    mkdir -p .build
-    work=$(mktemp -d .build/releasing.XXXXXX)
+done
+
+# Maven only collects the libraries. Its compiler, with a JVM for each module and the linter, would take minutes.
+collect_libraries() (
+    mkdir "$work/maven"
+    git archive "${commits[-1]}" -- pom.xml '*/pom.xml' .mvn | tar -x -C "$work/maven"
+    cd "$work/maven"
+    # The compiler needs the annotations, too.
+    sed -i '/<scope>provided</d' pom.xml
+    export JAVA_HOME=$jdk MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
+        --sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
+    mvn -q -B -ntp -DskipTests -Dspotless.check.skip=true -Denforcer.skip=true -Dpackages.skip=true package
+    rm "$dist"/lib/meshd-*.jar
+)
+
+build() (
+    mkdir -p "$work/$1/$dist"
+    git archive "$1" | tar -x -C "$work/$1" --exclude='*/src/test'
+    cd "$work/$1"
+    cp -r "$work/maven/$dist"/{lib,native} "$dist"
+    mkdir classes
+    for resources in */src/main/resources; do
+        cp -r "$resources/." classes
+    done
+    find classes -name version.properties -exec sed -i 's/${project.version}/0.1.0/' {} +
+    find ./*/src/main/java -name '*.java' >sources
+    "$jdk/bin/javac" -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -proc:none -parameters -nowarn -encoding UTF-8 \
+        -cp "$dist/lib/*" -d classes @sources
+    "$jdk/bin/jar" --create --no-compress --file "$dist/lib/meshd-all.jar" -C classes .
+    mv "$work/$1" "$folder/$1"
+)
+
+missing=()
+for commit in "${commits[@]}"; do
+    if [[ ! -e $folder/$commit ]]; then
+        git cat-file -e "$commit^{commit}" 2>/dev/null \
+            || fail "commit $commit, an earlier version, is not here: this needs a clone with its history"
+        missing+=("$commit")
+    fi
+done
+
+if ((${#missing[@]} > 0)); then
+    [[ -n ${jdk:-} ]] || fail "this needs a JDK, version 25 or newer: install one, or set JAVA_HOME to it"
+    needs mvn=maven
+    mkdir -p "$folder"
+    work=$(mktemp -d "$folder/building.XXXXXX")
     trap 'rm -rf "$work"' EXIT
-    git archive "$commit" | tar -x -C "$work"
-    # Of the tests only what modules share: to compile all of them would take longer than everything else.
-    find "$work" -path '*/src/test/*' -type f ! -path '*/io/meshd/testing/*' -delete
-    (cd "$work" && mvn -q -B -ntp -DskipTests -Dspotless.check.skip=true -Dpackages.skip=true package)
-    mv "$work" "$folder"
+    collect_libraries
+    builds=()
+    for commit in "${missing[@]}"; do
+        build "$commit" &
+        builds+=($!)
+    done
+    for pid in "${builds[@]}"; do
+        wait "$pid"
+    done
 fi
 
 if [[ ${1:-} != build ]]; then
-    mvn -B -ntp -pl daemon -am -Dpackages.skip=true verify -Dtest=none -Dit.test=ReleasedVersionIT \
-        -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+    ./test daemon ReleasedVersionIT UpgradeIT "$@"
 fi

@@ -26,10 +26,10 @@ class ReleasedVersionIT {
     @BeforeAll
     static void requireReleasedVersion() {
         String reason = "ReleasedVersionIT CANNOT RUN here: build/released.sh builds the version that it needs";
-        if (!ReleasedMeshd.isThere()) {
+        if (!ReleasedMeshd.Version.FIRST.isThere()) {
             System.err.println(reason);
         }
-        assumeTrue(ReleasedMeshd.isThere(), reason);
+        assumeTrue(ReleasedMeshd.Version.FIRST.isThere(), reason);
     }
 
     private static void assertReachEachOther(MeshdHost one, MeshdHost other) {

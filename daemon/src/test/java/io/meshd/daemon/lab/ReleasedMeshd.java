@@ -2,33 +2,63 @@ package io.meshd.daemon.lab;
 
 import io.meshd.operator.lab.LabHost;
 import io.meshd.operator.lab.MeshdHost;
+import io.meshd.operator.lab.SystemCommands;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The first released version of meshd on a lab host, as {@code build/released.sh} builds it.
+ * An earlier version of meshd on a lab host, as {@code build/released.sh} builds it.
  *
  * <p>{@link #meshd} runs its commands. {@link #host} uses the present version with the same files, as on a host
  * directly after an upgrade.
  */
 public final class ReleasedMeshd {
-    private static final Path LAUNCHER = Path.of(System.getProperty("meshd.launcher", "../meshd")).toAbsolutePath()
-            .normalize().resolveSibling(".build/released/meshd");
+    /** The earlier versions. {@code build/released.sh} has the same list. */
+    public enum Version {
+        /** Members follow one introducer, which admits and removes hosts. */
+        FIRST("be90367"),
+        /** The last one with introducers. */
+        INTRODUCERS("00e76e0"),
+        /** Several administrators, which also rename hosts. */
+        ADMINISTRATORS("3a20039");
 
+        private final String commit;
+
+        Version(String commit) {
+            this.commit = commit;
+        }
+
+        public String commit() {
+            return commit;
+        }
+
+        /** Whether it was built. */
+        public boolean isThere() {
+            return Files.isExecutable(launcher());
+        }
+
+        private Path launcher() {
+            return Path.of(System.getProperty("meshd.launcher", "../meshd")).toAbsolutePath().normalize()
+                    .resolveSibling(".build/released/" + commit + "/meshd");
+        }
+    }
+
+    private final Version version;
     private final MeshdHost host;
 
-    /** Installs that version on this host, with a new identity. */
+    /** Installs the first version on this host, with a new identity. */
     public ReleasedMeshd(LabHost host) {
-        this.host = MeshdHost.onBareHost(host);
-        this.host.configure("");
+        this(Version.FIRST, host);
         meshd("identity", "init");
     }
 
-    /** Whether it was built. */
-    public static boolean isThere() {
-        return Files.isExecutable(LAUNCHER);
+    /** Installs a version on this host. Its first {@code up} or {@code join} makes the identity. */
+    public ReleasedMeshd(Version version, LabHost host) {
+        this.version = version;
+        this.host = MeshdHost.onBareHost(host);
+        this.host.configure("");
     }
 
     public MeshdHost host() {
@@ -38,7 +68,9 @@ public final class ReleasedMeshd {
     /** Runs {@code meshd ARGUMENTS} of that version to its end, and returns its output. */
     public String meshd(String... arguments) {
         List<String> command = new ArrayList<>(host.command(arguments));
-        command.set(0, LAUNCHER.toString());
-        return host.host().run(command.toArray(String[]::new)).orThrow().out().strip();
+        command.set(0, version.launcher().toString());
+        SystemCommands.Result result = host.host().run(command.toArray(String[]::new));
+        // On a busy machine, these versions stop waiting for the inviter too early. The host has joined nevertheless.
+        return (result.err().contains("this host has joined, but") ? result : result.orThrow()).out().strip();
     }
 }
