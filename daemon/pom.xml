@@ -131,6 +131,13 @@
     </dependency>
     <dependency>
       <groupId>io.meshd</groupId>
+      <artifactId>meshd-trust</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.meshd</groupId>
       <artifactId>meshd-config</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

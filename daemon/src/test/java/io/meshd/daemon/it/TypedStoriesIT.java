@@ -1,0 +1,71 @@
+package io.meshd.daemon.it;
+
+import io.meshd.trust.story.Step;
+import io.meshd.trust.story.Step.Kind;
+import io.meshd.trust.story.Story;
+import io.meshd.trust.story.StoryGenerator;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Random stories about trust agree with the model when they are typed into real daemons. Those with an odd seed have
+ * the two trust directories of the package.
+ *
+ * <p>{@code -Dmeshd.typed.stories} is the number of stories, and {@code -Dmeshd.typed.seed} the seed of the first.
+ */
+@NeedsLab
+class TypedStoriesIT {
+    private static final int HOSTS_MAX = 5;
+    /** After two steps for each host that joins. */
+    private static final int STEPS = 12;
+    /** Earlier versions need builds of their own. {@link UpgradeIT} tests them. */
+    private static final Set<Kind> LEFT_OUT = Set.of(Kind.INSTALL_EARLIER, Kind.UPGRADE);
+
+    static LongStream seeds() {
+        long first = Long.getLong("meshd.typed.seed", 0);
+        return LongStream.range(first, first + Integer.getInteger("meshd.typed.stories", 2));
+    }
+
+    @ParameterizedTest(name = "story {0}")
+    @MethodSource("seeds")
+    void daemonsAgreeWithTheModel(long seed) {
+        Story story = story(seed);
+        try (TypedHosts hosts = new TypedHosts(story.size(), seed % 2 != 0)) {
+            String failure = story.play(hosts).map(Story.Failure::toString)
+                    .or(() -> hosts.wrongPings().map(what -> story + "\n  => " + what)).orElse(null);
+            if (failure != null) {
+                throw new AssertionError("""
+                        %s
+                        repeat it with: sudo ./test daemon TypedStoriesIT -Dmeshd.typed.stories=1 -Dmeshd.typed.seed=%d
+                        %s""".formatted(failure, seed, hosts.transcript()));
+            }
+        }
+    }
+
+    /** The beginning of a generated story. In the end all hosts run and are connected. */
+    private static Story story(long seed) {
+        Story whole = StoryGenerator.story(seed, HOSTS_MAX, LEFT_OUT);
+        List<Step> told = whole.steps().stream().limit(2L * (whole.size() - 1) + STEPS).toList();
+        List<Kind> kinds = told.stream().map(Step::kind).toList();
+        // The model does not know that an invitation ends after a day, so clocks jump only after the last use of one.
+        int lastUse = Math.max(kinds.lastIndexOf(Kind.JOIN), kinds.lastIndexOf(Kind.CANCEL));
+        List<Step> steps = new ArrayList<>(IntStream.range(0, told.size())
+                .filter(index -> kinds.get(index) != Kind.CLOCK || index > lastUse).mapToObj(told::get)
+                .map(TypedStoriesIT::typable).toList());
+        steps.add(new Step(Kind.PARTITION, 0, 0, 0));
+        IntStream.range(0, whole.size()).forEach(host -> steps.add(new Step(Kind.START, host, host, 0)));
+        return new Story(seed, whole.size(), steps);
+    }
+
+    /** The option --keep needs --since. */
+    private static Step typable(Step step) {
+        return step.kind() == Kind.UNTRUST && !step.has(Step.SINCE)
+                ? new Step(step.kind(), step.host(), step.subject(), step.number() & Step.RECOVERY)
+                : step;
+    }
+}

@@ -1,0 +1,59 @@
+package io.meshd.trust.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** {@code -Dmeshd.stories=N} tells so many stories; {@code -Dmeshd.story=SEED} only that one. */
+@Tag("slow")
+class RandomStoriesTest {
+    private static final int STORIES = 200;
+    private static final int SEARCHED_MAX = 500;
+    /** Four hosts need six steps to meet. */
+    private static final int SHRUNK_STEPS_MAX = 12;
+
+    @Test
+    void hostsAgreeWithTheModel() {
+        Long only = Long.getLong("meshd.story");
+        LongStream seeds = only == null
+                ? LongStream.range(0, Integer.getInteger("meshd.stories", STORIES))
+                : LongStream.of(only);
+        seeds.mapToObj(StoryGenerator::story).forEach(story -> story.play(new SimulatedHosts(story))
+                .ifPresent(failure -> fail("%s%nrepeat it with: ./test trust RandomStoriesTest -Dmeshd.story=%d",
+                        Story.shrink(failure, SimulatedHosts::new), story.seed())));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void hostsThatBreakARuleFailAShortStory(FaultyHosts.Rule rule) {
+        Function<Story, StoryHosts> faulty = story -> new FaultyHosts(story, rule);
+        Story.Failure failure = LongStream.range(0, SEARCHED_MAX)
+                .mapToObj(seed -> StoryGenerator.story(seed, 4, Set.of()))
+                .filter(story -> story.steps().stream().anyMatch(rule.cause))
+                .map(story -> story.play(faulty.apply(story))).flatMap(Optional::stream).findFirst().orElseThrow();
+
+        Story shrunk = Story.shrink(failure, faulty).story();
+
+        assertThat(shrunk.steps()).hasSizeLessThanOrEqualTo(SHRUNK_STEPS_MAX).anyMatch(rule.cause);
+        assertThat(shrunk.play(new SimulatedHosts(shrunk))).isEmpty();
+    }
+
+    @Test
+    void storiesHaveEveryKindOfStepExceptThoseLeftOut() {
+        Set<Step.Kind> leftOut = EnumSet.of(Step.Kind.CLOCK, Step.Kind.KILL);
+
+        assertThat(LongStream.range(0, 60).mapToObj(seed -> StoryGenerator.story(seed, 5, leftOut))
+                .flatMap(story -> story.steps().stream()).map(Step::kind).collect(Collectors.toSet()))
+                .isEqualTo(EnumSet.complementOf(EnumSet.copyOf(leftOut)));
+    }
+}

@@ -1,0 +1,205 @@
+package io.meshd.trust.story;
+
+import static io.meshd.trust.story.Step.RECOVERY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.trust.story.Step.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Cases that random stories reach only now and then. The model says how each must end. */
+class ShortStoriesTest {
+    private static final int ALPHA = 0;
+    private static final int BETA = 1;
+    private static final int GAMMA = 2;
+    private static final int DELTA = 3;
+    private static final int SIZE = 4;
+
+    private final OpenCases cases = new OpenCases(SIZE);
+    private final List<Step> steps = new ArrayList<>();
+
+    private void step(int host, Kind kind, int subject, int number) {
+        Step step = new Step(kind, host, subject, number);
+        assertThat(cases.allows(step)).as("the outcome of %s is certain", step).isTrue();
+        cases.play(step);
+        steps.add(step);
+    }
+
+    private void step(int host, Kind kind, int subject) {
+        step(host, kind, subject, 0);
+    }
+
+    private void admit(int inviter, int... guests) {
+        for (int guest : guests) {
+            step(inviter, Kind.INVITE, guest);
+            step(inviter, Kind.JOIN, guest);
+        }
+    }
+
+    private void cutOff(int host) {
+        step(ALPHA, Kind.PARTITION, ALPHA, 1 << host);
+    }
+
+    private void heal() {
+        step(ALPHA, Kind.PARTITION, ALPHA);
+    }
+
+    private void assertHostsAgreeWithTheModel() {
+        Story story = new Story(0, SIZE, steps);
+        assertThat(story.play(new SimulatedHosts(story))).isEmpty();
+    }
+
+    @Test
+    void trustUndoesTheUntrustOfTheOnlyAdministrator() {
+        admit(ALPHA, BETA, GAMMA);
+        step(GAMMA, Kind.UNTRUST, ALPHA);
+        step(GAMMA, Kind.TRUST, ALPHA);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void theFirstVoterFollowsWhenAStolenHostIsAdmittedAgain() {
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        step(ALPHA, Kind.ADMIN_ADD, GAMMA, RECOVERY);
+        step(BETA, Kind.UNTRUST, GAMMA);
+        step(ALPHA, Kind.UNTRUST, GAMMA);
+        step(ALPHA, Kind.TRUST, GAMMA);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void aRemovalThatLostAgainstAPromotionStaysLostAfterTheOffice() {
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        cutOff(BETA);
+        step(BETA, Kind.UNTRUST, GAMMA);
+        step(ALPHA, Kind.ADMIN_ADD, GAMMA, RECOVERY);
+        heal();
+        step(ALPHA, Kind.ADMIN_REMOVE, GAMMA, RECOVERY);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void anOwnFileForTheStolenInviterDoesNotCostTheMesh() {
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.ADMIN_ADD, GAMMA);
+        step(ALPHA, Kind.THEFT, ALPHA);
+        step(GAMMA, Kind.UNTRUST, ALPHA, RECOVERY | Step.SINCE);
+        step(BETA, Kind.TRUST, ALPHA);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void aFormerAdministratorWithAGuestFollowsRemovals() {
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        admit(BETA, DELTA);
+        step(BETA, Kind.ADMIN_REMOVE, BETA, RECOVERY);
+        step(BETA, Kind.INVITE, GAMMA);
+        step(ALPHA, Kind.UNTRUST, DELTA);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void aNewKeyOfTheAdministratorDoesNotBringARemovedHostBack() {
+        step(GAMMA, Kind.INSTALL_EARLIER, GAMMA, 2);
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.UNTRUST, GAMMA);
+        step(ALPHA, Kind.RENEW, ALPHA);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void aFileThatReturnsDoesNotAdmitAGuestToTheMesh() {
+        admit(ALPHA, BETA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        step(BETA, Kind.ADMIN_REMOVE, ALPHA, RECOVERY);
+        admit(ALPHA, GAMMA);
+        step(BETA, Kind.ADMIN_ADD, ALPHA);
+        step(ALPHA, Kind.EMPTY_DIRECTORY, ALPHA, 3);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void aRemovedHostJoinsAgainAfterItsInviterHasRenewedItsKey() {
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.UNTRUST, GAMMA);
+        step(ALPHA, Kind.RENEW, ALPHA);
+        admit(ALPHA, GAMMA);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void aStolenAdministratorReturnsToItsOfficeWhileItIsCutOff() {
+        admit(ALPHA, BETA, DELTA);
+        step(ALPHA, Kind.ADMIN_ADD, DELTA);
+        step(DELTA, Kind.UNTRUST, ALPHA, RECOVERY | Step.KEEP << BETA);
+        cutOff(DELTA);
+        step(DELTA, Kind.TRUST, ALPHA);
+        step(DELTA, Kind.ADMIN_ADD, ALPHA);
+        heal();
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void aStolenAdministratorOfAnUpgradedMeshIsOutWithItsNewKey() {
+        step(ALPHA, Kind.INSTALL_EARLIER, ALPHA, 2);
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.UPGRADE, ALPHA);
+        step(ALPHA, Kind.ADMIN_ADD, GAMMA);
+        step(ALPHA, Kind.RENEW, ALPHA, RECOVERY);
+        step(GAMMA, Kind.ADMIN_ADD, BETA, RECOVERY);
+        step(BETA, Kind.UNTRUST, ALPHA, RECOVERY);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void aWithdrawnVoteAgainstTheInviterDoesNotCostTheMeshLater() {
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        step(BETA, Kind.UNTRUST, ALPHA);
+        step(BETA, Kind.WITHDRAW, BETA);
+        step(ALPHA, Kind.ADMIN_REMOVE, BETA, RECOVERY);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void aHostThatMissedTheBeginningOfTheLogDropsTheListOfItsFirstInviter() {
+        step(ALPHA, Kind.INSTALL_EARLIER, ALPHA, 1);
+        admit(ALPHA, BETA, GAMMA, DELTA);
+        step(ALPHA, Kind.UNTRUST, GAMMA);
+        step(ALPHA, Kind.UNTRUST, DELTA);
+        step(ALPHA, Kind.UPGRADE, ALPHA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        cutOff(ALPHA);
+        admit(BETA, GAMMA);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void anEmptyTrustDirectoryDoesNotUndoTheDeletionOfAFile() {
+        admit(ALPHA, BETA, GAMMA, DELTA);
+        step(ALPHA, Kind.ADMIN_ADD, DELTA);
+        step(DELTA, Kind.BACKUP, DELTA);
+        step(DELTA, Kind.THEFT, DELTA);
+        step(ALPHA, Kind.ADMIN_ADD, GAMMA, RECOVERY);
+        step(DELTA, Kind.RESTORE, DELTA);
+        step(GAMMA, Kind.UNTRUST, DELTA, RECOVERY | Step.SINCE);
+        step(ALPHA, Kind.TRUST, DELTA);
+        step(DELTA, Kind.DELETE_FILE, BETA);
+        step(DELTA, Kind.EMPTY_DIRECTORY, DELTA, 3);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void anEmptyTrustDirectoryDoesNotBringAFormerKeyBack() {
+        step(BETA, Kind.INSTALL_EARLIER, BETA, 2);
+        admit(ALPHA, BETA);
+        step(BETA, Kind.UPGRADE, BETA);
+        step(ALPHA, Kind.RENEW, ALPHA);
+        step(BETA, Kind.EMPTY_DIRECTORY, BETA, 8);
+        assertHostsAgreeWithTheModel();
+    }
+}

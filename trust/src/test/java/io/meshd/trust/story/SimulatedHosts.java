@@ -1,0 +1,374 @@
+package io.meshd.trust.story;
+
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Expiry;
+import io.meshd.identity.HostPort;
+import io.meshd.identity.Identity;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.TrustEntry;
+import io.meshd.protocol.KeyRenewal;
+import io.meshd.protocol.RecoveryLine;
+import io.meshd.trust.AdministratorCommands;
+import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.FileOrigin;
+import io.meshd.trust.Founders;
+import io.meshd.trust.HostCommands;
+import io.meshd.trust.LocalTrust;
+import io.meshd.trust.Mesh;
+import io.meshd.trust.Roster;
+import io.meshd.trust.TrustFile;
+import io.meshd.trust.TrustKeeper;
+import io.meshd.trust.TrustText;
+import io.meshd.trust.story.Step.Answer;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/** Plays a story on simulated hosts, with the calls that the daemon makes for each command. */
+public final class SimulatedHosts implements StoryHosts {
+    final StoryNetwork network;
+    private final Map<List<Integer>, MemoryDisk> backups = new HashMap<>();
+    /** The key of the last invitation of each host for each guest. */
+    private final Map<List<Integer>, PublicKey> invitations = new HashMap<>();
+    private final Map<PublicKey, RecoveryLine> recoveryLines = new HashMap<>();
+    private Instant theft;
+    private boolean isKillNew;
+
+    public SimulatedHosts(Story story) {
+        network = new StoryNetwork(story.seed(), story.size());
+        network.hosts.forEach(StoryMachine::start);
+    }
+
+    @Override
+    public Map<Integer, Trusted> trusted(int host) {
+        Map<Integer, Trusted> found = new TreeMap<>();
+        for (StoryMachine peer : network.hosts) {
+            for (PublicKey key : peer.keys) {
+                AuthorizedKey.Member entry = network.hosts.get(host).trusted.get(key);
+                if (entry != null) {
+                    found.putIfAbsent(peer.number, new Trusted(peer.keys.indexOf(key), entry.name()));
+                }
+            }
+        }
+        return found;
+    }
+
+    @Override
+    public void settle(BooleanSupplier isAsExpected) {
+        network.runUntilQuiet();
+        network.pass(Duration.ofSeconds(1));
+        if (!isKillNew) {
+            network.hosts.forEach(host -> host.disk.writesLeft = -1);
+        }
+    }
+
+    @Override
+    public Answer play(Step step) {
+        StoryMachine host = network.hosts.get(step.host());
+        isKillNew = step.kind() == Step.Kind.KILL;
+        network.hasChanged = true;
+        if (step.kind().compareTo(Step.Kind.LEAVE) >= 0) {
+            return happen(step, host);
+        }
+        AtomicReference<Answer> answer = new AtomicReference<>();
+        StoryMachine.Work command = () -> answer.set(type(step, host));
+        if (host.survives(command)) {
+            return answer.get();
+        }
+        host.survives(command);
+        return Answer.INTERRUPTED;
+    }
+
+    private Answer happen(Step step, StoryMachine host) {
+        switch (step.kind()) {
+            case LEAVE -> {
+                host.disk = new MemoryDisk(host.disk.identity, host.disk.name);
+                host.start();
+            }
+            case DELETE_FILE -> {
+                return deleteFile(host, key(host, step.subject()));
+            }
+            case EMPTY_DIRECTORY -> {
+                Map<String, String> files = Map.copyOf(host.disk.files);
+                host.disk.files.clear();
+                host.daemon.logChanged();
+                network.pass(Duration.ofSeconds(step.number()));
+                host.disk.files.putAll(files);
+                host.daemon.logChanged();
+            }
+            case PARTITION -> network.partition = step.number();
+            case STOP -> host.stop();
+            case START -> host.start();
+            case KILL -> host.disk.writesLeft = step.number();
+            case BACKUP -> backups.put(List.of(host.number, step.number()), host.disk.copy());
+            case RESTORE -> {
+                int writesLeft = host.disk.writesLeft;
+                host.disk = backups.get(List.of(host.number, step.number())).copy();
+                host.disk.writesLeft = writesLeft;
+                host.start();
+            }
+            case CLOCK -> {
+                host.yearsAhead = step.number();
+                if (host.daemon != null) {
+                    host.daemon.logChanged();
+                }
+            }
+            case THEFT -> theft = StoryMachine.BEGINNING.plusNanos(network.nanos);
+            case INSTALL_EARLIER -> {
+                host.disk = new MemoryDisk(host.disk.identity, host.disk.name);
+                host.earlier = new EarlierDaemon(step.number(), host.disk);
+                host.start();
+            }
+            case UPGRADE -> {
+                host.earlier.end();
+                host.earlier = null;
+                host.start();
+            }
+            default -> throw new IllegalArgumentException(step.toString());
+        }
+        return Answer.NONE;
+    }
+
+    private Answer deleteFile(StoryMachine host, PublicKey key) {
+        host.disk.deleteFilesOf(key);
+        host.daemon.logChanged();
+        network.pass(Duration.ofSeconds(7));
+        return Answer.NONE;
+    }
+
+    /** The key that the name of a subject means on a host. */
+    private PublicKey key(StoryMachine host, int subject) {
+        List<PublicKey> keys = network.hosts.get(subject).keys;
+        return Stream.concat(host.disk.entries().stream().map(AuthorizedKey.Member::key).filter(keys::contains),
+                keys.stream().filter(_ -> host.daemon != null).map(key -> host.daemon.keeper.meshes().host(key))
+                        .filter(Objects::nonNull).map(Roster.Host::key))
+                .findFirst().orElse(keys.getLast());
+    }
+
+    private Answer type(Step step, StoryMachine host) throws IOException {
+        if (host.daemon == null) {
+            return typeWithoutKeeper(step, host);
+        }
+        Answer answer;
+        try {
+            answer = type(step, host, host.daemon.look());
+        } catch (DecisionRefused _) {
+            answer = Answer.REFUSED;
+        }
+        host.daemon.settle();
+        return answer;
+    }
+
+    private Answer typeWithoutKeeper(Step step, StoryMachine host) {
+        PublicKey key = key(host, step.subject());
+        StoryMachine guest = network.hosts.get(step.subject());
+        if (host.earlier == null) {
+            host.disk.untrust(List.of(), List.of(key), host.now());
+            host.disk.deleteFilesOf(key);
+            return Answer.NONE;
+        }
+        switch (step.kind()) {
+            case INVITE -> invite(step, host, Identity.generate(network.random).publicKey());
+            case UNTRUST -> {
+                host.earlier.untrust(key, host.now());
+                host.disk.invitations.remove(invitations.get(List.of(host.number, guest.number)));
+            }
+            default -> {
+                if (host.disk.invitations.remove(invitations.get(List.of(host.number, guest.number))) == null) {
+                    return Answer.REFUSED;
+                }
+                host.earlier.admit(entry(guest.number, key, 0), host.now(), network.random);
+                welcome(host, guest, null);
+            }
+        }
+        host.readTrust();
+        return step.kind() == Step.Kind.INVITE ? Answer.NONE : Answer.FOR_MESH;
+    }
+
+    private Answer type(Step step, StoryMachine host, LocalTrust local) throws DecisionRefused, IOException {
+        TrustKeeper keeper = host.daemon.keeper;
+        HostCommands commands = new HostCommands(keeper, local);
+        PublicKey key = key(host, step.subject());
+        switch (step.kind()) {
+            case INVITE -> {
+                PublicKey guest = Identity.generate(network.random).publicKey();
+                commands.invite(guest, step.number() != 0);
+                invite(step, host, guest);
+                return Answer.NONE;
+            }
+            case CANCEL -> {
+                PublicKey guest = invitations.get(List.of(host.number, step.subject()));
+                commands.cancel(guest);
+                host.disk.beforeWrite();
+                host.disk.invitations.remove(guest);
+                return Answer.NONE;
+            }
+            case JOIN -> {
+                return join(host, network.hosts.get(step.subject()), commands, local);
+            }
+            case UNTRUST -> {
+                return untrust(step, host, key, local);
+            }
+            case TRUST -> {
+                // Earlier versions kept no names of removed hosts, so the operator types the key and a name.
+                HostCommands.Outcome outcome = commands.admit(key,
+                        commands.name(key).equals(TrustText.shortName(key)) ? entry(step.subject(), key, 0) : null);
+                if (outcome.file() == null && !keeper.meshes().is(key, Roster.State.IN) && local.file(key) == null) {
+                    host.disk.write(new TrustFile(new TrustEntry(entry(step.subject(), key, 0), ""), null, null), null);
+                    host.disk.untrust(List.of(key), List.of(), host.now());
+                }
+                return answer(outcome.isDecided() && commands.isHome(key));
+            }
+            case RENAME, APPROVE, SEED, EXPIRE -> {
+                TrustFile file = local.file(key).with(changed(step, local.entry(key)));
+                HostCommands.Outcome outcome = commands.change(file.member(), false);
+                if (outcome.file() == null) {
+                    host.disk.write(file, local.file(key));
+                }
+                return step.kind() == Step.Kind.SEED ? Answer.NONE : answer(outcome.isDecided());
+            }
+            case ADMIN_ADD -> show(administrator(step, host, local).add(key, network.random));
+            case ADMIN_REMOVE -> administrator(step, host, local).end(key);
+            case NEW_RECOVERY -> show(administrator(step, host, local).replaceRecovery(network.random));
+            case WITHDRAW -> administrator(step, host, local).withdraw(_ -> true);
+            case RENEW -> {
+                renew(step, host, local);
+                return Answer.NONE;
+            }
+            default -> throw new IllegalArgumentException(step.toString());
+        }
+        return Answer.FOR_MESH;
+    }
+
+    private static Answer answer(boolean isDecided) {
+        return isDecided ? Answer.FOR_MESH : Answer.ONLY_HERE;
+    }
+
+    private void show(RecoveryLine line) {
+        if (line != null) {
+            recoveryLines.put(line.publicKey(), line);
+        }
+    }
+
+    private AdministratorCommands administrator(Step step, StoryMachine host, LocalTrust local) throws DecisionRefused {
+        TrustKeeper keeper = host.daemon.keeper;
+        return new AdministratorCommands(keeper, local,
+                step.has(Step.RECOVERY) ? recoveryLines.get(keeper.meshes().home().recovery()) : null);
+    }
+
+    private static boolean isAdministrator(StoryMachine host, PublicKey key) {
+        Mesh home = host.daemon.keeper.meshes().home();
+        return home != null && home.roster().administrators().contains(key);
+    }
+
+    private static Expiry expiry(int years) {
+        return years == 0 ? null : Expiry.at(StoryMachine.BEGINNING.plus(StoryMachine.years(years)));
+    }
+
+    private static AuthorizedKey.Member entry(int host, PublicKey key, int years) {
+        String name = Step.NAMES.get(host);
+        return new AuthorizedKey.Member(name, key, List.of(), false, false, expiry(years), null, null, name);
+    }
+
+    private static AuthorizedKey.Member changed(Step step, AuthorizedKey.Member entry) {
+        return switch (step.kind()) {
+            case APPROVE -> entry.withPrefixes(
+                    Stream.concat(entry.prefixes().stream(), Stream.of(Prefix.parse(step.prefix()).orNull())).distinct()
+                            .toList());
+            case SEED -> entry.at(new HostPort("192.0.2.1", 1 + step.subject()));
+            default -> new AuthorizedKey.Member(step.kind() == Step.Kind.RENAME ? step.newName() : entry.name(),
+                    entry.key(), entry.prefixes(), entry.relay(), entry.introducer(),
+                    step.kind() == Step.Kind.EXPIRE ? expiry(step.number()) : entry.expires(), entry.seed(), null,
+                    entry.comment());
+        };
+    }
+
+    private void invite(Step step, StoryMachine host, PublicKey guest) {
+        host.disk.beforeWrite();
+        host.disk.invitations.put(guest, step.number());
+        invitations.put(List.of(host.number, step.subject()), guest);
+    }
+
+    private Answer join(StoryMachine host, StoryMachine guest, HostCommands commands, LocalTrust local)
+            throws DecisionRefused, IOException {
+        PublicKey invitation = invitations.get(List.of(host.number, guest.number));
+        Integer years = host.disk.invitations.get(invitation);
+        AuthorizedKey.Member present = local.entry(guest.key());
+        if (years == null || commands.isEndedAfter(invitation, guest.key()) || commands.logs().stream()
+                .anyMatch(log -> log.isCancelled(invitation) || (log.use(invitation) != null && present == null))) {
+            host.disk.invitations.remove(invitation);
+            return Answer.REFUSED;
+        }
+        Founders founders = commands.join(invitation,
+                present != null ? present : entry(guest.number, guest.key(), years));
+        host.daemon.settle();
+        host.disk.beforeWrite();
+        host.disk.invitations.remove(invitation);
+        welcome(host, guest, founders);
+        return answer(commands.isHome(guest.key()));
+    }
+
+    /** What the newcomer writes. */
+    private static void welcome(StoryMachine host, StoryMachine guest, Founders founders) {
+        host.disk.invited.add(guest.key());
+        TrustFile present = guest.disk.list().files().stream().filter(file -> file.member().key().equals(host.key()))
+                .findFirst().orElse(null);
+        // A host that returns may still have a file with the inviter's former key.
+        String name = present == null && guest.disk.files.containsKey(host.disk.name)
+                ? host.disk.name + "-new"
+                : host.disk.name;
+        AuthorizedKey.Member inviter = new AuthorizedKey.Member(name, host.key(), List.of(), false, true, null, null,
+                null, name);
+        if (guest.earlier != null) {
+            guest.earlier.joined(inviter);
+            guest.readTrust();
+            return;
+        }
+        guest.disk.write(new TrustFile(new TrustEntry(inviter, ""), FileOrigin.of(host.key(), name, inviter), founders),
+                present);
+        guest.daemon.logChanged();
+    }
+
+    private Answer untrust(Step step, StoryMachine host, PublicKey key, LocalTrust local) throws DecisionRefused {
+        HostCommands commands = new HostCommands(host.daemon.keeper, local);
+        boolean isVote = isAdministrator(host, key) && isAdministrator(host, host.key());
+        boolean isDecided = isVote;
+        if (isVote) {
+            administrator(step, host, local).endStolen(key, step.has(Step.SINCE) ? theft : null,
+                    step.kept().stream().map(kept -> key(host, kept)).toList());
+        } else {
+            isDecided = commands.remove(key) && commands.isHome(key);
+        }
+        if (!commands.isHome(key) || !host.daemon.keeper.meshes().home().roster().is(key, Roster.State.REMOVED)) {
+            host.disk.untrust(List.of(), List.of(key), host.now());
+        }
+        host.disk.deleteFilesOf(key);
+        return answer(isDecided);
+    }
+
+    private void renew(Step step, StoryMachine host, LocalTrust local) throws DecisionRefused, IOException {
+        Identity next = Identity.generate(network.random);
+        KeyRenewal statement = KeyRenewal.sign(host.disk.identity, next, host.now().toEpochMilli());
+        boolean decides = isAdministrator(host, host.key());
+        if (decides) {
+            administrator(step, host, local).renew(statement, next);
+            host.daemon.settle();
+            network.runUntilQuiet();
+        }
+        host.disk.renewals(host.disk.renewals.with(statement, decides));
+        network.gossip();
+        host.stop();
+        host.disk.identity = next;
+        host.keys.add(host.key());
+        host.start();
+    }
+}

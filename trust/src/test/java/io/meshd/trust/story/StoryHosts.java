@@ -1,0 +1,27 @@
+package io.meshd.trust.story;
+
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+
+/** The hosts on which a story is played: simulated ones or real daemons. At first all run, and trust nobody. */
+public interface StoryHosts {
+    /**
+     * A valid trust entry.
+     *
+     * @param key how often the host had renewed its key when it got this one
+     */
+    record Trusted(int key, String name) {}
+
+    /** Types a command or lets something happen. */
+    Step.Answer play(Step step);
+
+    /**
+     * Waits until the decisions have spread.
+     *
+     * @param isAsExpected for hosts that cannot tell when that is; they wait for it, up to a time limit
+     */
+    void settle(BooleanSupplier isAsExpected);
+
+    /** The hosts with which a running host exchanges packets if they agree. Hosts on hold are not among them. */
+    Map<Integer, Trusted> trusted(int host);
+}
