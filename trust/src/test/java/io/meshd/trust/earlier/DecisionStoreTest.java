@@ -48,7 +48,7 @@ class DecisionStoreTest {
     @Test
     void orderOfArrivalDoesNotMatter() {
         Property.forAll(50, any -> {
-            List<PublicKey> nodes = List.of(phone, self, Identity.generate(any).publicKey());
+            List<PublicKey> nodes = List.of(phone, self, recovery.publicKey());
             List<MemberDecision> all = new ArrayList<>();
             for (int i = 0; i < 30; i++) {
                 Identity by = any.nextBoolean() ? alpha : beta;
