@@ -137,19 +137,22 @@ public final class HostCommands {
         }
         Roster.Host host = meshes.all().stream().map(mesh -> mesh.roster().host(key))
                 .filter(one -> one != null && one.isIn()).findFirst().orElse(null);
+        boolean isAnchor = keeper.memory.anchors.stream().anyMatch(anchor -> anchor.key().equals(key));
+        // The inviter without its mark is a peer of the operator, and brings no log back.
+        boolean isFollowedAgain = entry == null || !isAnchor;
         // Without a mesh, the log that this host followed last knows that the host was not the operator's own.
         host = host != null
                 ? host
                 : keeper.memory.logs().stream().map(log -> log.roster().host(key))
                         .filter(one -> one != null && one.isIn() && entry != null && entry.introducer()).findFirst()
-                        .or(() -> untrustedAdministrators().filter(one -> one.key().equals(key)).findFirst())
+                        .or(() -> untrustedAdministrators().filter(one -> isFollowedAgain && one.key().equals(key))
+                                .findFirst())
                         .orElse(null);
         if (host == null) {
             return new Outcome(false, null);
         }
         Stream.concat(Stream.of(key), host.keys().stream()).forEach(keeper.edits::trust);
         TrustFile present = local.file(key);
-        boolean isAnchor = keeper.memory.anchors.stream().anyMatch(anchor -> anchor.key().equals(key));
         if (present != null || !host.key().equals(key) || (entry == null && !isAnchor && meshes.host(key) != null)) {
             return new Outcome(isDecided, null);
         }
