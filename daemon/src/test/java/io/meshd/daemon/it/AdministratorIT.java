@@ -119,6 +119,6 @@ class AdministratorIT {
         awaitPeers(alpha, "beta", "delta");
         awaitPeers(beta, "alpha", "delta");
         awaitPeers(delta, "alpha", "beta");
-        assertThat(peers(zeta)).contains("gamma");
+        assertThat(await(LIMIT, () -> !zeta.pings(beta.overlay(false)))).isTrue();
     }
 }
