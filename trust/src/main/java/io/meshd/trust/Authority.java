@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -86,6 +87,8 @@ public final class Authority {
     /** The votes of steps that lost against a concurrent one. */
     private final Set<LogEntry> defeated = new LinkedHashSet<>();
     private final Set<PublicKey> administrators;
+    /** The keys that have lost an office. */
+    private final Set<PublicKey> ended = new HashSet<>();
 
     Authority(SignedLog log, List<LogEntry> votes, PublicKey self) {
         this.log = log;
@@ -96,7 +99,12 @@ public final class Authority {
             steps.clear();
             proposed.clear();
         }
-        steps.stream().filter(step -> step.proposal.end() != null).forEach(step -> step.kept = kept(step));
+        for (Step step : steps) {
+            if (step.proposal.end() != null) {
+                step.kept = kept(step);
+                ended.add(step.proposal.end());
+            }
+        }
         this.administrators = Collections.unmodifiableSet(administrators(steps));
     }
 
@@ -251,7 +259,7 @@ public final class Authority {
 
     /** Whether an office of this key has ended, although it may have another one now. */
     boolean hasEnded(PublicKey key) {
-        return steps.stream().anyMatch(step -> step.ends(key));
+        return ended.contains(key);
     }
 
     /** Whether the founders are all who ever were administrators. */
@@ -268,9 +276,12 @@ public final class Authority {
     /** Tells the decisions that knew the last appointment of a host with these keys; null if there was none. */
     @Nullable
     Predicate<LogEntry> afterAppointment(Set<PublicKey> keys) {
-        Step last = steps.reversed().stream().filter(step -> keys.stream().anyMatch(step::adds)).findFirst()
-                .orElse(null);
-        return last == null ? null : last::isKnownTo;
+        for (Step step : steps.reversed()) {
+            if (step.proposal.add() != null && keys.contains(step.proposal.add())) {
+                return step::isKnownTo;
+            }
+        }
+        return null;
     }
 
     /** The votes that wait. A vote ends when the administrators have changed. */
@@ -307,6 +318,9 @@ public final class Authority {
 
     Standing standing(LogEntry entry) {
         PublicKey author = entry.author();
+        if (!ended.contains(author) && log.founders().keys().contains(author)) {
+            return Standing.COUNTS;
+        }
         List<Step> appointments = steps.stream().filter(step -> step.adds(author) && step.isKnownTo(entry)).toList();
         if (appointments.isEmpty() && !log.founders().keys().contains(author)) {
             return Standing.VOID;

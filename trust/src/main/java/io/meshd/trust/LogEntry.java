@@ -40,8 +40,14 @@ public final class LogEntry {
         this.parents = List.copyOf(parents);
         this.index = index;
         this.voteNumber = voteNumber;
-        this.depth = parents.stream().mapToInt(parent -> parent.depth + 1).max().orElse(0);
-        this.knownBefore = knowsAll ? index : parents.stream().mapToInt(parent -> parent.knownBefore).max().orElse(0);
+        int deepest = -1;
+        int known = knowsAll ? index : 0;
+        for (LogEntry parent : parents) {
+            deepest = Math.max(deepest, parent.depth);
+            known = Math.max(known, parent.knownBefore);
+        }
+        this.depth = deepest + 1;
+        this.knownBefore = known;
         this.votes = parents.size() == 1 && voteNumber < 0 ? parents.getFirst().votes : new BitSet();
         if (parents.size() != 1 || voteNumber >= 0) {
             parents.forEach(parent -> votes.or(parent.votes));

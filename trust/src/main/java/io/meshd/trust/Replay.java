@@ -7,6 +7,7 @@ import io.meshd.protocol.KeyRenewal;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -158,19 +159,28 @@ public final class Replay {
     }
 
     private @Nullable Found host(History history) {
-        PublicKey administrator = history.keys.stream().filter(authority.administrators()::contains).findFirst()
-                .orElse(null);
+        PublicKey administrator = Collections.disjoint(history.keys, authority.administrators())
+                ? null
+                : history.keys.stream().filter(authority.administrators()::contains).findFirst().orElseThrow();
         // An appointment admits a host without an expiry, also beyond the end of its office.
         Predicate<LogEntry> appointed = authority.afterAppointment(history.keys);
         Predicate<LogEntry> counts = appointed == null ? _ -> true : appointed;
-        List<LogEntry> removals = history.entries.stream().filter(this::isRemoval).filter(counts).toList();
-        List<LogEntry> admissions = history.entries.reversed().stream()
-                .filter(entry -> entry.change() instanceof Change.Admit)
-                .sorted(Comparator.comparing(this::ofAdmission)).limit(ADMISSIONS_TRIED_MAX).toList();
+        List<LogEntry> removals = new ArrayList<>();
+        List<LogEntry> admissions = new ArrayList<>();
+        for (LogEntry entry : history.entries) {
+            if (entry.change() instanceof Change.Admit) {
+                admissions.add(entry);
+            } else if (isRemoval(entry) && counts.test(entry)) {
+                removals.add(entry);
+            }
+        }
+        // The best come first: those that count, and of them the last.
+        Collections.reverse(admissions);
+        admissions.sort(Comparator.comparing(this::ofAdmission));
         if (admissions.isEmpty()) {
             return removals.isEmpty() || administrator != null ? null : removedStranger(history, removals.getLast());
         }
-        List<LogEntry> valid = admissions.stream()
+        List<LogEntry> valid = admissions.stream().limit(ADMISSIONS_TRIED_MAX)
                 .filter(entry -> ofAdmission(entry) != Authority.Standing.VOID && knowsAll(entry, removals)).toList();
         LogEntry admission = valid.isEmpty() ? admissions.getFirst() : valid.getFirst();
         Roster.State state = administrator != null || (appointed != null && removals.isEmpty())
@@ -179,8 +189,11 @@ public final class Replay {
                         ? Roster.State.REMOVED
                         : standing(admission) == Authority.Standing.COUNTS ? Roster.State.IN : Roster.State.ON_HOLD;
         if (state == Roster.State.REMOVED && !removals.isEmpty()) {
-            history.entries.stream().filter(entry -> !isRemoval(entry) && isConcurrent(entry, removals.getLast()))
-                    .forEach(overruled::add);
+            for (LogEntry entry : history.entries) {
+                if (!isRemoval(entry) && isConcurrent(entry, removals.getLast())) {
+                    overruled.add(entry);
+                }
+            }
         }
 
         // One administrator can neither rename another nor let it expire.
@@ -210,6 +223,9 @@ public final class Replay {
         if (others.isEmpty() || !entry.knows(others.getLast())) {
             return others.isEmpty();
         }
+        if (others.size() == 1) {
+            return true;
+        }
         BitSet known = LogEntry.closure(List.of(entry), others.stream().mapToInt(LogEntry::index).min().orElse(0));
         return others.stream().allMatch(other -> known.get(other.index()));
     }
@@ -218,19 +234,26 @@ public final class Replay {
         return one.index() != other.index() && !one.knows(other) && !other.knows(one);
     }
 
-    /** The decision that sets a fact: one of this kind, or an admission. */
+    /** The decision that sets a fact: one of this kind, or an admission. An imported one gives way to all others. */
     private LogEntry last(History history, Class<? extends Change> kind, Predicate<LogEntry> may, LogEntry otherwise) {
-        List<LogEntry> setting = history.entries.stream()
-                .filter(entry -> (kind.isInstance(entry.change()) || entry.change() instanceof Change.Admit)
-                        && ofAdmission(entry).compareTo(Authority.Standing.LATE) < 0 && may.test(entry))
-                .sorted(Comparator
-                        .comparing(entry -> !(entry.change() instanceof Change.Admit one && one.isImported())))
-                .toList();
-        if (setting.size() > 1 && kind.isInstance(setting.get(setting.size() - 2).change())
-                && isConcurrent(setting.get(setting.size() - 2), setting.getLast())) {
-            overruled.add(setting.get(setting.size() - 2));
+        LogEntry last = null;
+        LogEntry before = null;
+        for (LogEntry entry : history.entries) {
+            if ((kind.isInstance(entry.change()) || entry.change() instanceof Change.Admit)
+                    && ofAdmission(entry).compareTo(Authority.Standing.LATE) < 0 && may.test(entry)
+                    && (last == null || isImported(last) || !isImported(entry))) {
+                before = last;
+                last = entry;
+            }
         }
-        return setting.isEmpty() ? otherwise : setting.getLast();
+        if (last != null && before != null && kind.isInstance(before.change()) && isConcurrent(before, last)) {
+            overruled.add(before);
+        }
+        return last == null ? otherwise : last;
+    }
+
+    private static boolean isImported(LogEntry entry) {
+        return entry.change() instanceof Change.Admit admit && admit.isImported();
     }
 
     private static Facts facts(History history, LogEntry named, LogEntry granted, @Nullable LogEntry dated,

@@ -100,8 +100,9 @@ public final class SignedLog {
 
     /** Adds a decision whose signature is valid. Returns false if it is known, or if a parent is missing. */
     public synchronized boolean add(SignedDecision decision, Instant received) {
-        List<LogEntry> parents = decision.parents().stream().map(byHash::get).filter(Objects::nonNull).toList();
-        if (parents.size() < decision.parents().size() || byHash.containsKey(decision.hash())) {
+        List<LogEntry> parents = new ArrayList<>();
+        decision.parents().forEach(hash -> parents.add(byHash.get(hash)));
+        if (parents.contains(null) || byHash.containsKey(decision.hash())) {
             return false;
         }
         boolean isVote = isVote(decision.change());

@@ -54,17 +54,17 @@ public final class TrustMemory {
         this.identity = identity;
         Map<Founders, List<String>> entries = new LinkedHashMap<>();
         Founders log = null;
+        List<String> ofLog = new ArrayList<>();
         for (String line : text.lines().map(String::strip).toList()) {
             int blank = line.indexOf(' ');
             String rest = line.substring(blank + 1);
             isNew &= !line.equals(FORMAT);
             switch (line.substring(0, Math.max(blank, 0))) {
-                case "log" -> log = Founders.decode(TrustText.decode(rest));
-                case "entry" -> {
-                    if (log != null) {
-                        entries.computeIfAbsent(log, _ -> new ArrayList<>()).add(rest);
-                    }
+                case "log" -> {
+                    log = Founders.decode(TrustText.decode(rest));
+                    ofLog = log == null ? new ArrayList<>() : entries.computeIfAbsent(log, _ -> new ArrayList<>());
                 }
+                case "entry" -> ofLog.add(rest);
                 case "called" -> called = rest;
                 case "kept" -> readKept(new String(TrustText.decode(rest).toArray(), UTF_8));
                 case String word -> read(word, rest, log);
@@ -111,18 +111,18 @@ public final class TrustMemory {
 
     /** Verifies only decisions on which no other builds. The hashes in these prove all earlier ones. */
     private void readLog(Founders founders, List<String> lines) {
-        Map<SignedDecision, Instant> sound = new LinkedHashMap<>();
+        List<Map.Entry<SignedDecision, Instant>> sound = new ArrayList<>();
         Set<Bytes> proven = new HashSet<>();
         for (String line : lines.reversed()) {
             int blank = line.indexOf(' ');
             SignedDecision decision = SignedDecision.decode(TrustText.decode(line.substring(blank + 1)));
             if (decision != null && (proven.contains(decision.hash()) || decision.verify(founders))) {
                 proven.addAll(decision.parents());
-                sound.put(decision, Instant.ofEpochMilli(number(line.substring(0, Math.max(blank, 0)))));
+                sound.add(Map.entry(decision, Instant.ofEpochMilli(number(line.substring(0, Math.max(blank, 0))))));
             }
         }
         SignedLog log = log(founders).log();
-        List.copyOf(sound.entrySet()).reversed().forEach(entry -> log.add(entry.getKey(), entry.getValue()));
+        sound.reversed().forEach(entry -> log.add(entry.getKey(), entry.getValue()));
     }
 
     /** The keys that had a trust entry when a daemon wrote this text. */
