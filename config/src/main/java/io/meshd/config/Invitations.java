@@ -1,7 +1,5 @@
 package io.meshd.config;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -16,7 +14,6 @@ import io.meshd.identity.NodeName;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -112,10 +109,8 @@ public final class Invitations {
     }
 
     private void read() throws IOException {
-        byte[] text;
-        try {
-            text = StateFileReader.read(file, FILE_BYTES_MAX);
-        } catch (NoSuchFileException _) {
+        String text = StateFileReader.text(file, FILE_BYTES_MAX);
+        if (text == null) {
             return;
         }
         for (JsonNode entry : document(text)) {
@@ -130,9 +125,9 @@ public final class Invitations {
      * Parses the file. This program writes only complete files, so the disk or somebody else has damaged any other. It
      * must not count as empty, because the next invitation would overwrite it.
      */
-    private JsonNode document(byte[] text) throws FileException {
+    private JsonNode document(String text) throws FileException {
         try {
-            JsonNode document = JSON.readTree(new String(text, UTF_8));
+            JsonNode document = JSON.readTree(text);
             if (document.isArray()) {
                 return document;
             }

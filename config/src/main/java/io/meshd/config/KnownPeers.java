@@ -111,11 +111,7 @@ public final class KnownPeers {
     }
 
     private List<String> lines() throws IOException {
-        try {
-            return new String(StateFileReader.read(file, FILE_BYTES_MAX), UTF_8).lines().toList();
-        } catch (NoSuchFileException _) {
-            return List.of();
-        }
+        return StateFileReader.lines(file, FILE_BYTES_MAX);
     }
 
     /** Adds a newcomer. The name must be free. */

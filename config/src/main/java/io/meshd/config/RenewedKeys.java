@@ -11,7 +11,6 @@ import io.meshd.protocol.KeyRenewal;
 import io.meshd.trust.KeySuccession;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Collection;
@@ -68,9 +67,7 @@ public final class RenewedKeys {
 
     private List<String> lines() throws IOException {
         try {
-            return new String(StateFileReader.read(file, FILE_BYTES_MAX), US_ASCII).lines().toList();
-        } catch (NoSuchFileException _) {
-            return List.of();
+            return StateFileReader.lines(file, FILE_BYTES_MAX);
         } catch (IOException e) {
             Path folder = file.getParent();
             if (folder == null || Files.isExecutable(folder)) {

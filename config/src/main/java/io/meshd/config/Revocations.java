@@ -1,14 +1,11 @@
 package io.meshd.config;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.StateFileReader;
 import io.meshd.identity.PublicKey;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -19,6 +16,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -52,12 +50,7 @@ public final class Revocations {
 
     /** All keys with the time at which their trust was ended, oldest first. */
     public Map<PublicKey, Instant> read() throws IOException {
-        String text;
-        try {
-            text = new String(StateFileReader.read(file, FILE_BYTES_MAX), UTF_8);
-        } catch (NoSuchFileException _) {
-            text = "";
-        }
+        String text = Objects.requireNonNullElse(StateFileReader.text(file, FILE_BYTES_MAX), "");
         // The daemon asks several times for each change of trust, and most changes only add a line.
         Content before = last;
         boolean hasGrown = before.text.endsWith("\n") && text.startsWith(before.text);

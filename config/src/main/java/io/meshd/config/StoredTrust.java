@@ -17,7 +17,6 @@ import io.meshd.trust.TrustFile;
 import io.meshd.trust.TrustMemory;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -153,18 +152,10 @@ public final class StoredTrust implements TrustDisk {
     @Override
     public String memory() {
         try {
-            return Objects.requireNonNullElse(read(home.decisions(), MEMORY_BYTES_MAX), "");
+            return Objects.requireNonNullElse(StateFileReader.text(home.decisions(), MEMORY_BYTES_MAX), "");
         } catch (IOException e) {
             unread = "cannot read " + home.decisions() + ", so the daemon starts without it: " + FileException.line(e);
             return "";
-        }
-    }
-
-    private static @Nullable String read(Path file, int bytesMax) throws IOException {
-        try {
-            return new String(StateFileReader.read(file, bytesMax), UTF_8);
-        } catch (NoSuchFileException _) {
-            return null;
         }
     }
 
@@ -183,7 +174,8 @@ public final class StoredTrust implements TrustDisk {
     /** The keys that had a trust entry when a daemon of this home last looked. */
     static Set<PublicKey> seen(Home home) throws IOException {
         Set<PublicKey> keys = new HashSet<>(Objects.requireNonNullElse(lastTrusted(home), Set.of()));
-        keys.addAll(TrustMemory.seenKeys(Objects.requireNonNullElse(read(home.decisions(), MEMORY_BYTES_MAX), "")));
+        keys.addAll(TrustMemory
+                .seenKeys(Objects.requireNonNullElse(StateFileReader.text(home.decisions(), MEMORY_BYTES_MAX), "")));
         return keys;
     }
 
@@ -232,7 +224,7 @@ public final class StoredTrust implements TrustDisk {
     }
 
     private static @Nullable Set<PublicKey> lastTrusted(Home home) throws IOException {
-        String text = read(home.state().resolve(LAST_TRUSTED), LIST_BYTES_MAX);
+        String text = StateFileReader.text(home.state().resolve(LAST_TRUSTED), LIST_BYTES_MAX);
         return text == null
                 ? null
                 : text.lines().map(line -> PublicKey.ofPeerId(line.strip())).filter(Objects::nonNull)
@@ -246,7 +238,7 @@ public final class StoredTrust implements TrustDisk {
     @Override
     public @Nullable RecoveryLine earlierRecovery() {
         try {
-            String text = Files.exists(recovery()) ? read(recovery(), LIST_BYTES_MAX) : null;
+            String text = Files.exists(recovery()) ? StateFileReader.text(recovery(), LIST_BYTES_MAX) : null;
             return text == null ? null : RecoveryLine.parse(text);
         } catch (IOException _) {
             // Only hosts of the earlier version depend on it, and the operator is told to upgrade those.

@@ -75,8 +75,18 @@ public sealed interface AuthorizedKey {
                     comment);
         }
 
-        /** A copy of this entry with an end. */
-        public Member until(Expiry end) {
+        /** A copy of this entry with another name and comment. */
+        public Member named(String other, String text) {
+            return new Member(other, key, prefixes, traffic, relay, introducer, expires, seed, pskFile, text);
+        }
+
+        /** A copy of this entry that is an introducer if this one is, or if {@code also} is true. */
+        public Member introducing(boolean also) {
+            return new Member(name, key, prefixes, traffic, relay, introducer || also, expires, seed, pskFile, comment);
+        }
+
+        /** A copy of this entry with another end, or without one. */
+        public Member until(@Nullable Expiry end) {
             return new Member(name, key, prefixes, traffic, relay, introducer, end, seed, pskFile, comment);
         }
 

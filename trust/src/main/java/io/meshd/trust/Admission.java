@@ -145,7 +145,8 @@ public final class Admission {
                             : new Contradicts("this key is already trusted there, with other prefixes",
                                     "its key is already trusted, as " + member.name() + " in " + known.source()
                                             + " with "
-                                            + text(member.prefixes()) + ", not with " + text(wanted.prefixes())
+                                            + TrustText.granted(member.prefixes()) + ", not with "
+                                            + TrustText.granted(wanted.prefixes())
                                             + ". To change that, run: "
                                             + TrustLine.of(member.key(), member.name(), wanted.prefixes(),
                                                     member.relay()));
@@ -265,11 +266,5 @@ public final class Admission {
             case OVERLAP -> "its prefix overlaps that of another peer there";
             case SECOND_DEFAULT_ROUTE -> "another peer already has the default route there";
         };
-    }
-
-    private static String text(List<Prefix> prefixes) {
-        return prefixes.isEmpty()
-                ? "its derived addresses"
-                : prefixes.stream().map(Prefix::toString).collect(Collectors.joining(", "));
     }
 }

@@ -34,7 +34,7 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
                 new DecisionSummary("rename", host, "renamed " + TrustText.shortName(host) + " to " + name);
             case Change.Grant(PublicKey host, List<Prefix> prefixes, boolean relay) -> new DecisionSummary("grant",
                     host, "granted " + names.apply(host) + " "
-                            + (prefixes.isEmpty() ? "its derived addresses" : TrustText.join(prefixes, ", "))
+                            + TrustText.granted(prefixes)
                             + (relay ? ", as a relay" : ""));
             case Change.Expire(PublicKey host, var at) -> new DecisionSummary("expire", host,
                     "let " + names.apply(host) + (at == null ? " stay without an end" : " stay until " + at));

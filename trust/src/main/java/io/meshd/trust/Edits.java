@@ -88,7 +88,7 @@ final class Edits {
 
     /** Notes an entry, and returns whether it has changed. */
     private boolean see(LocalTrust local, TrustFile file, PublicKey key) {
-        Facts facts = Facts.of(Objects.requireNonNull(file.member()));
+        Facts facts = Facts.of(file.host());
         Facts before = memory.seen.put(key, facts);
         boolean isChanged = !facts.equals(before);
         if (isChanged && !memory.isNew && !memory.gone.containsKey(key) && !changed.containsKey(key)) {
@@ -185,7 +185,7 @@ final class Edits {
      * @param before null for a new entry
      */
     boolean sign(LocalTrust local, TrustFile file, @Nullable Facts before) throws DecisionRefused {
-        Facts now = Facts.of(Objects.requireNonNull(file.member()));
+        Facts now = Facts.of(file.host());
         OverlayAddresses ranges = local.host().ranges();
         FileOrigin origin = file.origin();
         boolean isDecided = false;
@@ -196,7 +196,7 @@ final class Edits {
                         origin == null ? before : origin.written(now.key(), ranges), now, local.now());
             }
         }
-        Mesh first = meshes.deciding().stream().findFirst().orElse(null);
+        Mesh first = meshes.inviting();
         if (origin == null && first != null && first.roster().host(now.key()) == null && mayShare(local, now)) {
             isDecided |= first.decide(new Change.Admit(now, true, false, null), local.now());
         }

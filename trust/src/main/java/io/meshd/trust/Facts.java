@@ -29,6 +29,11 @@ public record Facts(PublicKey key, String name, List<Prefix> prefixes, boolean r
                 entry.expires() == null ? null : entry.expires().moment());
     }
 
+    /** Stands for a host of which only the key is known. */
+    public static Facts unknown(PublicKey key) {
+        return new Facts(key, TrustText.shortName(key), List.of(), false, null);
+    }
+
     /** The trust entry with these facts and no local options. */
     public AuthorizedKey.Member entry() {
         return new AuthorizedKey.Member(name, key, prefixes, relay, false, expires == null ? null : Expiry.at(expires),

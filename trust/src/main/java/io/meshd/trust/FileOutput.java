@@ -150,7 +150,7 @@ final class FileOutput {
     /** Takes these files out of the memory. That must be saved first, so that they do not count as deleted by hand. */
     void forget(Collection<TrustFile> outdated) {
         for (TrustFile file : outdated) {
-            AuthorizedKey.Member entry = Objects.requireNonNull(file.member());
+            AuthorizedKey.Member entry = file.host();
             if (file.equals(local.file(entry.key()))) {
                 memory.seen.remove(entry.key());
                 FileOrigin origin = file.origin();
@@ -178,7 +178,7 @@ final class FileOutput {
         for (TrustFile file : local.members().values()) {
             // This host may be in another network than when it last heard of the host.
             FileOrigin origin = file.origin();
-            PublicKey key = Objects.requireNonNull(file.member()).key();
+            PublicKey key = file.host().key();
             if (origin != null && !presentKeys.containsKey(key) && !origin.decided().prefixes().isEmpty()) {
                 hasWritten |= write(origin.decided().renewed(key, ranges), new Roster.Host(origin.decided(), key,
                         Set.of(key), Roster.State.IN, false,
@@ -190,7 +190,7 @@ final class FileOutput {
 
     private boolean write(Facts decided, Roster.Host host, @Nullable TrustFile present) throws IOException {
         TrustFile former = present != null ? present : memory.kept.get(decided.key());
-        AuthorizedKey.Member before = former == null ? decided.entry() : Objects.requireNonNull(former.member());
+        AuthorizedKey.Member before = former == null ? decided.entry() : former.host();
         FileOrigin origin = former == null ? null : former.origin();
         Facts written = origin == null ? Facts.of(before) : origin.written(before.key(), ranges);
 
@@ -258,8 +258,8 @@ final class FileOutput {
     private static boolean isSame(TrustFile present, TrustFile next) {
         FileOrigin one = Objects.requireNonNull(present.origin());
         FileOrigin other = Objects.requireNonNull(next.origin());
-        AuthorizedKey.Member before = Objects.requireNonNull(present.member());
-        AuthorizedKey.Member entry = Objects.requireNonNull(next.member());
+        AuthorizedKey.Member before = present.host();
+        AuthorizedKey.Member entry = next.host();
         return !one.byName().isEmpty() && Objects.equals(one.by(), other.by()) && one.decided().equals(other.decided())
                 && one.leftOut().equals(other.leftOut())
                 && Set.copyOf(before.prefixes()).equals(Set.copyOf(entry.prefixes()))
@@ -310,7 +310,7 @@ final class FileOutput {
         if (derivedOfOwn == null) {
             Map<IpAddress, String> derived = new LinkedHashMap<>();
             local.members().values().stream().filter(file -> file.origin() == null)
-                    .map(file -> Objects.requireNonNull(file.member()))
+                    .map(file -> file.host())
                     .forEach(entry -> ranges.of(entry.key()).stream()
                             .filter(address -> entry.prefixes().stream()
                                     .noneMatch(own -> own.address().isV6() == address.isV6()))

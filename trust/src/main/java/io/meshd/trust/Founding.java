@@ -5,7 +5,6 @@ import io.meshd.identity.PublicKey;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +55,7 @@ final class Founding {
                 .collect(Collectors.toSet());
         Set<PublicKey> entered = changes.keySet().stream().map(local.renewals()::present).collect(Collectors.toSet());
         local.members().forEach((key, file) -> {
-            Facts facts = Facts.of(Objects.requireNonNull(file.member()));
+            Facts facts = Facts.of(file.host());
             FileOrigin origin = file.origin();
             boolean isOwn = origin == null
                     ? before != null || keeper.edits.mayShare(local, facts)

@@ -88,7 +88,7 @@ public final class HostCommands {
                     entry.name() + " is no longer trusted: see `meshd decisions " + entry.name() + "`");
         }
         TrustFile file = present.renewed(entry, local.host().ranges());
-        boolean isDecided = keeper.edits.sign(local, file, Facts.of(Objects.requireNonNull(present.member())));
+        boolean isDecided = keeper.edits.sign(local, file, Facts.of(present.host()));
         for (Mesh mesh : isForAll ? meshes.deciding() : List.<Mesh>of()) {
             Roster.Host host = mesh.roster().host(entry.key());
             if (host != null && host.isIn() && host.forInvited()) {
@@ -107,7 +107,7 @@ public final class HostCommands {
     private TrustFile write(TrustFile file, @Nullable TrustFile present) throws IOException {
         keeper.save();
         TrustFile written = keeper.disk.write(file, present);
-        AuthorizedKey.Member entry = Objects.requireNonNull(file.member());
+        AuthorizedKey.Member entry = file.host();
         keeper.memory.seen.put(entry.key(), Facts.of(entry));
         return written;
     }
@@ -157,10 +157,7 @@ public final class HostCommands {
             return new Outcome(isDecided, null);
         }
         Facts facts = host.facts(ranges);
-        AuthorizedKey.Member wanted = entry != null
-                ? entry
-                : new AuthorizedKey.Member(facts.name(), key, facts.prefixes(), facts.relay(), isAnchor,
-                        facts.entry().expires(), null, null, facts.name());
+        AuthorizedKey.Member wanted = entry != null ? entry : facts.entry().introducing(isAnchor);
         if (local.admission(local.names(), Map.of()).check(wanted) instanceof Admission.Contradicts(var _, var why)) {
             throw new DecisionRefused(why);
         }
@@ -182,17 +179,17 @@ public final class HostCommands {
         if (meshes.deciding().isEmpty() && !meshes.own().isBegun(null) && meshes.exchanged().contains(meshes.own())) {
             Founding.begin(keeper, meshes.own(), null, local);
         }
-        for (Mesh mesh : meshes.deciding().stream().limit(1).toList()) {
-            if (!mesh.decide(new Change.Invite(guest), local.now()) && expires) {
-                throw new DecisionRefused("an administrator has an earlier version of meshd, which knows no expiry for "
-                        + "all hosts: upgrade it first");
-            }
+        Mesh mesh = meshes.inviting();
+        if (mesh != null && !mesh.decide(new Change.Invite(guest), local.now()) && expires) {
+            throw new DecisionRefused("an administrator has an earlier version of meshd, which knows no expiry for "
+                    + "all hosts: upgrade it first");
         }
         keeper.save();
     }
 
     public void cancel(PublicKey guest) throws DecisionRefused {
-        for (Mesh mesh : meshes.deciding().stream().limit(1).toList()) {
+        Mesh mesh = meshes.inviting();
+        if (mesh != null) {
             mesh.decide(new Change.Cancel(guest), local.now());
         }
     }
@@ -218,7 +215,7 @@ public final class HostCommands {
      */
     public @Nullable Founders join(PublicKey guest, AuthorizedKey.Member entry) throws DecisionRefused, IOException {
         PublicKey key = entry.key();
-        Mesh mesh = meshes.deciding().stream().findFirst().orElse(null);
+        Mesh mesh = meshes.inviting();
         Roster.Host host = mesh == null ? null : mesh.roster().host(key);
         TrustFile present = local.file(key);
         boolean isTrusted = present != null && !present.entry().isExpired(local.now());

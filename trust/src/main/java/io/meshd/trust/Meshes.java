@@ -153,12 +153,18 @@ public final class Meshes {
         return exchanged;
     }
 
-    /** The meshes in which this host is an administrator. Its invitations go into the first. */
+    /** The meshes in which this host is an administrator, the one with the most administrators first. */
     public List<Mesh> deciding() {
         return followed.stream().filter(mesh -> mesh.roster().administrators().contains(self))
                 .sorted(Comparator.comparingInt((Mesh mesh) -> -mesh.roster().administrators().size())
                         .thenComparing(mesh -> mesh.equals(own())))
                 .toList();
+    }
+
+    /** The mesh into which the invitations of this host go, or null. */
+    @Nullable
+    Mesh inviting() {
+        return deciding().stream().findFirst().orElse(null);
     }
 
     /** A mesh of other administrators into which this host was invited, or null. */
@@ -172,7 +178,7 @@ public final class Meshes {
 
     /** The mesh that the operator means by "the mesh". A member that has invited a guest is still a member. */
     public @Nullable Mesh home() {
-        Mesh first = deciding().stream().findFirst().orElse(null);
+        Mesh first = inviting();
         boolean isAlone = first == null || (first.equals(own()) && first.roster().administrators().size() == 1);
         Mesh joined = isAlone ? joined() : null;
         return joined != null ? joined : first != null ? first : followed.stream().findFirst().orElse(null);

@@ -1,6 +1,5 @@
 package io.meshd.trust;
 
-import io.meshd.identity.NodeName;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
@@ -33,9 +32,6 @@ import org.jspecify.annotations.Nullable;
 public final class Replay {
     /** Limits the search for an admission that knew all removals. Each administrator may have made one at once. */
     private static final int ADMISSIONS_TRIED_MAX = Authority.ADMINISTRATORS_MAX;
-    /** How many characters of the peer_id distinguish two hosts that got the same name. */
-    private static final int SUFFIX_CHARACTERS = 6;
-
     /** What became of a decision. */
     public enum Effect {
         COUNTS,
@@ -214,9 +210,10 @@ public final class Replay {
     /** A host that was removed before there was a log, which has nothing but its key. */
     private static Found removedStranger(History history, LogEntry removal) {
         PublicKey key = history.keys.iterator().next();
-        Facts facts = new Facts(key, TrustText.shortName(key), List.of(), false, null);
-        return new Found(new Roster.Host(facts, key, history.keys, Roster.State.REMOVED, false, removal.author(),
-                List.of()), removal, removal);
+        return new Found(
+                new Roster.Host(Facts.unknown(key), key, history.keys, Roster.State.REMOVED, false, removal.author(),
+                        List.of()),
+                removal, removal);
     }
 
     private static boolean knowsAll(LogEntry entry, List<LogEntry> others) {
@@ -310,15 +307,12 @@ public final class Replay {
                     taken.addAll(isTaken.getOrDefault(false, List.of()));
                 });
         return found.stream().map(Found::host).map(host -> new Roster.Host(
-                second.contains(host.key()) ? host.admitted().named(keyed(host)) : host.admitted(), host.key(),
+                second.contains(host.key())
+                        ? host.admitted().named(TakenNames.withKey(host.name(), host.admitted().key()))
+                        : host.admitted(),
+                host.key(),
                 host.keys(), host.state(), host.forInvited(), host.by(), disputed.getOrDefault(host.key(), List.of())))
                 .toList();
-    }
-
-    private static String keyed(Roster.Host host) {
-        String name = host.name();
-        return name.substring(0, Math.min(name.length(), NodeName.LENGTH_MAX - SUFFIX_CHARACTERS - 1)) + "-"
-                + host.admitted().key().peerId().substring(0, SUFFIX_CHARACTERS);
     }
 
     public Roster roster() {

@@ -151,14 +151,14 @@ public final class TakenNames {
         if (isFree(name, key)) {
             return name;
         }
-        String longer = with(name, "-" + key.peerId().substring(0, SUFFIX_CHARACTERS));
+        String longer = withKey(name, key);
         return isFree(longer, key) ? longer : null;
     }
 
     /** Returns another name for a host whose present name also means another one. */
     public String other(String present, PublicKey key) {
         String name = plain(present).replace('.', '-');
-        return owners.containsKey(name) ? with(name, "-" + key.peerId().substring(0, SUFFIX_CHARACTERS)) : name;
+        return owners.containsKey(name) ? withKey(name, key) : name;
     }
 
     private boolean isFree(String name, PublicKey key) {
@@ -177,6 +177,11 @@ public final class TakenNames {
     private String simple(String wanted, PublicKey key) {
         String name = chosen(wanted, key);
         return !isUsed(name, key) && conflict(name, key) != null ? name.replace('.', '-') : name;
+    }
+
+    /** The name with the beginning of the host's peer_id. */
+    static String withKey(String name, PublicKey key) {
+        return with(name, "-" + key.peerId().substring(0, SUFFIX_CHARACTERS));
     }
 
     private static String with(String name, String suffix) {

@@ -56,4 +56,9 @@ public record TrustFile(TrustEntry entry, @Nullable FileOrigin origin, @Nullable
     public AuthorizedKey.@Nullable Member member() {
         return entry.key() instanceof AuthorizedKey.Member member ? member : null;
     }
+
+    /** The same for a file that is known to be that of a meshd host. */
+    public AuthorizedKey.Member host() {
+        return (AuthorizedKey.Member) entry.key();
+    }
 }

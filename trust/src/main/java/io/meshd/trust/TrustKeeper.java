@@ -86,8 +86,7 @@ public final class TrustKeeper {
         if (memory.isNew) {
             // What was deleted while no daemon ran must not come back.
             Objects.requireNonNullElse(disk.earlierTrusted(), host.invited()).stream()
-                    .filter(key -> local.file(key) == null).forEach(key -> memory.seen.put(key,
-                            new Facts(key, TrustText.shortName(key), List.of(), false, null)));
+                    .filter(key -> local.file(key) == null).forEach(key -> memory.seen.put(key, Facts.unknown(key)));
             earlier.administers(!host.invited().isEmpty() && local.members().values().stream().noneMatch(
                     file -> file.origin() != null && !Objects.requireNonNull(file.origin()).byName().isEmpty()));
         }
@@ -267,7 +266,7 @@ public final class TrustKeeper {
     }
 
     private List<LogExchange.Shared> shared() {
-        Mesh first = meshes.deciding().stream().findFirst().orElse(null);
+        Mesh first = meshes.inviting();
         return meshes.exchanged().stream().map(mesh -> new LogExchange.Shared(mesh.log(),
                 mesh.roster().hosts().stream().filter(host -> host.state() != Roster.State.REMOVED)
                         .map(Roster.Host::key).collect(Collectors.toSet()),

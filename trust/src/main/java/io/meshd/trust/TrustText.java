@@ -32,6 +32,10 @@ public final class TrustText {
         return values.stream().map(Object::toString).collect(Collectors.joining(separator));
     }
 
+    static String granted(List<Prefix> prefixes) {
+        return prefixes.isEmpty() ? "its derived addresses" : join(prefixes, ", ");
+    }
+
     /** Names for a message, which stays short however many there are. */
     static String names(List<String> names) {
         return join(names.stream().sorted().limit(NAMES_MAX).toList(), ", ")

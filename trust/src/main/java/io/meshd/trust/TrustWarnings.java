@@ -59,7 +59,7 @@ final class TrustWarnings {
     private void stillTrusted() {
         Mesh home = meshes.home();
         local.members().values().stream().filter(file -> !file.entry().isExpired(local.now())).flatMap(file -> {
-            PublicKey key = Objects.requireNonNull(file.member()).key();
+            PublicKey key = file.host().key();
             Roster.Host host = Stream.concat(Stream.of(key), local.renewals().renewals().keySet().stream()
                     .filter(former -> local.renewals().present(former).equals(key))).map(meshes::host)
                     .filter(Objects::nonNull).findFirst().orElse(null);

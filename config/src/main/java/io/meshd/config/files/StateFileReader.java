@@ -1,9 +1,12 @@
 package io.meshd.config.files;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -11,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads files that the daemon and its commands write for themselves in {@code state/}. If another user has put
@@ -56,5 +60,19 @@ public final class StateFileReader {
                     file + " has more than " + maxBytes + " bytes, so it is not from meshd: move it away");
         }
         return content;
+    }
+
+    /** Returns the text of a file; null if it does not exist. */
+    public static @Nullable String text(Path file, int maxBytes) throws IOException {
+        try {
+            return new String(read(file, maxBytes), UTF_8);
+        } catch (NoSuchFileException _) {
+            return null;
+        }
+    }
+
+    /** Returns the lines of a file; none if it does not exist. */
+    public static List<String> lines(Path file, int maxBytes) throws IOException {
+        return Objects.requireNonNullElse(text(file, maxBytes), "").lines().toList();
     }
 }

@@ -28,7 +28,6 @@ import io.meshd.protocol.NodeRecordCodec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -346,9 +345,7 @@ final class StateFiles {
         Path file = directory.resolve(name);
         try {
             // Bytes that are no text become characters that nothing here accepts.
-            return new String(StateFileReader.read(file, FILE_BYTES_MAX), UTF_8);
-        } catch (NoSuchFileException _) {
-            return null;
+            return StateFileReader.text(file, FILE_BYTES_MAX);
         } catch (IOException e) {
             log.warning("cannot read " + file + ", so the daemon starts without it: " + FileException.line(e));
             return null;

@@ -404,10 +404,7 @@ final class Joining {
             throws CommandException, IOException {
         Path source = invocation.path(entry.source());
         if (home.trustDirectories().contains(source.getParent())) {
-            AuthorizedKey.Member renewed = new AuthorizedKey.Member(known.name(), known.key(), known.prefixes(),
-                    known.traffic(), known.relay(), known.introducer() || introducer, known.expires(),
-                    seed == null ? known.seed() : seed, known.pskFile(),
-                    known.comment());
+            AuthorizedKey.Member renewed = (seed == null ? known : known.at(seed)).introducing(introducer);
             TrustStore store = Setup.store(home, config, identity.publicKey());
             List<TrustEntry> _ = store.entries();
             TrustFile before = store.described(entry).renewed(renewed, ranges());

@@ -1,7 +1,5 @@
 package io.meshd.operator.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.meshd.config.Config;
 import io.meshd.config.ConfigEdit;
 import io.meshd.config.ConfigException;
@@ -28,7 +26,6 @@ import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.history.HistoryFile;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -192,12 +189,8 @@ final class Leaving {
 
     /** The keys of the members, if this command was interrupted before. */
     private Set<PublicKey> marked() throws IOException {
-        try {
-            return new String(StateFileReader.read(mark, MARK_BYTES_MAX), UTF_8).lines().map(PublicKey::ofPeerId)
-                    .filter(Objects::nonNull).collect(Collectors.toCollection(LinkedHashSet::new));
-        } catch (NoSuchFileException _) {
-            return new LinkedHashSet<>();
-        }
+        return StateFileReader.lines(mark, MARK_BYTES_MAX).stream().map(PublicKey::ofPeerId).filter(Objects::nonNull)
+                .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
     private void removeTrust() throws IOException {

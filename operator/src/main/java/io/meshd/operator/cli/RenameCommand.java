@@ -56,11 +56,7 @@ final class RenameCommand implements Command {
             if (!(present.key() instanceof AuthorizedKey.Member member)) {
                 throw CommandException.failed(former + " is a WireGuard device: rename its file " + present.source());
             }
-            isAdministrator = decisions.change(files,
-                    new AuthorizedKey.Member(name, member.key(), member.prefixes(), member.traffic(),
-                            member.relay(), member.introducer(), member.expires(), member.seed(), member.pskFile(),
-                            name),
-                    present, true);
+            isAdministrator = decisions.change(files, member.named(name, name), present, true);
         }
         if (!asJson) {
             invocation.line(former + " is " + name + " now" + (isAdministrator ? "" : " on this host"));

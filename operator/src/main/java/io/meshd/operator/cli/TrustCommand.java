@@ -280,10 +280,8 @@ final class TrustCommand implements Command {
             added = added.withTraffic(new TrafficOptions(traffic.mappings(), metric, traffic.accept()));
         }
         String chosen = invocation.name(NAME);
-        return new AuthorizedKey.Member(chosen == null ? added.name() : chosen, added.key(), added.prefixes(),
-                added.traffic(), added.relay(), added.introducer(),
-                expires != null && ExpiryOption.isNever(expires) ? null : added.expires(), added.seed(),
-                added.pskFile(), added.comment());
+        added = chosen == null ? added : added.named(chosen, added.comment());
+        return expires != null && ExpiryOption.isNever(expires) ? added.until(null) : added;
     }
 
     /**

@@ -1,8 +1,6 @@
 package io.meshd.operator.control;
 
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -36,14 +34,7 @@ public record AdministratorRequest(Action action, @Nullable String target,
 
     @Override
     public Map<String, Object> arguments() {
-        Map<String, Object> arguments = new LinkedHashMap<>(Map.of("action", action.name().toLowerCase(Locale.ROOT)));
-        if (target != null) {
-            arguments.put("target", target);
-        }
-        if (recovery != null) {
-            arguments.put("recovery", recovery);
-        }
-        return arguments;
+        return Arguments.of(action, "target", target, recovery);
     }
 
     /** A change waits for the members twice. */
@@ -52,14 +43,14 @@ public record AdministratorRequest(Action action, @Nullable String target,
         return action == Action.LIST ? Duration.ZERO : LOOK_MAX.multipliedBy(2);
     }
 
-    static AdministratorRequest read(Arguments arguments) throws ControlException {
-        String text = arguments.text("action");
-        for (Action action : Action.values()) {
-            if (action.name().toLowerCase(Locale.ROOT).equals(text)) {
-                return new AdministratorRequest(action, arguments.textOrNull("target"),
-                        arguments.textOrNull("recovery"));
-            }
-        }
-        throw new IllegalArgumentException("\"action\" must be list, add, remove, withdraw or recovery");
+    static AdministratorRequest read(Arguments arguments) {
+        return new AdministratorRequest(arguments.choice("action", Action.class), arguments.textOrNull("target"),
+                arguments.textOrNull("recovery"));
+    }
+
+    /** Does not show the recovery line. */
+    @Override
+    public String toString() {
+        return "AdministratorRequest " + action;
     }
 }

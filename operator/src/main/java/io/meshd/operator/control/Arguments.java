@@ -5,8 +5,12 @@ import io.meshd.identity.HostPort;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.Prefix;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The arguments of a request, as the client sent them. A wrong one causes an IllegalArgumentException that names it. */
@@ -38,6 +42,14 @@ record Arguments(JsonNode object) {
         JsonNode value = object.path(name);
         require(value.isMissingNode() || value.isBoolean(), name, "must be true or false");
         return value.asBoolean();
+    }
+
+    /** The constant with this name in lower case. */
+    <E extends Enum<E>> E choice(String name, Class<E> type) {
+        List<String> words = Stream.of(type.getEnumConstants()).map(Arguments::word).toList();
+        int index = words.indexOf(text(name));
+        require(index >= 0, name, "must be one of " + String.join(", ", words));
+        return type.getEnumConstants()[index];
     }
 
     List<HostPort> places(String name) {
@@ -79,5 +91,17 @@ record Arguments(JsonNode object) {
     /** Returns the form in which a client sends a list. */
     static List<String> texts(List<?> values) {
         return values.stream().map(Object::toString).toList();
+    }
+
+    private static String word(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the form in which a client sends an action, with the host and the recovery line if there are any. */
+    static Map<String, Object> of(Enum<?> action, String hostName, @Nullable String host, @Nullable String recovery) {
+        Map<String, Object> arguments = new LinkedHashMap<>(Map.of("action", word(action)));
+        arguments.compute(hostName, (_, _) -> host);
+        arguments.compute("recovery", (_, _) -> recovery);
+        return arguments;
     }
 }

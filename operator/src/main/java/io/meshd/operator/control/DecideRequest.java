@@ -4,11 +4,8 @@ import io.meshd.identity.AuthorizedKey;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,18 +63,12 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
 
     @Override
     public Map<String, Object> arguments() {
-        Map<String, Object> arguments = new LinkedHashMap<>(Map.of("action", action.name().toLowerCase(Locale.ROOT)));
-        if (host != null) {
-            arguments.put("host", host);
-        }
+        Map<String, Object> arguments = Arguments.of(action, "host", host, recovery);
         if (entry != null) {
             arguments.putAll(Map.of("name", entry.name(), "entry", entry.text()));
         }
         if (since != null) {
             arguments.putAll(Map.of("since", since.toString(), "keep", keep));
-        }
-        if (recovery != null) {
-            arguments.put("recovery", recovery);
         }
         return arguments;
     }
@@ -88,11 +79,8 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
     }
 
     static DecideRequest read(Arguments arguments) {
-        String text = arguments.text("action");
-        Action action = Stream.of(Action.values()).filter(one -> one.name().toLowerCase(Locale.ROOT).equals(text))
-                .findFirst().orElseThrow(() -> new IllegalArgumentException(
-                        "\"action\" must be remove, change, share, admit, confirm or await"));
-        return new DecideRequest(action, arguments.textOrNull("host"), entry(arguments), since(arguments),
+        return new DecideRequest(arguments.choice("action", Action.class), arguments.textOrNull("host"),
+                entry(arguments), since(arguments),
                 arguments.names("keep"), arguments.textOrNull("recovery"));
     }
 

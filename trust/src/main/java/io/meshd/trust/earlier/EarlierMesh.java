@@ -12,7 +12,6 @@ import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.Facts;
 import io.meshd.trust.Mesh;
 import io.meshd.trust.Roster;
-import io.meshd.trust.TrustText;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Collections;
@@ -69,7 +68,7 @@ final class EarlierMesh implements Mesh {
     private Roster.Host host(MemberDecision decision) {
         PublicKey key = decision.node();
         if (!(decision instanceof Introduction one)) {
-            return new Roster.Host(new Facts(key, TrustText.shortName(key), List.of(), false, null), key, Set.of(key),
+            return new Roster.Host(Facts.unknown(key), key, Set.of(key),
                     Roster.State.REMOVED, false, decision.introducer(), List.of());
         }
         // An introduction after a renewal brings the former key back.
