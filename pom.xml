@@ -6,7 +6,7 @@
 
   <groupId>io.meshd</groupId>
   <artifactId>meshd</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
   <name>meshd</name>
   <description>Joins hosts into one private network, with no server of any kind.</description>
@@ -63,6 +63,11 @@
     <error-prone.version>2.50.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
 
+    <!-- The phase of formatter and enforcer; "none" leaves them out, and does not even fetch them. -->
+    <checks.phase>process-sources</checks.phase>
+    <!-- Which tests run, as expressions of JUnit's tags; see ./test. -->
+    <unit.groups>any() | none()</unit.groups>
+    <it.groups>any() | none()</it.groups>
     <!-- So many classes of integration tests run at once. -->
     <it.classes>3</it.classes>
     <!-- For modules that are tested while no other is: a class for each core. What needs the JVM alone is @Isolated. -->
@@ -286,6 +291,25 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-antrun-plugin</artifactId>
           <version>3.1.0</version>
+          <executions>
+            <execution>
+              <!-- Sets the property meshd.version, for `meshd version` and the Debian packages. -->
+              <id>find-version</id>
+              <phase>initialize</phase>
+              <goals>
+                <goal>run</goal>
+              </goals>
+              <configuration>
+                <exportAntProperties>true</exportAntProperties>
+                <target>
+                  <exec executable="${maven.multiModuleProjectDirectory}/build/version.sh" outputproperty="meshd.version"
+                      failonerror="true">
+                    <arg value="${project.version}"/>
+                  </exec>
+                </target>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -346,8 +370,6 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- A forked javac, so that the build is the same whichever Java runs Maven. -->
-            <fork>true</fork>
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
             <annotationProcessorPaths>
@@ -371,7 +393,7 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <!-- Each javac runs too briefly to earn what the second compiler costs. -->
+              <!-- For a javac of its own, if an older Java runs Maven. Otherwise .mvn/jvm.config says the same. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
@@ -391,6 +413,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <groups>${unit.groups}</groups>
             <argLine>${surefire.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -400,6 +423,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <groups>${it.groups}</groups>
             <argLine>${surefire.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -447,6 +471,7 @@
         <version>3.7.0</version>
         <executions>
           <execution>
+            <phase>${checks.phase}</phase>
             <goals>
               <goal>enforce</goal>
             </goals>
@@ -466,7 +491,7 @@
         <artifactId>spotless-maven-plugin</artifactId>
         <executions>
           <execution>
-            <phase>process-sources</phase>
+            <phase>${checks.phase}</phase>
             <goals>
               <goal>check</goal>
             </goals>
@@ -478,14 +503,13 @@
 
   <profiles>
     <profile>
-      <!-- ./test quick: no formatter, no linter and no null checker. So its classes stand apart: the whole build has to check them. -->
-      <id>quick</id>
+      <!-- No formatter, linter or null checker. The classes stand apart, so that a later build has to check them. -->
+      <id>unchecked</id>
       <properties>
-        <spotless.check.skip>true</spotless.check.skip>
-        <excludedGroups>slow</excludedGroups>
+        <checks.phase>none</checks.phase>
       </properties>
       <build>
-        <directory>${project.basedir}/target/quick</directory>
+        <directory>${project.basedir}/target/unchecked</directory>
         <pluginManagement>
           <plugins>
             <plugin>
@@ -503,6 +527,34 @@
             </plugin>
           </plugins>
         </pluginManagement>
+      </build>
+    </profile>
+    <profile>
+      <!-- For ./meshd: tests are neither compiled nor run. With maven.test.skip, modules would miss their test jars. -->
+      <id>run</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
     </profile>
   </profiles>

@@ -16,13 +16,6 @@ fail() {
     exit 1
 }
 
-for home in "${JAVA_HOME:-}" /usr/lib/jvm/*; do
-    if [[ -x $home/bin/javac ]] && grep -Eqs '^JAVA_VERSION="(2[5-9]|[3-9][0-9])' "$home/release"; then
-        jdk=$home
-        break
-    fi
-done
-
 # Maven only collects the libraries. Its compiler, with a JVM for each module and the linter, would take minutes.
 collect_libraries() (
     mkdir "$work/maven"
@@ -63,8 +56,8 @@ for commit in "${commits[@]}"; do
 done
 
 if ((${#missing[@]} > 0)); then
-    [[ -n ${jdk:-} ]] || fail "this needs a JDK, version 25 or newer: install one, or set JAVA_HOME to it"
-    needs mvn=maven
+    needs jdk mvn=maven
+    jdk=$(find_java bin/javac)
     mkdir -p "$folder"
     work=$(mktemp -d "$folder/building.XXXXXX")
     trap 'rm -rf "$work"' EXIT

@@ -6,13 +6,12 @@
   <parent>
     <groupId>io.meshd</groupId>
     <artifactId>meshd</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>meshd-daemon</artifactId>
   <name>meshd: daemon</name>
   <description>The daemon on its host, and the program that contains everything.</description>
   <properties>
-    <test.reruns>1</test.reruns>
     <!-- The simulator seeds the generators that scalecube draws from. -->
     <surefire.jvm>-Xmx1g -XX:+UseSerialGC -XX:MarkSweepAlwaysCompactCount=1 -XX:TieredStopAtLevel=${jit.level} --add-opens java.base/java.util=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</surefire.jvm>
     <!-- What everybody calls this architecture, for which the packages are; a profile below has the other. -->
@@ -20,8 +19,9 @@
     <debian.arch>amd64</debian.arch>
     <jna.arch>x86-64</jna.arch>
     <netty.arch>x86_64</netty.arch>
-    <!-- A checkout that only wants to run makes no packages. -->
-    <packages.skip>false</packages.skip>
+    <!-- What ./meshd runs, whichever build made it. -->
+    <dist.folder>${project.basedir}/target/dist</dist.folder>
+    <packages.phase>package</packages.phase>
     <skipITs>false</skipITs>
     <packages.folder>${project.build.directory}/package</packages.folder>
     <packages.name>meshd-${project.version}-linux-${linux.arch}</packages.name>
@@ -197,8 +197,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- These tests use real sockets, processes and clocks: see the integration tests below. -->
-          <rerunFailingTestsCount>${test.reruns}</rerunFailingTestsCount>
           <properties>
             <configurationParameters>
               ${junit.parallel}
@@ -224,8 +222,6 @@
             <!-- Most daemons live for seconds, in which compilers cost more than they save. Packages ignore this. -->
             <own_flags>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5</own_flags>
           </environmentVariables>
-          <!-- What passes the second time is told as a flake: a defect of the test or of the program, and no red build. -->
-          <rerunFailingTestsCount>${test.reruns}</rerunFailingTestsCount>
           <properties>
             <!-- Each class has hosts of its own, and mostly waits for them. -->
             <configurationParameters>
@@ -249,7 +245,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <!-- Everything that runs stands in one folder, so that a launcher needs no Maven to know the class path. -->
-          <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
+          <outputDirectory>${dist.folder}/lib</outputDirectory>
         </configuration>
       </plugin>
       <plugin>
@@ -264,7 +260,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
+              <outputDirectory>${dist.folder}/lib</outputDirectory>
             </configuration>
           </execution>
           <execution>
@@ -278,18 +274,17 @@
               <includeScope>runtime</includeScope>
               <includeArtifactIds>netty-transport-native-epoll,jna</includeArtifactIds>
               <includes>META-INF/native/*.so,com/sun/jna/linux-x86-64/*.so,com/sun/jna/linux-aarch64/*.so</includes>
-              <outputDirectory>${project.build.directory}/dist/native</outputDirectory>
-              <markersDirectory>${project.build.directory}/dist/native</markersDirectory>
+              <outputDirectory>${dist.folder}/native</outputDirectory>
+              <markersDirectory>${dist.folder}/native</markersDirectory>
             </configuration>
           </execution>
           <execution>
             <id>unpack-licences</id>
-            <phase>package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>unpack-dependencies</goal>
             </goals>
             <configuration>
-              <skip>${packages.skip}</skip>
               <includeScope>runtime</includeScope>
               <excludeGroupIds>io.meshd</excludeGroupIds>
               <includes>META-INF/*LICENSE*,META-INF/NOTICE*,META-INF/AL2.0,META-INF/LGPL2.1</includes>
@@ -310,6 +305,22 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
+            <!-- They would stand on the class path, and beside the new packages. -->
+            <id>delete-other-versions</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <delete quiet="true">
+                  <fileset dir="${dist.folder}" includes="meshd?*.deb,meshd-*.tar.gz,lib/meshd-*.jar"
+                      excludes="**/*${project.version}*"/>
+                </delete>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
             <id>unsign-bouncy-castle</id>
             <phase>package</phase>
             <goals>
@@ -319,7 +330,7 @@
               <target>
                 <property name="signed" value="${project.build.directory}/bcprov-signed.jar"/>
                 <property name="shipped"
-                    value="${project.build.directory}/dist/lib/bcprov-jdk18on-${bouncycastle.version}.jar"/>
+                    value="${dist.folder}/lib/bcprov-jdk18on-${bouncycastle.version}.jar"/>
                 <move file="${shipped}" tofile="${signed}"/>
                 <jar destfile="${shipped}" modificationtime="${project.build.outputTimestamp}">
                   <zipfileset src="${signed}" excludes="META-INF/MANIFEST.MF,META-INF/*.SF,META-INF/*.RSA,META-INF/versions/**,
@@ -341,16 +352,15 @@
         <executions>
           <execution>
             <id>prepare-packages</id>
-            <phase>package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>exec</goal>
             </goals>
             <configuration>
-              <skip>${packages.skip}</skip>
               <executable>${maven.multiModuleProjectDirectory}/packaging/prepare.sh</executable>
               <arguments>
                 <argument>${packages.folder}</argument>
-                <argument>${project.build.directory}/dist/lib</argument>
+                <argument>${dist.folder}/lib</argument>
               </arguments>
             </configuration>
           </execution>
@@ -371,7 +381,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>
         <configuration>
-          <skipAssembly>${packages.skip}</skipAssembly>
           <descriptors>
             <descriptor>${maven.multiModuleProjectDirectory}/packaging/archive.xml</descriptor>
           </descriptors>
@@ -386,12 +395,12 @@
         <executions>
           <execution>
             <id>make-archive</id>
-            <phase>package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>single</goal>
             </goals>
             <configuration>
-              <outputDirectory>${project.build.directory}/dist</outputDirectory>
+              <outputDirectory>${dist.folder}</outputDirectory>
             </configuration>
           </execution>
         </executions>
@@ -400,7 +409,6 @@
         <groupId>org.vafer</groupId>
         <artifactId>jdeb</artifactId>
         <configuration>
-          <skip>${packages.skip}</skip>
           <skipPOMs>false</skipPOMs>
           <attach>false</attach>
           <compression>gzip</compression>
@@ -454,7 +462,7 @@
             <!-- Native libraries come unpacked. -->
             <data>
               <type>directory</type>
-              <src>${project.build.directory}/dist/lib</src>
+              <src>${dist.folder}/lib</src>
               <includes>*.jar</includes>
               <excludes>*-linux-*.jar</excludes>
               <mapper>
@@ -570,17 +578,17 @@
         <executions>
           <execution>
             <id>make-deb</id>
-            <phase>package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>jdeb</goal>
             </goals>
             <configuration>
-              <deb>${project.build.directory}/dist/meshd_${project.version}_${debian.arch}.deb</deb>
+              <deb>${dist.folder}/meshd_${project.version}_${debian.arch}.deb</deb>
               <controlDir>${maven.multiModuleProjectDirectory}/packaging/deb/control</controlDir>
               <dataSet combine.children="append">
                 <data>
                   <type>directory</type>
-                  <src>${project.build.directory}/dist/native</src>
+                  <src>${dist.folder}/native</src>
                   <includes>META-INF/native/*_${netty.arch}.so,com/sun/jna/linux-${jna.arch}/*.so</includes>
                   <mapper>
                     <type>perm</type>
@@ -629,17 +637,17 @@
           <execution>
             <!-- Uses the Java of Debian, on every architecture. -->
             <id>make-deb-without-java</id>
-            <phase>package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>jdeb</goal>
             </goals>
             <configuration>
-              <deb>${project.build.directory}/dist/meshd_${project.version}_all.deb</deb>
+              <deb>${dist.folder}/meshd_${project.version}_all.deb</deb>
               <controlDir>${packages.folder}/control-all</controlDir>
               <dataSet combine.children="append">
                 <data>
                   <type>directory</type>
-                  <src>${project.build.directory}/dist/native</src>
+                  <src>${dist.folder}/native</src>
                   <includes>**/*.so</includes>
                   <mapper>
                     <type>perm</type>
@@ -660,6 +668,18 @@
     </plugins>
   </build>
   <profiles>
+    <profile>
+      <id>no-packages</id>
+      <activation>
+        <property>
+          <name>packages.skip</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <packages.phase>none</packages.phase>
+      </properties>
+    </profile>
     <profile>
       <id>aarch64</id>
       <activation>

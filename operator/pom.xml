@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.meshd</groupId>
     <artifactId>meshd</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>meshd-operator</artifactId>
   <name>meshd: operator</name>
@@ -127,10 +127,12 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- These tests use real sockets, processes and clocks. -->
-          <rerunFailingTestsCount>1</rerunFailingTestsCount>
           <properties>
             <configurationParameters>
               ${junit.parallel}

@@ -35,7 +35,7 @@
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>
-      <directory>${project.build.directory}/dist/lib</directory>
+      <directory>${dist.folder}/lib</directory>
       <outputDirectory>lib</outputDirectory>
       <includes>
         <include>*.jar</include>
@@ -47,7 +47,7 @@
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>
-      <directory>${project.build.directory}/dist/native</directory>
+      <directory>${dist.folder}/native</directory>
       <outputDirectory>native</outputDirectory>
       <includes>
         <include>META-INF/native/*_${netty.arch}.so</include>
