@@ -153,7 +153,7 @@ in_container() {
 first_boot() {
     step "installs" install
     step "starts nothing" has_no_daemon
-    step "runs by hand, as getting-started has it" meshd up --detach
+    step "runs by hand, as on a host without systemd" meshd up --detach
     by_hand=$(cat /run/meshd/meshd.pid)
     step "is a service from now on" systemctl enable --now meshd
     step "which took over" is_another "$by_hand"

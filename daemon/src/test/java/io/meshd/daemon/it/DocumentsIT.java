@@ -36,14 +36,12 @@ class DocumentsIT {
     /** The documents' address for the host that all others can reach. */
     private static final String ADDRESS = "198.51.100.10";
     private static final Page README = Page.of("README.md");
-    private static final Page STARTED = Page.of("docs/getting-started.md");
     private static final Page RELAYS = Page.of("docs/relays.md");
     private static final Page GATEWAYS = Page.of("docs/gateways.md");
     private static final String LAN = "A LAN behind a peer";
     private static final String SHARED = "Two gateways for one network";
     private static final String SAME = "Networks with the same addresses";
     private static final Page OPERATIONS = Page.of("docs/operations.md");
-    private static final String BY_INVITATION = "Join by invitation";
     private static final Page TRUST = Page.of("docs/trust.md");
     private static final String NEW_KEY = "Changing a host's key";
     private static final String KEYS = "Exchange keys";
@@ -133,7 +131,7 @@ class DocumentsIT {
 
     private static void operate(Lab lab, Walkthrough typed) throws IOException {
         start(typed, "alpha");
-        typed.follow(STARTED, BY_INVITATION::equals);
+        typed.follow(README, "Run"::equals);
 
         typed.follow(Page.of("docs/history.md"));
 

@@ -16,22 +16,22 @@ public final class NotTyped {
 
     private static final Map<String, Map<String, Set<String>>> PAGES_BY_REASON = Map.of(
             "PackageIT installs, upgrades and removes package and archive on small systems, and plays systemd",
-            Map.of("README.md", Set.of("sudo apt install ./meshd_0.1.0_all.deb",
+            Map.of("README.md", Set.of("sudo apt install ./meshd_0.2.0_all.deb",
                     "sudo systemctl enable --now meshd"),
-                    OPERATIONS, Set.of("sudo apt install ./meshd_0.1.0_all.deb",
+                    OPERATIONS, Set.of("sudo apt install ./meshd_0.2.0_all.deb",
                             "sudo systemctl enable --now meshd", "sudo apt remove meshd",
-                            "sudo tar -C /opt -xzf meshd-0.1.0-linux-x86_64.tar.gz",
-                            "sudo ln -s /opt/meshd-0.1.0-linux-x86_64/bin/meshd /usr/local/bin/meshd",
-                            "sudo /opt/meshd-0.1.0-linux-x86_64/libexec/make-caches",
-                            "sudo install -Dm 644 /opt/meshd-0.1.0-linux-x86_64/lib/sysusers.d/meshd.conf"
+                            "sudo tar -C /opt -xzf meshd-0.2.0-linux-x86_64.tar.gz",
+                            "sudo ln -s /opt/meshd-0.2.0-linux-x86_64/bin/meshd /usr/local/bin/meshd",
+                            "sudo /opt/meshd-0.2.0-linux-x86_64/libexec/make-caches",
+                            "sudo install -Dm 644 /opt/meshd-0.2.0-linux-x86_64/lib/sysusers.d/meshd.conf"
                                     + " /etc/sysusers.d/meshd.conf && sudo systemd-sysusers",
-                            "sudo install -Dm 644 /opt/meshd-0.1.0-linux-x86_64/share/polkit-1/rules.d/meshd.rules"
+                            "sudo install -Dm 644 /opt/meshd-0.2.0-linux-x86_64/share/polkit-1/rules.d/meshd.rules"
                                     + " /etc/polkit-1/rules.d/meshd.rules",
-                            "sudo cp /opt/meshd-0.1.0-linux-x86_64/lib/systemd/system/meshd{,-names}.*"
+                            "sudo cp /opt/meshd-0.2.0-linux-x86_64/lib/systemd/system/meshd{,-names}.*"
                                     + " /etc/systemd/system/",
-                            "sudo install -D /opt/meshd-0.1.0-linux-x86_64/libexec/close-internet"
+                            "sudo install -D /opt/meshd-0.2.0-linux-x86_64/libexec/close-internet"
                                     + " /usr/lib/meshd/libexec/close-internet",
-                            "sudo cp /opt/meshd-0.1.0-linux-x86_64/lib/systemd/system/meshd-closed.service"
+                            "sudo cp /opt/meshd-0.2.0-linux-x86_64/lib/systemd/system/meshd-closed.service"
                                     + " /etc/systemd/system/",
                             "sudo systemctl enable meshd-closed",
                             "sudo systemctl daemon-reload")),
@@ -46,8 +46,7 @@ public final class NotTyped {
                             + " -v meshd-state:/var/lib/meshd -v meshd-config:/etc/meshd meshd",
                     "sudo podman exec meshd meshd status")),
             "DemoIT runs the demo; the others build meshd and run this test",
-            Map.of("README.md", Set.of("mvn -DskipTests package", "sudo ./meshd demo", "sudo ./test",
-                    "./test quick", "./test tunnel HandshakeTest")),
+            Map.of("README.md", Set.of("mvn -DskipTests package", "sudo ./meshd demo", "sudo ./test")),
             "each waits for the other; MeetIT types both, with STUN servers of its own",
             Map.of("docs/relays.md", Set.of(
                     "sudo meshd invite --meet --stun stun.example.org:3478 --stun stun.example.net:3478",
