@@ -18,6 +18,7 @@ import io.meshd.trust.TrustMemory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -168,6 +169,19 @@ public final class StoredTrust implements TrustDisk {
             AtomicFile.delete(home.state().resolve(INTRODUCED));
         } catch (IOException e) {
             throw new IOException(FileException.line(e), e);
+        }
+    }
+
+    /** Deletes the decisions of a host that leaves its mesh. {@code self} is its key, or null if that goes too. */
+    public static void forget(Home home, @Nullable PublicKey self) throws IOException {
+        String text = self == null ? null : StateFileReader.text(home.decisions(), MEMORY_BYTES_MAX);
+        byte[] salt = new byte[PublicKey.BYTES];
+        new SecureRandom().nextBytes(salt);
+        String left = text == null || self == null ? "" : TrustMemory.afterLeaving(text, self, PublicKey.of(salt));
+        if (left.isEmpty()) {
+            AtomicFile.delete(home.decisions());
+        } else {
+            AtomicFile.write(home.decisions(), left, Access.SECRET);
         }
     }
 

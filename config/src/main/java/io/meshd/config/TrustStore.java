@@ -46,7 +46,7 @@ public final class TrustStore {
     /** The same with the present keys. */
     private List<TrustEntry> configured;
     private @Nullable RenewedKeys renewedKeys;
-    private KeySuccession succession = KeySuccession.NONE;
+    private volatile KeySuccession succession = KeySuccession.NONE;
     /** This node as it is configured. */
     private Trust.Self writtenSelf;
     private ServiceRules forAll;
@@ -100,8 +100,8 @@ public final class TrustStore {
         listener.run();
     }
 
-    /** The key that the host with this present or former key has now. */
-    public synchronized PublicKey present(PublicKey key) {
+    /** The key that the host with this present or former key has now. Does not wait for the disk. */
+    public PublicKey present(PublicKey key) {
         return succession.present(key);
     }
 

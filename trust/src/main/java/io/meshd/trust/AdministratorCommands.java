@@ -38,6 +38,7 @@ public final class AdministratorCommands {
     /** The commands in each mesh in which this host is an administrator; a member may be one for its guests. */
     public static List<AdministratorCommands> all(TrustKeeper keeper, LocalTrust local, @Nullable RecoveryLine typed)
             throws DecisionRefused {
+        keeper.meshes.requireLogs();
         List<AdministratorCommands> all = new ArrayList<>();
         for (Mesh mesh : keeper.meshes.deciding()) {
             all.add(new AdministratorCommands(keeper, local, mesh.equals(keeper.meshes.home()) ? typed : null, mesh));
@@ -51,6 +52,7 @@ public final class AdministratorCommands {
         this.local = local;
         this.self = local.host().key();
         this.typed = typed;
+        keeper.meshes.requireLogs();
         if (home == null) {
             throw new DecisionRefused("this host has not invited anybody yet: run `meshd invite` first");
         }
@@ -178,7 +180,7 @@ public final class AdministratorCommands {
         keeper.earlier.renewing(next);
         if (mesh instanceof LoggedMesh log) {
             log.decide(new Change.Renew(statement), local.now());
-            keeper.memory.anchors.add(new TrustMemory.Anchor(next.publicKey(), log.log().founders()));
+            keeper.memory.anchors.add(new Anchor(next.publicKey(), log.log().founders()));
         }
         vote(new Change.Proposal(next.publicKey(), self, false, null), null);
     }

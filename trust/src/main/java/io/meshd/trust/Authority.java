@@ -222,7 +222,7 @@ public final class Authority {
         List<Step> replacing = some.stream().filter(step -> step.proposal.recovery() != null).toList();
         return replacing.stream().filter(step -> replacing.stream().noneMatch(other -> other.base.contains(step)))
                 .map(step -> Objects.requireNonNull(step.proposal.recovery())).max(Comparator.naturalOrder())
-                .orElse(log.founders().recovery());
+                .orElse(log.founders().keys().size() > 1 ? log.founders().recovery() : null);
     }
 
     /** After a theft, a decision stays if all voters keep it. Else it stays if any of them knew it. */

@@ -31,7 +31,7 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
                             + (guest == null ? "" : " by " + invitation(guest)));
             case Change.Remove(PublicKey host) -> new DecisionSummary("remove", host, "removed " + names.apply(host));
             case Change.Rename(PublicKey host, String name) ->
-                new DecisionSummary("rename", host, "renamed " + TrustText.shortName(host) + " to " + name);
+                new DecisionSummary("rename", host, "renamed " + names.apply(host) + " to " + name);
             case Change.Grant(PublicKey host, List<Prefix> prefixes, boolean relay) -> new DecisionSummary("grant",
                     host, "granted " + names.apply(host) + " "
                             + TrustText.granted(prefixes)

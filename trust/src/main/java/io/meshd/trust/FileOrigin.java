@@ -19,10 +19,13 @@ import org.jspecify.annotations.Nullable;
  * @param byName  its name, for readers of the file; empty if unknown
  * @param decided the facts, with the name that the host got here
  * @param leftOut the prefixes among them that this host did not grant
+ * @param anchor  why this host follows that log, in case it loses its memory; null if unknown
  */
-public record FileOrigin(@Nullable PublicKey by, String byName, Facts decided, Set<Prefix> leftOut) {
+public record FileOrigin(@Nullable PublicKey by, String byName, Facts decided, Set<Prefix> leftOut,
+        @Nullable Anchor anchor) {
     private static final String BY = "# introduced by ";
     private static final String DECIDED = "# decided: ";
+    private static final String MESH = "# mesh: ";
     private static final List<String> EXPLANATION = List.of(
             "# The daemon changes and removes this file as the administrators decide. Options that you set stay.",
             "# To keep the host whatever they decide, remove these comments.");
@@ -30,6 +33,10 @@ public record FileOrigin(@Nullable PublicKey by, String byName, Facts decided, S
 
     public FileOrigin {
         leftOut = Set.copyOf(leftOut);
+    }
+
+    public FileOrigin(@Nullable PublicKey by, String byName, Facts decided, Set<Prefix> leftOut) {
+        this(by, byName, decided, leftOut, null);
     }
 
     /** The origin of a file that has exactly these facts. */
@@ -48,7 +55,8 @@ public record FileOrigin(@Nullable PublicKey by, String byName, Facts decided, S
         return facts == null || !facts.key().equals(entry.key())
                 ? null
                 : new FileOrigin(PublicKey.ofPeerId(by[by.length - 1]), by[0], facts,
-                        Set.copyOf(TrustText.prefixes(Objects.requireNonNullElse(value(text, LEFT_OUT), ""))));
+                        Set.copyOf(TrustText.prefixes(Objects.requireNonNullElse(value(text, LEFT_OUT), ""))),
+                        Anchor.parse(Objects.requireNonNullElse(value(text, MESH), "")));
     }
 
     /** The rest of the first comment with this beginning, or null. */
@@ -59,7 +67,7 @@ public record FileOrigin(@Nullable PublicKey by, String byName, Facts decided, S
 
     /** Whether a daemon of any version wrote this comment. */
     static boolean isComment(String line) {
-        return EXPLANATION.contains(line) || Stream.of(BY, DECIDED, LEFT_OUT).anyMatch(line::startsWith)
+        return EXPLANATION.contains(line) || Stream.of(BY, DECIDED, MESH, LEFT_OUT).anyMatch(line::startsWith)
                 || EarlierFiles.isComment(line);
     }
 
@@ -69,6 +77,7 @@ public record FileOrigin(@Nullable PublicKey by, String byName, Facts decided, S
                 : BY + (byName.isEmpty() ? TrustText.shortName(by) : byName) + ", " + by.peerId() + "\n")
                 + String.join("\n", EXPLANATION) + "\n"
                 + DECIDED + TrustText.line(decided) + "\n"
+                + (anchor == null ? "" : MESH + anchor.text() + "\n")
                 + (leftOut.isEmpty() ? "" : LEFT_OUT + TrustText.join(leftOut.stream().sorted().toList(), ",") + "\n");
     }
 

@@ -29,7 +29,7 @@ final class FileOutput {
     private static final int REFUSALS_MAX = 8;
 
     /** A host that a mesh has, with the key that it has now. */
-    private record Wanted(Facts facts, Roster.Host host, Mesh mesh) {}
+    private record Wanted(Facts facts, Roster.Host host, Mesh mesh, @Nullable Anchor anchor) {}
 
     private final TrustDisk disk;
     private final TrustMemory memory;
@@ -56,12 +56,14 @@ final class FileOutput {
         this.news = news;
         this.ranges = local.host().ranges();
         for (Mesh mesh : meshes.all()) {
-            mesh.roster().hostsFor(local.host().key()).stream().limit(HOSTS_MAX).forEach(host -> want(mesh, host));
+            Anchor anchor = meshes.anchor(mesh, local);
+            mesh.roster().hostsFor(local.host().key()).stream().limit(HOSTS_MAX)
+                    .forEach(host -> want(mesh, anchor, host));
         }
         held.keySet().removeIf(wanted::containsKey);
     }
 
-    private void want(Mesh mesh, Roster.Host host) {
+    private void want(Mesh mesh, @Nullable Anchor anchor, Roster.Host host) {
         PublicKey key = local.renewals().present(host.key());
         Facts facts = host.facts(ranges).renewed(key, ranges);
         if (key.equals(local.host().key()) || local.isUntrusted(key)
@@ -74,7 +76,7 @@ final class FileOutput {
         if (local.host().guests().contains(key)) {
             refuse(host, "which is refused: its key belongs to an invitation of this host");
         } else if (host.isIn()) {
-            wanted.putIfAbsent(key, new Wanted(facts, host, mesh));
+            wanted.putIfAbsent(key, new Wanted(facts, host, mesh, anchor));
             host.keys().forEach(former -> presentKeys.putIfAbsent(former, key));
             presentKeys.put(key, key);
         } else if (!facts.isExpired(local.now())) {
@@ -142,7 +144,8 @@ final class FileOutput {
     /** Whether the decisions that support a file may still come. */
     private boolean isAwaited(FileOrigin origin) {
         PublicKey by = local.renewals().present(Objects.requireNonNullElse(origin.by(), local.host().key()));
-        return (by.equals(local.host().key()) && meshes.all().stream().noneMatch(mesh -> mesh.wasAdministrator(by)))
+        return (origin.anchor() != null && meshes.lost().contains(origin.anchor().log()))
+                || (by.equals(local.host().key()) && meshes.all().stream().noneMatch(mesh -> mesh.wasAdministrator(by)))
                 || meshes.all().stream().anyMatch(mesh -> !mesh.roster().isComplete()
                         && (mesh instanceof LoggedMesh || mesh.roster().administrators().contains(by)));
     }
@@ -172,7 +175,7 @@ final class FileOutput {
             // A host that was seen and has no entry may be in a file with an error.
             if ((present == null ? !memory.seen.containsKey(key) : present.origin() != null)
                     && (one.mesh.roster().isComplete() || !(one.mesh instanceof LoggedMesh))) {
-                hasWritten |= write(one.facts, one.host, present);
+                hasWritten |= write(one.facts, one.host, one.anchor, present);
             }
         }
         for (TrustFile file : local.members().values()) {
@@ -182,13 +185,13 @@ final class FileOutput {
             if (origin != null && !presentKeys.containsKey(key) && !origin.decided().prefixes().isEmpty()) {
                 hasWritten |= write(origin.decided().renewed(key, ranges), new Roster.Host(origin.decided(), key,
                         Set.of(key), Roster.State.IN, false,
-                        Objects.requireNonNullElse(origin.by(), local.host().key()), List.of()), file);
+                        Objects.requireNonNullElse(origin.by(), local.host().key()), List.of()), origin.anchor(), file);
             }
         }
         return hasWritten;
     }
 
-    private boolean write(Facts decided, Roster.Host host, @Nullable TrustFile present) throws IOException {
+    private boolean write(Facts decided, Roster.Host host, @Nullable Anchor anchor, @Nullable TrustFile present) throws IOException {
         TrustFile former = present != null ? present : memory.kept.get(decided.key());
         AuthorizedKey.Member before = former == null ? decided.entry() : former.host();
         FileOrigin origin = former == null ? null : former.origin();
@@ -217,7 +220,7 @@ final class FileOutput {
                 before.traffic().within(prefixes), before.relay() == written.relay() ? decided.relay() : before.relay(),
                 // The mark of the inviter, by which this host follows the log, outlasts its file.
                 former == null
-                        ? memory.anchors.stream().anyMatch(anchor -> anchor.key().equals(decided.key()))
+                        ? memory.anchors.stream().anyMatch(one -> one.key().equals(decided.key()))
                         : before.introducer(),
                 Objects.equals(Facts.of(before).expires(), written.expires())
                         && !Objects.equals(written.expires(), decided.expires())
@@ -233,7 +236,7 @@ final class FileOutput {
         warnOfLimits(entry, host, leftOut);
         leftOut.retainAll(decided.prefixes());
         TrustFile file = new TrustFile(new TrustEntry(entry, present == null ? "" : present.entry().source()),
-                new FileOrigin(host.by(), name(host.by()), isNamedHere ? decided : decided.named(name), leftOut),
+                new FileOrigin(host.by(), name(host.by()), isNamedHere ? decided : decided.named(name), leftOut, anchor),
                 former == null ? null : former.founders());
         if (present != null && isSame(present, file)) {
             return false;
@@ -261,7 +264,7 @@ final class FileOutput {
         AuthorizedKey.Member before = present.host();
         AuthorizedKey.Member entry = next.host();
         return !one.byName().isEmpty() && Objects.equals(one.by(), other.by()) && one.decided().equals(other.decided())
-                && one.leftOut().equals(other.leftOut())
+                && one.leftOut().equals(other.leftOut()) && Objects.equals(one.anchor(), other.anchor())
                 && Set.copyOf(before.prefixes()).equals(Set.copyOf(entry.prefixes()))
                 && before.equals(entry.withPrefixes(before.prefixes()));
     }

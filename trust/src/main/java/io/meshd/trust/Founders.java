@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * The first administrators of a log. They name it, so a founder that has lost its log continues the same one.
  *
  * @param keys     one key, unless the mesh had several administrators before it had a log
- * @param recovery the recovery key of such a mesh, else null
+ * @param recovery the recovery key of such a mesh. With one founder it is null, or a random value if that founder has
+ *                 begun a log before, and has left that mesh
  */
 public record Founders(List<PublicKey> keys, @Nullable PublicKey recovery) {
     public Founders {

@@ -82,7 +82,7 @@ final class Founding {
             }
         }
         log.decide(new Change.Begin(), local.now());
-        keeper.memory.anchors.add(new TrustMemory.Anchor(self, log.log().founders()));
-        keeper.meshes.follow(local);
+        keeper.memory.anchors.add(new Anchor(self, log.log().founders()));
+        keeper.meshes.follow(local, false);
     }
 }

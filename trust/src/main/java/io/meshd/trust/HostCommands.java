@@ -123,10 +123,12 @@ public final class HostCommands {
         boolean isDecided = false;
         for (Mesh mesh : meshes.deciding()) {
             Roster.Host host = mesh.roster().host(key);
-            if (host != null && (!host.isIn() || !host.key().equals(key))
+            boolean hasExpired = entry == null && host != null && host.admitted().isExpired(local.now());
+            if (host != null && (!host.isIn() || !host.key().equals(key) || hasExpired)
                     && !mesh.roster().administrators().contains(host.key())
                     && (!isDecided || !mesh.equals(meshes.own()))) {
                 Facts facts = entry == null ? host.facts(ranges) : Facts.of(entry);
+                facts = hasExpired ? Facts.of(facts.entry().until(null)) : facts;
                 isDecided |= facts.fitsDecision()
                         && mesh.decide(new Change.Admit(facts, host.forInvited(), false, null), local.now());
             }
@@ -176,6 +178,7 @@ public final class HostCommands {
      * @param expires whether the newcomer is admitted only for a time
      */
     public void invite(PublicKey guest, boolean expires) throws DecisionRefused {
+        meshes.requireLogs();
         if (meshes.deciding().isEmpty() && !meshes.own().isBegun(null) && meshes.exchanged().contains(meshes.own())) {
             Founding.begin(keeper, meshes.own(), null, local);
         }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,7 @@ public final class Meshes {
     private final Map<PublicKey, @Nullable Founders> claims = new HashMap<>();
     private List<Mesh> followed = List.of();
     private Set<LoggedMesh> exchanged = Set.of();
+    private Set<Founders> lost = Set.of();
 
     Meshes(PublicKey self, TrustMemory memory, EarlierVersions earlier) {
         this.self = self;
@@ -41,27 +43,39 @@ public final class Meshes {
 
     /** The log that this host begins if it invites somebody while it is no administrator. */
     LoggedMesh own() {
-        return memory.log(Founders.of(self));
+        return memory.own();
     }
 
-    /** Finds the meshes for these files. */
-    void follow(LocalTrust local) {
+    /**
+     * Finds the meshes for these files.
+     *
+     * @param isNew whether the memory may be lost, so that only the daemon's files say which logs this host followed
+     */
+    void follow(LocalTrust local, boolean isNew) {
         claims.keySet().removeIf(peer -> local.file(peer) == null);
         Set<PublicKey> marked = new LinkedHashSet<>();
+        Set<Founders> needed = new HashSet<>();
         local.members().forEach((key, file) -> {
+            Anchor noted = file.origin() == null ? null : file.origin().anchor();
+            if (noted != null) {
+                needed.add(noted.log());
+                if (isNew) {
+                    memory.anchors.add(noted);
+                }
+            }
             if (local.isIntroducer(key)) {
                 marked.add(key);
                 Founders named = file.founders();
                 if (named != null) {
-                    memory.anchors.add(new TrustMemory.Anchor(key, named));
+                    memory.anchors.add(new Anchor(key, named));
                 }
             }
         });
-        for (TrustMemory.Anchor anchor : List.copyOf(memory.anchors)) {
+        for (Anchor anchor : List.copyOf(memory.anchors)) {
             PublicKey present = local.renewals().present(anchor.key());
             if (!present.equals(anchor.key()) && (marked.contains(present) || present.equals(self))) {
                 memory.anchors.remove(anchor);
-                memory.anchors.add(new TrustMemory.Anchor(present, anchor.log()));
+                memory.anchors.add(new Anchor(present, anchor.log()));
             }
         }
         Set<PublicKey> anchors = earlier.follow(local, marked);
@@ -72,7 +86,7 @@ public final class Meshes {
         memory.anchors.forEach(anchor -> memory.log(anchor.log()));
         LoggedMesh own = own();
         memory.logs().forEach(log -> log.refresh(local.untrusted()));
-        for (TrustMemory.Anchor anchor : memory.anchors) {
+        for (Anchor anchor : memory.anchors) {
             LoggedMesh log = memory.log(anchor.log());
             if (log.isBegun(null)) {
                 served.add(anchor.key());
@@ -82,7 +96,8 @@ public final class Meshes {
             }
         }
         // A backup from before the mesh had several administrators begins a log that nobody else follows.
-        if (logs.stream().noneMatch(log -> !log.equals(own) && log.log().founders().keys().contains(self))) {
+        if (logs.stream().map(log -> log.log().founders().keys())
+                .noneMatch(keys -> keys.size() > 1 && keys.contains(self))) {
             logs.add(own);
         }
         // What a log has replaced is outdated, also for a former key, and while this host does not follow that log.
@@ -91,6 +106,8 @@ public final class Meshes {
                 .filter(key -> memory.logs().stream().anyMatch(log -> log.isBegun(null) && log.wasAdministrator(key)))
                 .forEach(served::add);
         exchanged = logs;
+        lost = logs.stream().filter(log -> needed.contains(log.log().founders()) && !log.isBegun(null))
+                .map(log -> log.log().founders()).collect(Collectors.toSet());
         followed = Stream.<Mesh>concat(logs.stream().filter(log -> log.isBegun(null)),
                 anchors.stream().filter(anchor -> !served.contains(anchor)).map(earlier::mesh).distinct()
                         .filter(mesh -> mesh.roster().administrators().stream().noneMatch(served::contains)
@@ -106,7 +123,7 @@ public final class Meshes {
         }
         Stream.concat(Stream.of(anchor), earlier.mesh(anchor).roster().administrators().stream()).map(claims::get)
                 .filter(Objects::nonNull).findFirst()
-                .ifPresent(log -> memory.anchors.add(new TrustMemory.Anchor(anchor, log)));
+                .ifPresent(log -> memory.anchors.add(new Anchor(anchor, log)));
     }
 
     private boolean follows(PublicKey anchor, LoggedMesh log, LocalTrust local) {
@@ -151,6 +168,27 @@ public final class Meshes {
     /** The logs that this host exchanges, including those that are still empty. */
     Set<LoggedMesh> exchanged() {
         return exchanged;
+    }
+
+    /** The logs that this host had when it wrote its files, and that a member must send it again. */
+    Set<Founders> lost() {
+        return lost;
+    }
+
+    /** Refuses a command for the mesh until a lost log is back. This host's own log can go on without it. */
+    void requireLogs() throws DecisionRefused {
+        if (lost.stream().anyMatch(log -> !log.equals(own().log().founders()))) {
+            throw new DecisionRefused("this host has lost the decisions of its mesh: try again when a member is "
+                    + "connected, which sends them");
+        }
+    }
+
+    /** Why this host follows a mesh; null if that has no log. */
+    @Nullable
+    Anchor anchor(Mesh mesh, LocalTrust local) {
+        return memory.anchors.stream().filter(anchor -> mesh instanceof LoggedMesh log
+                && anchor.log().equals(log.log().founders()) && follows(anchor.key(), log, local)).findFirst()
+                .orElse(null);
     }
 
     /** The meshes in which this host is an administrator, the one with the most administrators first. */

@@ -48,7 +48,7 @@ public record TrustFile(TrustEntry entry, @Nullable FileOrigin origin, @Nullable
         return new TrustFile(new TrustEntry(other, entry.source()), origin == null
                 ? null
                 : new FileOrigin(origin.by(), origin.byName(), origin.decided().renewed(other.key(), ranges),
-                        origin.leftOut()),
+                        origin.leftOut(), origin.anchor()),
                 founders);
     }
 

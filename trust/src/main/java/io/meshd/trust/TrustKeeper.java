@@ -91,8 +91,8 @@ public final class TrustKeeper {
                     file -> file.origin() != null && !Objects.requireNonNull(file.origin()).byName().isEmpty()));
         }
         edits.look(local);
+        meshes.follow(local, memory.isNew);
         memory.isNew = false;
-        meshes.follow(local);
         try {
             Founding.succeed(this, local);
             saveEdits(now);
@@ -143,6 +143,15 @@ public final class TrustKeeper {
                 }
             }
         }
+    }
+
+    /** The statements that give the host with this key another one. An administrator's is in the log first. */
+    public Stream<KeyRenewal> renewals(PublicKey former, LocalTrust local) {
+        return Stream.concat(Stream.ofNullable(local.renewals().renewals().get(former)),
+                meshes.exchanged().stream().flatMap(mesh -> mesh.replay().about(former).stream())
+                        .map(LogEntry::change).filter(Change.Renew.class::isInstance)
+                        .map(change -> ((Change.Renew) change).statement())
+                        .filter(statement -> statement.former().equals(former)));
     }
 
     /** Makes the new keys that this host knows agree with the logs. Returns whether they have changed. */

@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +31,7 @@ public final class TrustMemory {
     private static final int KEPT_MAX = 1_024;
     private static final String FORMAT = "format 3";
     private static final String SEEN = "seen";
-
-    /** The operator trusts {@code key} as an administrator, which has named this log as its own. */
-    record Anchor(PublicKey key, Founders log) {}
+    private static final String OWN = "own";
 
     private final Identity identity;
     private final Map<Founders, LoggedMesh> logs = new LinkedHashMap<>();
@@ -47,6 +46,8 @@ public final class TrustMemory {
     String called = "";
     /** Whether no daemon of this version has run with these files. */
     boolean isNew = true;
+    /** Tells this host's own log from one that it began before it left a mesh; null if there was none. */
+    private @Nullable PublicKey salt;
     private String written = "";
 
     /** Reads the text of an earlier run. */
@@ -65,6 +66,8 @@ public final class TrustMemory {
                     ofLog = log == null ? new ArrayList<>() : entries.computeIfAbsent(log, _ -> new ArrayList<>());
                 }
                 case "entry" -> ofLog.add(rest);
+                case "anchor" -> Optional.ofNullable(Anchor.parse(rest)).ifPresent(anchors::add);
+                case OWN -> salt = PublicKey.ofPeerId(rest);
                 case "called" -> called = rest;
                 case "kept" -> readKept(new String(TrustText.decode(rest).toArray(), UTF_8));
                 case String word -> read(word, rest, log);
@@ -77,14 +80,12 @@ public final class TrustMemory {
         String[] words = rest.split(" ", 2);
         PublicKey key = PublicKey.ofPeerId(words[0]);
         String value = words[words.length - 1];
-        Founders founders = word.equals("anchor") ? Founders.decode(TrustText.decode(value)) : null;
+        
         Facts facts = word.equals(SEEN) ? TrustText.facts(rest) : null;
         if (key == null) {
             return;
         }
-        if (founders != null) {
-            anchors.add(new Anchor(key, founders));
-        } else if (facts != null) {
+        if (facts != null) {
             seen.put(key, facts);
         } else if (word.equals("gone")) {
             gone.put(key, Instant.MAX);
@@ -132,6 +133,24 @@ public final class TrustMemory {
                 .collect(Collectors.toSet());
     }
 
+    /**
+     * What remains of this text when the host leaves its mesh. Former members still have the log that it began, and must
+     * not bring it into the next mesh. Empty if it has never begun one.
+     *
+     * @param salt a random value
+     */
+    public static String afterLeaving(String text, PublicKey self, PublicKey salt) {
+        String own = TrustText.encode(Founders.of(self).encode());
+        return text.lines().anyMatch(line -> line.startsWith(OWN + " ") || (line.startsWith("anchor ") && line.endsWith(own)))
+                ? OWN + " " + salt.peerId() + "\n"
+                : "";
+    }
+
+    /** The log that this host begins alone. */
+    LoggedMesh own() {
+        return log(new Founders(List.of(identity.publicKey()), salt));
+    }
+
     /** The log of these founders, which may be empty. */
     LoggedMesh log(Founders founders) {
         return logs.computeIfAbsent(founders, _ -> new LoggedMesh(founders, identity));
@@ -155,10 +174,13 @@ public final class TrustMemory {
      */
     void save(TrustDisk disk, String earlier) throws IOException {
         StringBuilder text = new StringBuilder(FORMAT).append('\n').append(earlier);
+        if (salt != null) {
+            line(text, OWN, salt.peerId());
+        }
         if (!called.isEmpty()) {
             line(text, "called", called);
         }
-        anchors.forEach(one -> line(text, "anchor", one.key.peerId() + " " + TrustText.encode(one.log.encode())));
+        anchors.forEach(one -> line(text, "anchor", one.text()));
         seen.values().forEach(facts -> line(text, SEEN, TrustText.line(facts)));
         gone.keySet().forEach(key -> line(text, "gone", key.peerId()));
         kept.values().forEach(file -> line(text, "kept",

@@ -30,6 +30,10 @@ final class TrustWarnings {
     }
 
     List<String> all() {
+        if (!meshes.lost().isEmpty()) {
+            warnings.add("this host has lost the decisions of its mesh. It keeps its peers, and gets the decisions from "
+                    + "the first member that connects. Until then, `meshd untrust` applies only here");
+        }
         stillTrusted();
         List<PublicKey> gone = memory.gone.entrySet().stream()
                 .filter(one -> one.getValue().equals(Instant.MAX) && !meshes.deciding().isEmpty()
@@ -63,7 +67,7 @@ final class TrustWarnings {
             Roster.Host host = Stream.concat(Stream.of(key), local.renewals().renewals().keySet().stream()
                     .filter(former -> local.renewals().present(former).equals(key))).map(meshes::host)
                     .filter(Objects::nonNull).findFirst().orElse(null);
-            boolean isExpired = host != null && file.origin() == null && host.admitted().isExpired(local.now());
+            boolean isExpired = host != null && host.admitted().isExpired(local.now());
             if (host == null || (host.isIn() && !isExpired)) {
                 return Stream.empty();
             }

@@ -13,6 +13,7 @@ import io.meshd.operator.control.Delivery;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.RecoveryLine;
 import io.meshd.trust.AdministratorCommands;
+import io.meshd.trust.Change;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.DecisionSummary;
 import io.meshd.trust.DomainName;
@@ -265,8 +266,15 @@ final class DecisionHandler {
             List<DecisionsReport.Decided> all = new ArrayList<>();
             for (Mesh mesh : meshes.all()) {
                 Replay replay = mesh instanceof LoggedMesh logged ? logged.replay() : null;
+                // A decision is told with the names that its hosts had then.
+                Map<PublicKey, String> then = new HashMap<>();
                 for (LogEntry entry : replay == null ? List.<LogEntry>of() : replay.entries()) {
-                    DecisionSummary summary = DecisionSummary.of(entry.change(), names);
+                    DecisionSummary summary = DecisionSummary.of(entry.change(), one -> then.computeIfAbsent(one, names));
+                    switch (entry.change()) {
+                        case Change.Admit admit -> then.put(admit.host(), admit.facts().name());
+                        case Change.Rename(PublicKey renamed, String name) -> then.put(renamed, name);
+                        default -> {}
+                    }
                     PublicKey about = summary.host();
                     if (key == null || keys.contains(entry.author()) || (about != null && keys.contains(about))) {
                         all.add(new DecisionsReport.Decided(entry.decision().id(), entry.decision().time(),

@@ -53,7 +53,7 @@ final class EventLog implements Part {
     public void follow(Snapshot now) {
         standing(now.warnings());
         names(now.names(), now.tunnelNames());
-        removed.follow(now.names());
+        removed.follow(now.names(), now.setup().store()::present);
     }
 
     /** The peers whose trust ended lately. */

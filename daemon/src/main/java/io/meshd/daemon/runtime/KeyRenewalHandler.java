@@ -180,13 +180,9 @@ final class KeyRenewalHandler {
     }
 
     /** The statement of an interrupted command about the same key, or null. */
-    private synchronized @Nullable KeyRenewal announced(PublicKey self, PublicKey next) throws ControlException {
-        try {
-            KeyRenewal known = keys.read().renewals().get(self);
-            return known != null && known.next().equals(next) ? known : null;
-        } catch (IOException e) {
-            throw new ControlException(ControlException.Code.FAILED, FileException.line(e));
-        }
+    private @Nullable KeyRenewal announced(PublicKey self, PublicKey next) throws ControlException {
+        return trust.ask((keeper, local) -> keeper.renewals(self, local).filter(one -> one.next().equals(next))
+                .findFirst().orElse(null));
     }
 
     /** Refuses to renew the key of a host whose peers would all lose it. */

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Remembers the peers whose trust ended lately, for {@code status}. Thread-safe. */
@@ -46,14 +47,18 @@ final class RemovedPeers {
         }
     }
 
-    /** Compares the names of all trusted peers with the former ones. */
-    synchronized void follow(Map<PublicKey, String> now) {
+    /**
+     * Compares the names of all trusted peers with the former ones.
+     *
+     * @param present gives the key that a host has now; a new key is no removal
+     */
+    synchronized void follow(Map<PublicKey, String> now, UnaryOperator<PublicKey> present) {
         Map<PublicKey, String> missing = new HashMap<>(names);
         missing.keySet().removeAll(now.keySet());
         missing.forEach((key, name) -> add(name, key, clock.instant().truncatedTo(ChronoUnit.MILLIS)));
         removed.removeIf(peer -> {
             PublicKey key = PublicKey.ofPeerId(peer.peerId());
-            return key != null && now.containsKey(key);
+            return key != null && (now.containsKey(key) || now.containsKey(present.apply(key)));
         });
         names = Map.copyOf(now);
     }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.runtime;
 
 import io.meshd.config.Config;
+import io.meshd.config.IdentityStore;
 import io.meshd.config.Invited;
 import io.meshd.config.StoredTrust;
 import io.meshd.config.files.FileException;
@@ -108,6 +109,20 @@ final class TrustService implements Part {
                 .forEach(record -> capabilities.put(record.node(), record.capabilities()));
         settle();
         reportRemovals();
+        reportUnfinishedRenewal();
+    }
+
+    /** The repeated command starts the daemon anew, which ends the warning. */
+    private void reportUnfinishedRenewal() {
+        try {
+            if (Files.exists(IdentityStore.next(snapshot.get().config().node().identityPath()))
+                    && ask((_, local) -> keeper.renewals(local.host().key(), local).findAny().isPresent())) {
+                log.warning("`meshd identity renew` was interrupted, and other hosts may know only the new key of this "
+                        + "host: run it again");
+            }
+        } catch (ControlException | IOException _) {
+            // The operator has a warning about the files.
+        }
     }
 
     /** Lets {@code status} show the removals from before this run. */

@@ -41,6 +41,10 @@ class ExpiryIT {
         alpha.up();
         mesh.awaitReach("after its start", alpha, server);
         mesh.awaitOut("with the administrator back", LIMIT, List.of(carl, dora), List.of(alpha, server));
+
+        assertThat(server.meshd("trust", "carl").err()).as("on a member").contains("has expired");
+        alpha.meshd("trust", "carl").orThrow();
+        mesh.awaitReach("after trust carl", carl, server);
     }
 
     private void awaitEnd(MeshdHost member, MeshdHost guest, Instant earliest) {

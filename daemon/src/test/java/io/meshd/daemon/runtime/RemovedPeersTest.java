@@ -2,12 +2,14 @@ package io.meshd.daemon.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.operator.control.Overview;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 final class RemovedPeersTest {
@@ -19,16 +21,16 @@ final class RemovedPeersTest {
 
     @Test
     void listsPeersWhoseTrustEndedUntilTheyAreTrustedAgainOrAWeekHasPassed() {
-        removed.follow(Map.of(BETA, "beta"));
+        removed.follow(Map.of(BETA, "beta"), key -> key);
         assertThat(removed.list()).isEmpty();
 
-        removed.follow(Map.of());
+        removed.follow(Map.of(), key -> key);
         assertThat(removed.list()).containsExactly(new Overview.Removed("beta", BETA.peerId(), now));
 
-        removed.follow(Map.of(BETA, "beta"));
+        removed.follow(Map.of(BETA, "beta"), key -> key);
         assertThat(removed.list()).isEmpty();
 
-        removed.follow(Map.of());
+        removed.follow(Map.of(), key -> key);
         now = now.plus(Duration.ofDays(8));
         assertThat(removed.list()).isEmpty();
     }
@@ -43,6 +45,15 @@ final class RemovedPeersTest {
     @Test
     void leavesOutKeysWithoutAValidTime() {
         removed.add(Map.of(BETA, Instant.MAX));
+
+        assertThat(removed.list()).isEmpty();
+    }
+
+    @Test
+    void newKeyIsNoRemoval() {
+        PublicKey next = Identity.generate(new SplittableRandom(9)).publicKey();
+        removed.follow(Map.of(BETA, "beta"), key -> key);
+        removed.follow(Map.of(next, "beta"), _ -> next);
 
         assertThat(removed.list()).isEmpty();
     }

@@ -85,6 +85,7 @@ final class AdminCommand implements Command {
     public int run(Invocation invocation) throws CommandException, ControlException, IOException {
         boolean asJson = invocation.isJson();
         String target = action == Action.ADD || action == Action.REMOVE ? invocation.peer() : null;
+        AdministratorsReport before = action == Action.ADD ? administrators(invocation) : null;
         AdministratorsReport report = invocation.daemon()
                 .ask(new AdministratorRequest(action, target,
                         action == Action.LIST || action == Action.WITHDRAW ? null : recoveryLine(invocation)),
@@ -95,6 +96,12 @@ final class AdminCommand implements Command {
             print(invocation, report);
         }
         new MeshDecisions(invocation).tell(report.delivery());
+        if (before != null && before.administrators().size() > 1
+                && before.administrators().stream().anyMatch(one -> one.name().equals(target))) {
+            // The command may have been interrupted before it showed the line.
+            invocation.note(target + " was an administrator already. If you have no recovery line, run `meshd admin "
+                    + "recovery` on two administrators");
+        }
         if (action == Action.REMOVE) {
             warnOfHold(invocation);
         }

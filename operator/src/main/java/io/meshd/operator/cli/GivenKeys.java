@@ -6,6 +6,7 @@ import io.meshd.config.files.FileException;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Fault;
 import io.meshd.identity.FileText;
+import io.meshd.identity.NodeName;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.PublicKey;
@@ -114,6 +115,10 @@ final class GivenKeys {
         }
         if (text.contains("/") || isPub(text)) {
             throw CommandException.failed(text + " does not exist: check the path");
+        }
+        if (text.length() < PublicKey.PEER_ID_CHARACTERS / 2 && NodeName.isValid(text)) {
+            throw CommandException.usage(text + " is no key, no file and no known host. If it is a host that was "
+                    + "removed, the daemon must run: see `meshd decisions`");
         }
         return key("", null, text);
     }

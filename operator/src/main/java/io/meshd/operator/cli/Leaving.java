@@ -3,12 +3,14 @@ package io.meshd.operator.cli;
 import io.meshd.config.Config;
 import io.meshd.config.ConfigEdit;
 import io.meshd.config.ConfigException;
+import io.meshd.config.IdentityStore;
 import io.meshd.config.Invitations;
 import io.meshd.config.Origin;
 import io.meshd.config.PresentMesh;
 import io.meshd.config.Revocations;
 import io.meshd.config.Setting;
 import io.meshd.config.Setup;
+import io.meshd.config.StoredTrust;
 import io.meshd.config.TrustStore;
 import io.meshd.config.WrittenKeys;
 import io.meshd.config.files.Access;
@@ -52,7 +54,7 @@ final class Leaving {
             List.of("tun", "addresses"), List.of("tun", "derive_from"));
     /** What the daemon remembers of a mesh. */
     private static final List<String> MEMORIES = List.of("known_peers.json", "known_peers", "invitations.json",
-            "introduced", "last_trusted", "decisions", "recovery", "renewed_keys", InternetAccess.BOOT_FILE,
+            "introduced", "last_trusted", "recovery", "renewed_keys", InternetAccess.BOOT_FILE,
             "exit_dns", HistoryFile.NAME);
     /** What the daemon remembers of its key. */
     private static final List<String> OF_KEY = List.of("epoch", "timestamp");
@@ -227,6 +229,7 @@ final class Leaving {
             // Another daemon that uses an exit node keeps the internet closed.
             boolean _ = InternetAccess.open();
         }
+        forgetDecisions();
         for (String name : MEMORIES) {
             boolean _ = AtomicFile.delete(home.state().resolve(name));
         }
@@ -236,6 +239,15 @@ final class Leaving {
             for (String name : OF_KEY) {
                 boolean _ = AtomicFile.delete(home.state().resolve(name));
             }
+        }
+    }
+
+    private void forgetDecisions() throws IOException {
+        try {
+            StoredTrust.forget(home, forgetsKey ? null : OwnKey.of(IdentityStore.load(config.node().identityPath())));
+        } catch (ConfigException | IOException _) {
+            // A missing key or a damaged file must not keep the host from leaving.
+            StoredTrust.forget(home, null);
         }
     }
 

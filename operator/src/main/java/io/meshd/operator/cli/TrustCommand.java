@@ -163,6 +163,10 @@ final class TrustCommand implements Command {
                     ? found + " is admitted again, but has another name or no file here: see `meshd status`"
                     : found + " is not in the mesh: run this command on an administrator");
         }
+        if (entry.isExpired(invocation.environment().clock().instant())) {
+            throw CommandException.failed("the trust in " + found + " has expired: run `meshd trust " + found
+                    + " --add --expires DATE`, on an administrator if it shall apply to the mesh");
+        }
         if (asJson) {
             invocation.json(document(member, PublicKeyText.Form.PEER_ID, Path.of(entry.source())));
         } else {

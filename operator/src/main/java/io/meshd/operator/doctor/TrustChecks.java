@@ -169,8 +169,11 @@ final class TrustChecks {
                 continue;
             }
             ending++;
-            String remedy = "change expires= in " + entry.source() + ", which applies at once, or run: meshd untrust "
-                    + entry.key().name();
+            String name = entry.key().name();
+            String remedy = store.described(entry).origin() == null
+                    ? "change expires= in " + entry.source() + ", which applies at once, or run: meshd untrust " + name
+                    : "on an administrator, run `meshd trust " + name + " --add --expires DATE` or `meshd untrust "
+                            + name + "`";
             if (expires.isPast(now)) {
                 findings.warn(Topic.EXPIRY, "the trust in " + entry.key().name() + " ended on " + expires, remedy);
             } else if (expires.isPast(now.plus(SOON))) {

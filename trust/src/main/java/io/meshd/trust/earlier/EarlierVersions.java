@@ -16,7 +16,6 @@ import io.meshd.protocol.RecoveryLine;
 import io.meshd.protocol.Removal;
 import io.meshd.trust.Change;
 import io.meshd.trust.Facts;
-import io.meshd.trust.Founders;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.LoggedMesh;
 import io.meshd.trust.Mesh;
@@ -291,7 +290,7 @@ public final class EarlierVersions {
             store.trust(networkId(), anchors, local().untrusted());
         }
         Identity interim = interimRecovery(identity);
-        if (store.history(self) == null && log.log().founders().equals(Founders.of(self))) {
+        if (store.history(self) == null && log.log().founders().keys().equals(List.of(self))) {
             store.add(AdministratorList.of(networkId(), 0, Set.of(self), interim.publicKey())
                     .votedBy(identity, Math.max(0, now.toEpochMilli())));
             changed();

@@ -1,0 +1,90 @@
+package io.meshd.daemon.it;
+
+import static io.meshd.daemon.it.LabMesh.LIMIT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.operator.lab.MeshdHost;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** A mesh outlives the loss of a host's decisions and an interrupted command, but not the leaving of its founder. */
+@NeedsLab
+class LostStateIT {
+
+    @AutoClose
+    private final LabMesh mesh = new LabMesh();
+
+    private static void loseDecisions(MeshdHost host) {
+        host.meshd("down").orThrow();
+        LabMesh.shell(host, "rm state/decisions");
+        host.up();
+    }
+
+    @Test
+    void hostsGetTheirLogBackWhenTheirInviterIsGone() {
+        MeshdHost alpha = mesh.found("alpha");
+        MeshdHost beta = mesh.join(alpha, "beta");
+        MeshdHost gamma = mesh.join(alpha, "gamma");
+        mesh.awaitMembers("at first", alpha, beta, gamma);
+        String recovery = mesh.addSecondAdministrator(alpha, beta);
+        LabMesh.type(beta, recovery, "admin", "remove", "alpha", "--recovery").orThrow();
+        beta.meshd("untrust", "alpha").orThrow();
+        mesh.awaitMembers("after the handover", beta, gamma);
+
+        loseDecisions(gamma);
+        mesh.awaitAdministrators(List.of(gamma), beta);
+
+        gamma.meshd("down").orThrow();
+        loseDecisions(beta);
+        assertThat(LabMesh.warnings(beta, "lost the decisions")).hasSize(1);
+        assertThat(beta.meshd("invite").err()).contains("lost the decisions");
+        gamma.up();
+        mesh.awaitAdministrators(List.of(beta, gamma), beta);
+        mesh.awaitMembers("in the end", beta, gamma);
+        mesh.await("the warning ends", LIMIT, () -> LabMesh.warnings(beta, "lost the decisions"), List::isEmpty);
+    }
+
+    @Test
+    void administratorFinishesAnInterruptedRenewalAndThenOutlivesTheLossOfItsLog() {
+        MeshdHost alpha = mesh.found("alpha");
+        MeshdHost beta = mesh.join(alpha, "beta");
+        mesh.awaitMembers("at first", alpha, beta);
+
+        // The daemon is killed when it has signed the new key, and before the command has installed that.
+        LabMesh.run(alpha, List.of("sh", "-ec", """
+                cd "$0"; before=$(grep -c ^entry state/decisions)
+                "$@" &
+                while [ "$(grep -c ^entry state/decisions)" = "$before" ]; do kill -0 $!; sleep 0.02; done
+                kill -9 %d; wait""".formatted(alpha.json("status").get("pid").asLong()),
+                alpha.host().home().toString()), "identity", "renew").orThrow();
+        alpha.up();
+        assertThat(LabMesh.warnings(alpha, "`meshd identity renew` was interrupted")).hasSize(1);
+        alpha.meshd("identity", "renew").orThrow();
+        mesh.add(alpha);
+        mesh.awaitMembers("after the repeated command", alpha, beta);
+        assertThat(LabMesh.warnings(alpha, "was interrupted")).isEmpty();
+
+        loseDecisions(alpha);
+        mesh.awaitAdministrators(List.of(alpha, beta), alpha);
+        mesh.awaitDecisionsOf(alpha, beta, alpha);
+        mesh.awaitMembers("in the end", alpha, beta);
+    }
+
+    @Test
+    void founderThatHasLeftBeginsAnotherMesh() {
+        MeshdHost alpha = mesh.found("alpha");
+        MeshdHost beta = mesh.join(alpha, "beta");
+        MeshdHost gamma = mesh.join(alpha, "gamma");
+        mesh.awaitMembers("at first", alpha, beta, gamma);
+
+        alpha.meshd("leave", "--yes").orThrow();
+        alpha.up();
+        beta.meshd("join", LabMesh.invite(alpha, "beta")).orThrow();
+        mesh.awaitReach("after the new invitation", beta, alpha);
+        assertThat(alpha.json("rename", "beta", "attic").at("/delivery/confirmed")).as("who has alpha's log").hasSize(1);
+
+        assertThat(mesh.trustFiles(alpha)).containsOnlyKeys("attic");
+        mesh.awaitOut("in the end", LIMIT, List.of(gamma), List.of(alpha));
+    }
+}
