@@ -77,6 +77,8 @@ final class TypedHosts implements StoryHosts, AutoCloseable {
     private final Map<Pair, Invitation> invitations = new HashMap<>();
     private final StringBuilder transcript = new StringBuilder();
     private String recovery = "";
+    /** The line that `admin recovery` has shown, while it waits for a second vote. */
+    private String proposedRecovery = "";
     private Instant theft = beginning;
     private int partition;
     /** The kill that waits for the next step. */
@@ -190,12 +192,13 @@ final class TypedHosts implements StoryHosts, AutoCloseable {
             case JOIN -> join(hosts.get(step.subject()), invitation(pair));
             case UNTRUST -> untrust(step, host, name);
             case TRUST -> trust(step, name);
-            case RENAME -> answer(type(step, "rename", name, step.newName()));
+            case CONFIRM -> answer(type(step, "admin", "confirm", name));
+            case RENAME, RENAME_TO_TAKEN -> answer(type(step, "rename", name, step.newName()));
             // `approve` needs an offer, which a host that is off cannot make. This command grants the same.
-            case APPROVE -> answer(type(step, "trust", name, "--add", "--prefix", step.prefix()));
+            case APPROVE -> answer(type(step, "trust", name, "--add", "--prefix", Step.prefix(step.subject())));
             case SEED -> silent(type(step, "trust", name, "--add", "--seed", hosts.get(step.subject()).meshd.seed()));
             case EXPIRE -> answer(type(step, "trust", name, "--add", "--expires",
-                    beginning.plus(Duration.ofDays(365L * step.number())).toString()));
+                    step.number() == 0 ? "never" : beginning.plus(Duration.ofDays(365L * step.number())).toString()));
             case ADMIN_ADD -> voted(vote(step, "admin", "add", name));
             case ADMIN_REMOVE -> voted(vote(step, "admin", "remove", name));
             case NEW_RECOVERY -> voted(vote(step, "admin", "recovery"));
@@ -234,8 +237,14 @@ final class TypedHosts implements StoryHosts, AutoCloseable {
                         Stream.concat(Stream.of(words), Stream.of("--recovery")).toList())
                 : type(step, words);
         Matcher line = LabMesh.RECOVERY_LINE.matcher(result.out());
-        if (line.find()) {
+        boolean needsTwo = step.kind() == Kind.NEW_RECOVERY && !step.has(Step.RECOVERY);
+        boolean isShown = line.find();
+        if (isShown && needsTwo) {
+            proposedRecovery = line.group();
+        } else if (isShown) {
             recovery = line.group();
+        } else if (needsTwo && result.status() == 0) {
+            recovery = proposedRecovery;
         }
         return result;
     }
@@ -330,7 +339,8 @@ final class TypedHosts implements StoryHosts, AutoCloseable {
             for (PeersReport.Peer peer : Objects.requireNonNull(hosts.get(host).meshd.look("peers", PeersReport.class),
                     "no answer from " + Step.NAMES.get(host)).peers()) {
                 all().filter(one -> hosts.get(one).keys.contains(peer.peerId())).forEach(
-                        one -> found.put(one, new Trusted(hosts.get(one).keys.indexOf(peer.peerId()), peer.name())));
+                        one -> found.put(one, new Trusted(hosts.get(one).keys.indexOf(peer.peerId()), peer.name(),
+                                peer.prefixes().contains(Step.prefix(one)))));
             }
         }
         return found;

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -23,8 +24,8 @@ class TypedStoriesIT {
     private static final int HOSTS_MAX = 5;
     /** After two steps for each host that joins. */
     private static final int STEPS = 12;
-    /** Earlier versions need builds of their own. {@link UpgradeIT} tests them. */
-    private static final Set<Kind> LEFT_OUT = Set.of(Kind.INSTALL_EARLIER, Kind.UPGRADE);
+    /** Earlier versions need builds of their own. {@link UpgradeIT} tests them. An open end needs simulated hosts. */
+    private static final Set<Kind> LEFT_OUT = Set.of(Kind.INSTALL_EARLIER, Kind.UPGRADE, Kind.OPEN_END);
 
     static LongStream seeds() {
         long first = Long.getLong("meshd.typed.seed", 0);
@@ -34,15 +35,38 @@ class TypedStoriesIT {
     @ParameterizedTest(name = "story {0}")
     @MethodSource("seeds")
     void daemonsAgreeWithTheModel(long seed) {
-        Story story = story(seed);
-        try (TypedHosts hosts = new TypedHosts(story.size(), seed % 2 != 0)) {
+        assertAgreement(story(seed), "TypedStoriesIT -Dmeshd.typed.stories=1 -Dmeshd.typed.seed=" + seed);
+    }
+
+    @Test
+    void daemonsAgreeOnCommandsThatFewStoriesHave() {
+        int alpha = 0;
+        int beta = 1;
+        int gamma = 2;
+        assertAgreement(new Story(0, 3, List.of(
+                new Step(Kind.INVITE, alpha, beta, 0),
+                new Step(Kind.JOIN, alpha, beta, 0),
+                new Step(Kind.INVITE, alpha, gamma, 1),
+                new Step(Kind.JOIN, alpha, gamma, 0),
+                new Step(Kind.EXPIRE, alpha, gamma, 0),
+                new Step(Kind.RENAME_TO_TAKEN, alpha, gamma, beta),
+                new Step(Kind.APPROVE, alpha, beta, 1),
+                new Step(Kind.ADMIN_ADD, alpha, beta, 0),
+                new Step(Kind.NEW_RECOVERY, alpha, 0, 0),
+                new Step(Kind.NEW_RECOVERY, beta, 0, 0),
+                new Step(Kind.RENEW, beta, beta, Step.RECOVERY),
+                new Step(Kind.UNTRUST, beta, alpha, Step.RECOVERY),
+                new Step(Kind.CONFIRM, beta, gamma, 0))),
+                "TypedStoriesIT#daemonsAgreeOnCommandsThatFewStoriesHave");
+    }
+
+    private static void assertAgreement(Story story, String test) {
+        try (TypedHosts hosts = new TypedHosts(story.size(), story.seed() % 2 != 0)) {
             String failure = story.play(hosts).map(Story.Failure::toString)
                     .or(() -> hosts.wrongPings().map(what -> story + "\n  => " + what)).orElse(null);
             if (failure != null) {
-                throw new AssertionError("""
-                        %s
-                        repeat it with: sudo ./test daemon TypedStoriesIT -Dmeshd.typed.stories=1 -Dmeshd.typed.seed=%d
-                        %s""".formatted(failure, seed, hosts.transcript()));
+                throw new AssertionError(
+                        "%s%nrepeat it with: sudo ./test daemon %s%n%s".formatted(failure, test, hosts.transcript()));
             }
         }
     }

@@ -131,7 +131,7 @@ final class EarlierDaemon {
     }
 
     /** Writes the state that the next version finds. */
-    void end() {
+    void save(MemoryDisk to) {
         if (version > 1) {
             StringBuilder text = new StringBuilder(inviter == null ? "" : "follow " + followed.peerId() + "\n");
             store.view().lists().forEach((key, lists) -> text.append("administrators ").append(key.peerId())
@@ -140,8 +140,8 @@ final class EarlierDaemon {
                     .append('\n'));
             store.view().decisions()
                     .forEach(one -> text.append("decision ").append(base64(DecisionCodec.encode(one))).append('\n'));
-            disk.memory = text.toString();
-            disk.earlierTrusted = disk.entries().stream().map(AuthorizedKey.Member::key).collect(Collectors.toSet());
+            to.memory = text.toString();
+            to.earlierTrusted = disk.entries().stream().map(AuthorizedKey.Member::key).collect(Collectors.toSet());
         }
     }
 

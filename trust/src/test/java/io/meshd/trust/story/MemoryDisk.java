@@ -3,9 +3,11 @@ package io.meshd.trust.story;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OverlayAddresses;
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.RecoveryLine;
+import io.meshd.trust.Facts;
 import io.meshd.trust.KeySuccession;
 import io.meshd.trust.TrustDisk;
 import io.meshd.trust.TrustFile;
@@ -34,31 +36,52 @@ public final class MemoryDisk implements TrustDisk {
     final Map<PublicKey, Integer> invitations = new HashMap<>();
     final Set<PublicKey> invited = new HashSet<>();
     Identity identity;
+    /** The key of an unfinished renewal, or null. */
+    Identity nextIdentity;
     String name;
+    /** The addresses that a renewal has written into the configuration. */
+    List<Prefix> addresses = List.of();
     String memory = "";
     KeySuccession renewals = KeySuccession.NONE;
     Set<PublicKey> earlierTrusted;
     RecoveryLine earlierRecovery;
     /** Negative if the daemon will not be killed. */
     int writesLeft = -1;
-    private final Map<List<String>, TrustFile> parsed = new HashMap<>();
+    /** By name and text. The hosts of a story share it, because they get the same files and checking a key is slow. */
+    private final Map<List<String>, TrustFile> parsed;
 
     public MemoryDisk(Identity identity, String name) {
+        this(identity, name, new HashMap<>());
+    }
+
+    MemoryDisk(Identity identity, String name, Map<List<String>, TrustFile> parsed) {
         this.identity = identity;
         this.name = name;
+        this.parsed = parsed;
+    }
+
+    /** A disk with the same key and name, and nothing else. */
+    MemoryDisk emptied() {
+        return new MemoryDisk(identity, name, parsed);
     }
 
     public MemoryDisk copy() {
-        MemoryDisk copy = new MemoryDisk(identity, name);
+        MemoryDisk copy = emptied();
         copy.files.putAll(files);
         copy.untrusted.addAll(untrusted);
         copy.invitations.putAll(invitations);
         copy.invited.addAll(invited);
+        copy.addresses = addresses;
         copy.memory = memory;
         copy.renewals = renewals;
         copy.earlierTrusted = earlierTrusted;
         copy.earlierRecovery = earlierRecovery;
         return copy;
+    }
+
+    /** What the configuration says about this host. */
+    Facts facts() {
+        return new Facts(identity.publicKey(), name, addresses, false, null);
     }
 
     void beforeWrite() {

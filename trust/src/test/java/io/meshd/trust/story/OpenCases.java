@@ -2,7 +2,7 @@ package io.meshd.trust.story;
 
 import io.meshd.trust.story.ModelMesh.Act;
 import io.meshd.trust.story.ModelMesh.Decided;
-import io.meshd.trust.story.ModelMesh.Member;
+import io.meshd.trust.story.ModelMesh.Fact;
 import io.meshd.trust.story.ModelMesh.Standing;
 import io.meshd.trust.story.Step.Kind;
 import java.util.BitSet;
@@ -18,19 +18,24 @@ import java.util.stream.Stream;
 final class OpenCases {
     /** What happens while the first administrator has an earlier version. */
     private static final Set<Kind> OF_EARLIER_VERSIONS = Set.of(Kind.INVITE, Kind.JOIN, Kind.UNTRUST,
-            Kind.INSTALL_EARLIER, Kind.UPGRADE, Kind.KILL);
+            Kind.INSTALL_EARLIER, Kind.UPGRADE, Kind.KILL, Kind.BACKUP);
 
     final StoryModel model;
     /** The hosts that have had an own file on some host. */
     final Set<Integer> everOwn = new HashSet<>();
+    /** The hosts that have approved a peer only for themselves, each with that peer. */
+    final Set<List<Integer>> approvedLocally = new HashSet<>();
+    /** The hosts that somebody has given the {@link Step#SHARED_NAME}. */
+    final Set<Integer> sharingName = new HashSet<>();
     /** The last invitation of each host for each guest. */
-    private final Map<List<Integer>, ModelHost.Invited> invitations = new HashMap<>();
+    private final Map<List<Integer>, Decided> invitations = new HashMap<>();
     private final Set<List<Integer>> spent = new HashSet<>();
     private final Set<Integer> movedClocks = new HashSet<>();
     /** The hosts that the first administrator removed before it had a log. */
     private final Set<Integer> removedEarlier = new HashSet<>();
     /** Invitations of an earlier version do not say which removals they knew. */
     private final Set<List<Integer>> invitedEarlier = new HashSet<>();
+    private final Set<List<Integer>> backupsWithoutLog = new HashSet<>();
     private int killed = -1;
     private int played;
 
@@ -47,20 +52,35 @@ final class OpenCases {
                 invitations.put(pair, model.hosts[step.host()].invitations.get(step.subject()));
                 spent.remove(pair);
                 invitedEarlier.remove(pair);
-                if (model.hosts[0].version != 0) {
+                if (model.earlier.get(0)) {
                     invitedEarlier.add(pair);
                 }
             }
             case JOIN, CANCEL -> spent.add(pair);
+            case APPROVE -> {
+                if (answer == Step.Answer.ONLY_HERE) {
+                    approvedLocally.add(pair);
+                }
+            }
+            case RENAME -> {
+                if (step.number() == Step.SHARED_NAME) {
+                    sharingName.add(step.subject());
+                }
+            }
+            case BACKUP -> {
+                if (model.earlier.get(0) || model.earlier.get(step.host())) {
+                    backupsWithoutLog.add(List.of(step.host(), step.number()));
+                }
+            }
             case CLOCK -> movedClocks.add(step.host());
             case UNTRUST -> {
-                if (model.hosts[0].version != 0) {
+                if (model.earlier.get(0)) {
                     removedEarlier.add(step.subject());
                 }
             }
             default -> {}
         }
-        everOwn.addAll(model.hosts[step.host()].own);
+        model.hosts[step.host()].own.stream().forEach(everOwn::add);
         killed = step.kind() == Kind.KILL ? step.host() : -1;
         played++;
         return answer;
@@ -86,18 +106,39 @@ final class OpenCases {
     }
 
     private boolean isCertain(int host, int subject) {
-        return model.views(host).stream().map(mesh -> List.of(mesh.carried, mesh.pending, mesh.members,
-                mesh.removals(subject))).distinct().count() == 1;
+        List<ModelMesh> views = model.views(host).stream().distinct().toList();
+        return views.size() == 1 || views.stream().map(mesh -> List.of(mesh.changes, mesh.pending,
+                hosts().mapToObj(one -> summary(mesh, one)).toList(),
+                mesh.about(subject).filter(one -> one.act() == Act.REMOVE).toList())).distinct().count() == 1;
+    }
+
+    /** Equal for meshes that say the same about a host. */
+    static List<Object> summary(ModelMesh mesh, int host) {
+        return List.of(mesh.standing(host), mesh.key(host),
+                Stream.of(Fact.values()).map(fact -> mesh.values(host, fact)).toList());
+    }
+
+    IntStream hosts() {
+        return IntStream.range(0, model.hosts.length);
+    }
+
+    /** Whether a host has joined one that was no administrator. */
+    boolean isGuest(int host) {
+        return model.hosts[host].inviter >= 0 && model.hosts[host].sure.isEmpty();
+    }
+
+    private boolean hasHeardOf(ModelHost at, int subject) {
+        return all(Act.ADMIT, subject).anyMatch(one -> at.sure.get(one.id()));
     }
 
     /** Whether a host of an earlier version hears an inviter that has always been in office and knows everything. */
     boolean isInStep(int host) {
         int inviter = model.hosts[host].inviter;
         // There the latest time wins, and each administrator repeats the mesh as it sees it.
-        boolean hasOneVoice = IntStream.range(0, model.hosts.length).filter(this::wasAdministrator).allMatch(
+        boolean hasOneVoice = hosts().filter(this::wasAdministrator).allMatch(
                 one -> model.hosts[one].untrusted.isEmpty() && (one == inviter || !movedClocks.contains(one)));
         boolean mayHaveMissedVotes = all(Act.REMOVE, host).findAny().isPresent()
-                && whole().carried.stream().anyMatch(vote -> vote.act() != Act.ADD);
+                && whole().carried().anyMatch(vote -> vote.act() != Act.ADD);
         return inviter >= 0 && hasOneVoice && !mayHaveMissedVotes && model.isLinked(host, inviter, true)
                 && model.hosts[inviter].sure.cardinality() == model.decided.size()
                 && Stream.of(Act.END, Act.THEFT, Act.NEW_KEY).allMatch(act -> whole().last(act, inviter) < 0);
@@ -107,8 +148,10 @@ final class OpenCases {
         int host = step.host();
         ModelHost at = model.hosts[host];
         boolean runs = !model.stopped.get(host);
-        boolean isMember = at.inviter >= 0 && !at.isGuest && at.version == 0;
-        if (model.hosts[0].version != 0 && (!OF_EARLIER_VERSIONS.contains(step.kind())
+        boolean isPresent = !model.earlier.get(host);
+        boolean isMember = at.inviter >= 0 && !isGuest(host) && isPresent;
+        boolean mayUpgrade = runs && !isPresent && (host == 0 ? model.decided.size() > 1 : isInStep(host));
+        if (model.earlier.get(0) && (!OF_EARLIER_VERSIONS.contains(step.kind())
                 || (step.kind().compareTo(Kind.LEAVE) < 0 && (host != 0 || step.number() != 0)))) {
             return false;
         }
@@ -116,21 +159,41 @@ final class OpenCases {
             case PARTITION -> step.number() != model.partition;
             case STOP -> runs && at.inviter >= 0;
             case START -> !runs;
-            case KILL -> runs && killed < 0 && at.version == 0;
-            case BACKUP -> runs && isMember && at.sure.equals(at.maybe)
+            case KILL -> runs && killed < 0 && isPresent;
+            case BACKUP -> ((runs && isMember) || mayUpgrade) && at.sure.equals(at.maybe)
                     && !model.backups.containsKey(List.of(host, step.number()));
-            case RESTORE -> runs && at.version == 0 && model.backups.containsKey(List.of(host, step.number()));
+            case RESTORE -> runs && isPresent && allowsRestore(step);
             case CLOCK -> step.number() != model.clocks[host];
             case THEFT -> model.thief < 0 && whole().administrators.size() > 1
-                    && whole().administrators.contains(host) && IntStream.range(0, model.hosts.length).allMatch(
+                    && whole().administrators.contains(host) && hosts().allMatch(
                             one -> whole().standing(one) == Standing.OUT || isCertain(one, one));
-            case INSTALL_EARLIER -> at.version == 0
+            case INSTALL_EARLIER -> isPresent
                     && (host == 0 ? played == 0 : at.inviter < 0 && all(Act.ADMIT, host).findAny().isEmpty());
-            case UPGRADE -> runs && at.version != 0 && (host == 0 ? model.decided.size() > 1 : isInStep(host));
+            case UPGRADE -> mayUpgrade;
+            case OPEN_END -> model.earlier.isEmpty() && model.stopped.isEmpty() && model.partition == 0;
             case EMPTY_DIRECTORY -> runs && isMember && !removedEarlier.contains(host);
             default -> (runs || step.kind() == Kind.UNTRUST) && (isMember || host == 0) && at.key == lastKey(host)
                     && isCertain(host, step.subject()) && allowsCommand(step, at, model.mesh(at.sure));
         };
+    }
+
+    private boolean allowsRestore(Step step) {
+        ModelHost backup = model.backups.get(List.of(step.host(), step.number()));
+        if (backup == null || !isWithoutLog(step)) {
+            return backup != null;
+        }
+        // The first administrator enters the removals of such a backup again, and they win against later admissions.
+        if (step.host() == 0) {
+            return removedEarlier.stream().allMatch(removed -> all(Act.ADMIT, removed).count() == 1)
+                    && hosts().allMatch(other -> other == 0 || model.isConnected(0, other));
+        }
+        // Only an administrator that the backup trusts can name the log.
+        return backup.inviter == model.hosts[step.host()].inviter && isInStep(step.host());
+    }
+
+    /** Whether the backup of this step is from before the upgrade of its host or of the first administrator. */
+    boolean isWithoutLog(Step restore) {
+        return backupsWithoutLog.contains(List.of(restore.host(), restore.number()));
     }
 
     private boolean allowsCommand(Step step, ModelHost at, ModelMesh mesh) {
@@ -140,14 +203,14 @@ final class OpenCases {
         boolean isAdministrator = mesh.administrators.contains(subject);
         boolean isOneOfSeveral = decides && mesh.administrators.size() > 1;
         boolean isUntrusted = at.untrusted.containsKey(subject);
-        boolean isOwn = at.own.contains(subject);
+        boolean isOwn = at.own.get(subject);
         boolean hasFile = host != subject && mesh.standing(subject) == Standing.IN && !isUntrusted && !isOwn;
         if (at.untrusted.keySet().containsAll(mesh.administrators)) {
             return step.kind() == Kind.TRUST && isAdministrator;
         }
-        Member member = mesh.members.get(subject);
+        boolean isKnown = hasHeardOf(at, subject);
         return switch (step.kind()) {
-            case INVITE -> host != subject && !model.hosts[subject].isGuest
+            case INVITE -> host != subject && !isGuest(subject)
                     && (step.number() == 0 || (decides && step.number() > model.clocks[host]));
             case CANCEL -> at.invitations.containsKey(subject)
                     && at.invitations.get(subject).equals(invitations.get(List.of(host, subject)));
@@ -158,27 +221,39 @@ final class OpenCases {
                             ? host != subject && allowsTheft(step, mesh)
                             : step.number() == 0 && host != subject
                                     && (isOwn || (!isUntrusted && mesh.standing(subject) != Standing.OUT));
-            case DELETE_FILE -> hasFile && killed != host && mesh.members.keySet().stream()
+            case DELETE_FILE -> hasFile && killed != host && hosts()
                     .anyMatch(other -> other != host
                             && other != subject && model.accepts(host, other, Standing.IN, true));
+            case CONFIRM -> mesh.standing(subject) == Standing.ON_HOLD && host != subject && !isUntrusted && !isOwn
+                    && (!decides || allowsCommand(new Step(Kind.TRUST, host, subject, 0), at, mesh));
             // Only its inviter can name the log to a host that was out when the log began.
-            case TRUST -> host != subject && member != null && !hasFile && !isOwn
-                    && (mesh.standing(subject) == Standing.IN ? allowsWithdrawal(host, mesh) : mayReturn(subject, mesh))
+            case TRUST -> host != subject && isKnown && !hasFile && !isOwn
+                    && (mesh.standing(subject) == Standing.IN
+                            ? allowsWithdrawal(host, mesh)
+                            : mayReturn(at, subject, mesh))
                     && (!removedEarlier.contains(subject) || (host == 0 && at.key == 0 && decides
                             && model.isConnected(host, subject)));
-            case RENAME, APPROVE -> hasFile && !(decides && isAdministrator);
+            case RENAME -> hasFile && !(decides && isAdministrator) && (step.number() != Step.SHARED_NAME
+                    || (!at.names.containsValue(step.number()) && hosts()
+                            .noneMatch(one -> mesh.values(one, Fact.NAME).contains(step.number()))));
+            case RENAME_TO_TAKEN -> hasFile && step.number() != subject && step.number() != host
+                    && model.accepts(host, step.number(), Standing.IN, true) && !at.names.containsKey(step.number())
+                    && mesh.values(step.number(), Fact.NAME).equals(Set.of(0));
+            case APPROVE -> hasFile && !(decides && isAdministrator) && !mesh.values(subject, Fact.GRANT).contains(1);
             case SEED -> hasFile;
-            case EXPIRE -> hasFile && decides && !isAdministrator && step.number() > model.clocks[host]
-                    && !member.expiries().contains(step.number());
-            case ADMIN_ADD -> member != null && !isAdministrator && ((!decides || member.standing() != Standing.IN)
+            case EXPIRE ->
+                hasFile && decides && !isAdministrator && (step.number() == 0 || step.number() > model.clocks[host])
+                        && !mesh.values(subject, Fact.EXPIRY).contains(step.number());
+            case ADMIN_ADD -> isKnown && !isAdministrator && ((!decides || mesh.standing(subject) != Standing.IN)
                     ? step.number() == 0
-                    : hasFile && model.accepts(host, subject, Standing.IN, true) && member.key() == lastKey(subject)
-                            && model.hosts[subject].version == 0 && model.hosts[subject].inviter >= 0
+                    : hasFile && model.accepts(host, subject, Standing.IN, true)
+                            && mesh.key(subject) == lastKey(subject)
+                            && !model.earlier.get(subject) && model.hosts[subject].inviter >= 0
                             && mesh.administrators.size() < 5 && allowsVote(step, Act.ADD, mesh));
             case ADMIN_REMOVE -> isAdministrator && !isUntrusted
                     && (isOneOfSeveral ? allowsVote(step, Act.END, mesh) : step.number() == 0);
             case NEW_RECOVERY -> isOneOfSeveral
-                    ? step.has(Step.RECOVERY) && allowsVote(step, Act.NEW_LINE, mesh)
+                    ? allowsVote(step, Act.NEW_LINE, mesh) && (step.has(Step.RECOVERY) || isUpToDate(at, mesh))
                     : step.number() == 0;
             case WITHDRAW -> !decides || (allowsWithdrawal(host, mesh) && own(host, mesh).findAny().isPresent());
             case RENEW -> allowsRenewal(step, mesh);
@@ -187,21 +262,27 @@ final class OpenCases {
         };
     }
 
+    /** Two administrators that do not know each other's vote propose two recovery lines. */
+    private boolean isUpToDate(ModelHost at, ModelMesh mesh) {
+        return mesh.changes.size() == whole().changes.size()
+                && all(Act.NEW_LINE, 0).allMatch(vote -> at.sure.get(vote.id()));
+    }
+
     private static Stream<Decided> own(int host, ModelMesh mesh) {
         return mesh.pending.stream().filter(vote -> vote.author() == host);
     }
 
     /** A withdrawal may or may not be in time for a second vote elsewhere. */
     private boolean allowsWithdrawal(int host, ModelMesh mesh) {
-        return own(host, mesh).findAny().isEmpty() || mesh.carried.size() == whole().carried.size();
+        return own(host, mesh).findAny().isEmpty() || mesh.changes.size() == whole().changes.size();
     }
 
     /** It is open with which key a host returns that renewed it while it was removed or lost its admission. */
-    private boolean mayReturn(int subject, ModelMesh mesh) {
-        Member member = mesh.members.get(subject);
-        return member == null
+    private boolean mayReturn(ModelHost at, int subject, ModelMesh mesh) {
+        return !hasHeardOf(at, subject)
                 ? lastKey(subject) == 0
-                : !member.names().isEmpty() && !member.expiries().isEmpty() && member.key() == lastKey(subject)
+                : Stream.of(Fact.values()).noneMatch(fact -> mesh.values(subject, fact).isEmpty())
+                        && mesh.key(subject) == lastKey(subject)
                         && all(Act.RENEW, subject).allMatch(renewal -> Stream
                                 .concat(all(Act.REMOVE, subject), model.decided.stream().filter(
                                         one -> one.act() == Act.THEFT))
@@ -214,43 +295,44 @@ final class OpenCases {
         int subject = step.subject();
         List<Integer> pair = List.of(step.host(), subject);
         ModelHost guest = model.hosts[subject];
-        ModelHost.Invited invited = at.invitations.get(subject);
-        if (!invitations.containsKey(pair) || !model.isConnected(step.host(), subject) || guest.isGuest
-                || guest.key != lastKey(subject) || !guest.untrusted.isEmpty() || guest.own.contains(step.host())
-                || at.own.contains(subject) || at.untrusted.containsKey(subject) || killed == subject
-                || (guest.version != 0 && guest.inviter >= 0)) {
+        Decided invited = at.invitations.get(subject);
+        if (!invitations.containsKey(pair) || !model.isConnected(step.host(), subject) || isGuest(subject)
+                || guest.key != lastKey(subject) || !guest.untrusted.isEmpty() || guest.own.get(step.host())
+                || at.own.get(subject) || at.untrusted.containsKey(subject) || killed == subject
+                || (model.earlier.get(subject) && guest.inviter >= 0)) {
             return false;
         }
         // Administrators repeat their changes for earlier versions only while such a host is in the mesh.
-        if (guest.version != 0 && whole().carried.stream().anyMatch(vote -> vote.act() != Act.ADD)) {
+        if (model.earlier.get(subject) && whole().carried().anyMatch(vote -> vote.act() != Act.ADD)) {
             return false;
         }
         if (invited == null) {
             return mesh.standing(subject) != Standing.IN;
         }
+        ModelMesh then = model.mesh(invited.saw());
+        boolean isForMesh = then.administrators.contains(step.host());
+        int expiry = invited.step().number();
         if (!invited.equals(invitations.get(pair))
-                || invited.isForMesh() != mesh.administrators.contains(step.host())) {
+                || isForMesh != mesh.administrators.contains(step.host())) {
             return false;
         }
-        if (invited.isForMesh() && mesh.standing(subject) == Standing.OUT
-                && mesh.removals(subject).stream().anyMatch(removal -> !invited.saw().get(removal.id()))) {
+        if (isForMesh && mesh.standing(subject) == Standing.OUT && !mesh.knewRemovals(invited)) {
             return true;
         }
         if (spent.contains(pair)
-                || (at.version == 0 && invitedEarlier.contains(pair) && mesh.members.containsKey(subject))
-                || (invited.expiry() != 0 && invited.expiry() <= model.clocks[step.host()])) {
+                || (!model.earlier.get(step.host()) && invitedEarlier.contains(pair) && hasHeardOf(at, subject))
+                || (expiry != 0 && expiry <= model.clocks[step.host()])) {
             return false;
         }
-        if (!invited.isForMesh()) {
-            return guest.version == 0 && all(Act.ADMIT, subject).findAny().isEmpty();
+        if (!isForMesh) {
+            return !model.earlier.get(subject) && all(Act.ADMIT, subject).findAny().isEmpty();
         }
-        ModelMesh then = model.mesh(invited.saw());
         if (mesh.standing(subject) == Standing.IN) {
-            return guest.inviter < 0 && invited.expiry() == 0 && mesh.members.get(subject).key() == guest.key
-                    && mesh.members.get(subject).expiries().equals(Set.of(0))
-                    && mesh.removals(subject).equals(then.removals(subject));
+            return guest.inviter < 0 && expiry == 0 && mesh.key(subject) == guest.key
+                    && mesh.values(subject, Fact.EXPIRY).equals(Set.of(0))
+                    && mesh.knewRemovals(invited);
         }
-        return mayReturn(subject, mesh) && (!mesh.members.containsKey(subject) || (mesh.carried.equals(then.carried)
+        return mayReturn(at, subject, mesh) && (!hasHeardOf(at, subject) || (mesh.changes.equals(then.changes)
                 && at.maybe.stream().allMatch(id -> invited.saw().get(id) || model.decided.get(id)
                         .subject() != subject)));
     }
@@ -259,18 +341,18 @@ final class OpenCases {
         return allowsVote(step, Act.THEFT, mesh)
                 && (!step.has(Step.SINCE) || (step.subject() == model.thief && !movedClocks.contains(step.host())))
                 && step.kept().stream().allMatch(kept -> mesh.standing(kept) == Standing.IN
-                        && !mesh.administrators.contains(kept) && mayReturn(kept, mesh));
+                        && !mesh.administrators.contains(kept) && mayReturn(model.hosts[step.host()], kept, mesh));
     }
 
     /** Of two concurrent changes of the administrators, each may take away the right to the other. */
     private boolean allowsVote(Step step, Act act, ModelMesh mesh) {
         boolean hasRecovery = step.has(Step.RECOVERY);
-        int round = mesh.carried.size();
+        int round = mesh.changes.size();
         List<Decided> same = all(act, step.subject()).filter(vote -> vote.round() == round).toList();
         if (hasRecovery ? mesh.administrators.size() == 1 : own(step.host(), mesh).anyMatch(same::contains)) {
             return false;
         }
-        return round == whole().carried.size()
+        return round == whole().changes.size()
                 ? model.decided.stream().noneMatch(one -> one.act() == Act.WITHDRAW && one.round() == round
                         && !model.hosts[step.host()].sure.get(one.id()))
                 : !hasRecovery && mesh.administrators.size() > 1 && same.isEmpty();
@@ -280,14 +362,14 @@ final class OpenCases {
     private boolean allowsRenewal(Step step, ModelMesh mesh) {
         int host = step.host();
         boolean decides = mesh.administrators.contains(host);
-        if (killed >= 0 || (decides && host == model.thief) || mesh.standing(host) != Standing.IN
-                || mesh.carried.size() != whole().carried.size()
+        if ((killed >= 0 && killed != host) || (decides && host == model.thief) || mesh.standing(host) != Standing.IN
+                || mesh.changes.size() != whole().changes.size()
                 || whole().pending.stream().anyMatch(vote -> vote.subject() == host)) {
             return false;
         }
         return decides
-                ? allowsVote(step, Act.NEW_KEY, mesh) && IntStream.range(0, model.hosts.length)
-                        .anyMatch(peer -> model.hosts[peer].version == 0 && model.isLinked(host, peer, true))
+                ? allowsVote(step, Act.NEW_KEY, mesh) && hosts()
+                        .anyMatch(peer -> !model.earlier.get(peer) && model.isLinked(host, peer, true))
                 : step.number() == 0 && mesh.administrators.stream().anyMatch(peer -> model.isLinked(host, peer, true)
                         && model.accepts(/* host= */ peer, /* peer= */ host, Standing.IN, true));
     }

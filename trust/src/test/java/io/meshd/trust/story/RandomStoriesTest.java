@@ -28,9 +28,10 @@ class RandomStoriesTest {
         LongStream seeds = only == null
                 ? LongStream.range(0, Integer.getInteger("meshd.stories", STORIES))
                 : LongStream.of(only);
-        seeds.mapToObj(StoryGenerator::story).forEach(story -> story.play(new SimulatedHosts(story))
+        seeds.parallel().mapToObj(StoryGenerator::story).map(story -> story.play(new SimulatedHosts(story)))
+                .filter(Optional::isPresent).findFirst().flatMap(Function.identity())
                 .ifPresent(failure -> fail("%s%nrepeat it with: ./test trust RandomStoriesTest -Dmeshd.story=%d",
-                        Story.shrink(failure, SimulatedHosts::new), story.seed())));
+                        Story.shrink(failure, SimulatedHosts::new), failure.story().seed()));
     }
 
     @ParameterizedTest
@@ -38,7 +39,7 @@ class RandomStoriesTest {
     void hostsThatBreakARuleFailAShortStory(FaultyHosts.Rule rule) {
         Function<Story, StoryHosts> faulty = story -> new FaultyHosts(story, rule);
         Story.Failure failure = LongStream.range(0, SEARCHED_MAX)
-                .mapToObj(seed -> StoryGenerator.story(seed, 4, Set.of()))
+                .mapToObj(seed -> StoryGenerator.story(seed, 4, Set.of(Step.Kind.OPEN_END)))
                 .filter(story -> story.steps().stream().anyMatch(rule.cause))
                 .map(story -> story.play(faulty.apply(story))).flatMap(Optional::stream).findFirst().orElseThrow();
 

@@ -194,6 +194,37 @@ class ShortStoriesTest {
     }
 
     @Test
+    void anAdministratorKeepsItsGrantWithANewKey() {
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.APPROVE, GAMMA, 1);
+        step(ALPHA, Kind.ADMIN_ADD, GAMMA);
+        step(GAMMA, Kind.RENEW, GAMMA, RECOVERY);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void twoAdministratorsReplaceTheRecoveryLine() {
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        step(ALPHA, Kind.NEW_RECOVERY, ALPHA);
+        step(BETA, Kind.NEW_RECOVERY, ALPHA);
+        step(BETA, Kind.UNTRUST, ALPHA, RECOVERY);
+        step(BETA, Kind.CONFIRM, GAMMA);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
+    void aBackupFromBeforeTheUpgradeDoesNotBringARemovedHostBack() {
+        step(ALPHA, Kind.INSTALL_EARLIER, ALPHA, 2);
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.BACKUP, ALPHA);
+        step(ALPHA, Kind.UPGRADE, ALPHA);
+        step(ALPHA, Kind.UNTRUST, GAMMA);
+        step(ALPHA, Kind.RESTORE, ALPHA);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
     void anEmptyTrustDirectoryDoesNotBringAFormerKeyBack() {
         step(BETA, Kind.INSTALL_EARLIER, BETA, 2);
         admit(ALPHA, BETA);

@@ -4,6 +4,7 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Expiry;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
+import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
@@ -55,7 +56,8 @@ public final class SimulatedHosts implements StoryHosts {
             for (PublicKey key : peer.keys) {
                 AuthorizedKey.Member entry = network.hosts.get(host).trusted.get(key);
                 if (entry != null) {
-                    found.putIfAbsent(peer.number, new Trusted(peer.keys.indexOf(key), entry.name()));
+                    found.putIfAbsent(peer.number, new Trusted(peer.keys.indexOf(key), entry.name(),
+                            entry.prefixes().contains(prefix(peer.number))));
                 }
             }
         }
@@ -84,6 +86,10 @@ public final class SimulatedHosts implements StoryHosts {
         if (host.survives(command)) {
             return answer.get();
         }
+        if (step.kind() == Step.Kind.RENEW) {
+            // The peers hear what the daemon had saved before the operator has typed the command again.
+            network.runUntilQuiet();
+        }
         host.survives(command);
         return Answer.INTERRUPTED;
     }
@@ -91,7 +97,7 @@ public final class SimulatedHosts implements StoryHosts {
     private Answer happen(Step step, StoryMachine host) {
         switch (step.kind()) {
             case LEAVE -> {
-                host.disk = new MemoryDisk(host.disk.identity, host.disk.name);
+                host.disk = host.disk.emptied();
                 host.start();
             }
             case DELETE_FILE -> {
@@ -109,7 +115,13 @@ public final class SimulatedHosts implements StoryHosts {
             case STOP -> host.stop();
             case START -> host.start();
             case KILL -> host.disk.writesLeft = step.number();
-            case BACKUP -> backups.put(List.of(host.number, step.number()), host.disk.copy());
+            case BACKUP -> {
+                MemoryDisk backup = host.disk.copy();
+                if (host.earlier != null) {
+                    host.earlier.save(backup);
+                }
+                backups.put(List.of(host.number, step.number()), backup);
+            }
             case RESTORE -> {
                 int writesLeft = host.disk.writesLeft;
                 host.disk = backups.get(List.of(host.number, step.number())).copy();
@@ -124,12 +136,12 @@ public final class SimulatedHosts implements StoryHosts {
             }
             case THEFT -> theft = StoryMachine.BEGINNING.plusNanos(network.nanos);
             case INSTALL_EARLIER -> {
-                host.disk = new MemoryDisk(host.disk.identity, host.disk.name);
+                host.disk = host.disk.emptied();
                 host.earlier = new EarlierDaemon(step.number(), host.disk);
                 host.start();
             }
             case UPGRADE -> {
-                host.earlier.end();
+                host.earlier.save(host.disk);
                 host.earlier = null;
                 host.start();
             }
@@ -228,7 +240,14 @@ public final class SimulatedHosts implements StoryHosts {
                 }
                 return answer(outcome.isDecided() && commands.isHome(key));
             }
-            case RENAME, APPROVE, SEED, EXPIRE -> {
+            case CONFIRM -> {
+                AdministratorCommands _ = administrator(step, host, local);
+                return answer(commands.admit(key, null).isDecided());
+            }
+            case RENAME, RENAME_TO_TAKEN, APPROVE, SEED, EXPIRE -> {
+                if (step.kind() == Step.Kind.RENAME_TO_TAKEN && host.disk.files.containsKey(step.newName())) {
+                    return Answer.REFUSED;
+                }
                 TrustFile file = local.file(key).with(changed(step, local.entry(key)));
                 HostCommands.Outcome outcome = commands.change(file.member(), false);
                 if (outcome.file() == null) {
@@ -260,14 +279,20 @@ public final class SimulatedHosts implements StoryHosts {
     }
 
     private AdministratorCommands administrator(Step step, StoryMachine host, LocalTrust local) throws DecisionRefused {
-        TrustKeeper keeper = host.daemon.keeper;
-        return new AdministratorCommands(keeper, local,
-                step.has(Step.RECOVERY) ? recoveryLines.get(keeper.meshes().home().recovery()) : null);
+        return new AdministratorCommands(host.daemon.keeper, local, typedLine(step, host));
+    }
+
+    private RecoveryLine typedLine(Step step, StoryMachine host) {
+        return step.has(Step.RECOVERY) ? recoveryLines.get(host.daemon.keeper.meshes().home().recovery()) : null;
     }
 
     private static boolean isAdministrator(StoryMachine host, PublicKey key) {
         Mesh home = host.daemon.keeper.meshes().home();
         return home != null && home.roster().administrators().contains(key);
+    }
+
+    private static Prefix prefix(int host) {
+        return Prefix.parse(Step.prefix(host)).orNull();
     }
 
     private static Expiry expiry(int years) {
@@ -282,7 +307,7 @@ public final class SimulatedHosts implements StoryHosts {
     private static AuthorizedKey.Member changed(Step step, AuthorizedKey.Member entry) {
         return switch (step.kind()) {
             case APPROVE -> entry.withPrefixes(
-                    Stream.concat(entry.prefixes().stream(), Stream.of(Prefix.parse(step.prefix()).orNull())).distinct()
+                    Stream.concat(entry.prefixes().stream(), Stream.of(prefix(step.subject()))).distinct()
                             .toList());
             case SEED -> entry.at(new HostPort("192.0.2.1", 1 + step.subject()));
             default -> new AuthorizedKey.Member(step.kind() == Step.Kind.RENAME ? step.newName() : entry.name(),
@@ -356,18 +381,27 @@ public final class SimulatedHosts implements StoryHosts {
     }
 
     private void renew(Step step, StoryMachine host, LocalTrust local) throws DecisionRefused, IOException {
-        Identity next = Identity.generate(network.random);
+        if (host.disk.nextIdentity == null) {
+            host.disk.nextIdentity = Identity.generate(network.random);
+        }
+        Identity next = host.disk.nextIdentity;
         KeyRenewal statement = KeyRenewal.sign(host.disk.identity, next, host.now().toEpochMilli());
-        boolean decides = isAdministrator(host, host.key());
-        if (decides) {
-            administrator(step, host, local).renew(statement, next);
+        List<AdministratorCommands> meshes = AdministratorCommands.all(host.daemon.keeper, local,
+                typedLine(step, host));
+        for (AdministratorCommands mesh : meshes) {
+            mesh.renew(statement, next);
+        }
+        if (!meshes.isEmpty()) {
             host.daemon.settle();
             network.runUntilQuiet();
         }
-        host.disk.renewals(host.disk.renewals.with(statement, decides));
+        host.disk.renewals(host.disk.renewals.with(statement, !meshes.isEmpty()));
+        host.disk.invitations.clear();
         network.gossip();
         host.stop();
+        host.disk.addresses = host.disk.facts().renewed(next.publicKey(), OverlayAddresses.DEFAULT).prefixes();
         host.disk.identity = next;
+        host.disk.nextIdentity = null;
         host.keys.add(host.key());
         host.start();
     }

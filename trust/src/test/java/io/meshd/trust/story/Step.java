@@ -20,6 +20,8 @@ public record Step(Kind kind, int host, int subject, int number) {
     public static final int SINCE = 2;
     /** Shifted by the number of a host: the operator keeps this host after a theft. */
     public static final int KEEP = 4;
+    /** The number of the one new name that several hosts may get. */
+    public static final int SHARED_NAME = -1;
 
     /** Steps up to {@link #LEAVE} are commands. */
     public enum Kind {
@@ -31,16 +33,20 @@ public record Step(Kind kind, int host, int subject, int number) {
         JOIN,
         /** With {@link #RECOVERY}, {@link #SINCE} and {@link #KEEP} if the subject is an administrator. */
         UNTRUST,
-        /** For a host without a file. For a host on hold, this is {@code admin confirm}. */
+        /** For a host without a file. */
         TRUST,
+        /** For a host on hold. */
+        CONFIRM,
         /** To {@link #newName}. */
         RENAME,
-        /** Grants the subject its {@link #prefix}. */
+        /** To the first name of the host with that number. */
+        RENAME_TO_TAKEN,
+        /** Grants the subject its {@link #prefix}. The number is 1. */
         APPROVE,
         SEED,
-        /** The number is as for {@link #INVITE}, but not 0. */
+        /** The number is as for {@link #INVITE}. */
         EXPIRE,
-        /** This and the next three may have {@link #RECOVERY}. */
+        /** This and the next three may have {@link #RECOVERY}. The subject of {@link #NEW_RECOVERY} is 0. */
         ADMIN_ADD,
         ADMIN_REMOVE,
         NEW_RECOVERY,
@@ -59,7 +65,7 @@ public record Step(Kind kind, int host, int subject, int number) {
         KILL,
         /** Copies the key and all files. The number names the backup. */
         BACKUP,
-        /** Stops the daemon, replaces everything by the backup, and starts the daemon. */
+        /** Stops the daemon, replaces all files by the backup, and starts the daemon of the present version. */
         RESTORE,
         /** The host's clock is that number of years ahead from now on. */
         CLOCK,
@@ -67,7 +73,9 @@ public record Step(Kind kind, int host, int subject, int number) {
         THEFT,
         /** A host that has no files gets the version with that number: 1 exchanges lists, 2 decisions. */
         INSTALL_EARLIER,
-        UPGRADE
+        UPGRADE,
+        /** The rules may leave the outcome of the further steps open: see {@link OpenEnd}. */
+        OPEN_END
     }
 
     /** What a command says that it has done. */
@@ -87,11 +95,16 @@ public record Step(Kind kind, int host, int subject, int number) {
     }
 
     public String newName() {
-        return NAMES.get(subject) + number;
+        return kind == Kind.RENAME_TO_TAKEN ? NAMES.get(number) : name(subject, number);
     }
 
-    public String prefix() {
-        return "10.77." + subject + ".0/24";
+    /** The name of a host after a {@link Kind#RENAME} with this number; 0 for its first name. */
+    static String name(int host, int number) {
+        return number == SHARED_NAME ? "spare" : NAMES.get(host) + (number == 0 ? "" : number);
+    }
+
+    public static String prefix(int host) {
+        return "10.77." + host + ".0/24";
     }
 
     /** The hosts that {@link #KEEP} names. */
@@ -121,10 +134,11 @@ public record Step(Kind kind, int host, int subject, int number) {
             case UNTRUST -> meshd + "untrust " + other + recovery + (has(SINCE) ? " --since THEFT" : "")
                     + (kept().isEmpty() ? "" : " --keep " + names(kept()));
             case TRUST -> meshd + "trust " + other;
-            case RENAME -> meshd + "rename " + other + " " + newName();
-            case APPROVE -> meshd + "approve " + other + " " + prefix();
+            case CONFIRM -> meshd + "admin confirm " + other;
+            case RENAME, RENAME_TO_TAKEN -> meshd + "rename " + other + " " + newName();
+            case APPROVE -> meshd + "approve " + other + " " + prefix(subject);
             case SEED -> meshd + "trust " + other + " --add --seed ADDRESS";
-            case EXPIRE -> meshd + "trust " + other + " --add" + expires;
+            case EXPIRE -> meshd + "trust " + other + " --add" + (number == 0 ? " --expires never" : expires);
             case ADMIN_ADD -> meshd + "admin add " + other + recovery;
             case ADMIN_REMOVE -> meshd + "admin remove " + other + recovery;
             case NEW_RECOVERY -> meshd + "admin recovery" + recovery;
@@ -143,6 +157,7 @@ public record Step(Kind kind, int host, int subject, int number) {
             case THEFT -> at + " is stolen";
             case INSTALL_EARLIER -> at + " has version " + number;
             case UPGRADE -> at + " is upgraded";
+            case OPEN_END -> "the model ends here";
         };
     }
 }

@@ -33,32 +33,46 @@ public record Story(long seed, int size, List<Step> steps) {
 
     /** Plays the steps that have a certain outcome, and compares the hosts with the model after each. */
     public Optional<Failure> play(StoryHosts hosts) {
-        OpenCases cases = new OpenCases(size);
         List<Step> played = new ArrayList<>();
+        Optional<String> difference;
+        try {
+            difference = play(hosts, played);
+        } catch (RuntimeException e) {
+            difference = Optional.of(e + " at " + Stream.of(e.getStackTrace()).limit(4).toList());
+        }
+        return difference.map(what -> new Failure(new Story(seed, size, played), what));
+    }
+
+    private Optional<String> play(StoryHosts hosts, List<Step> played) {
+        OpenCases cases = new OpenCases(size);
+        OpenEnd end = null;
         for (Step step : steps) {
-            if (cases.allows(step)) {
-                played.add(step);
+            if (end == null ? !cases.allows(step) : !end.allows(step)) {
+                continue;
+            }
+            played.add(step);
+            if (end != null) {
+                end.play(step);
+            } else if (step.kind() == Step.Kind.OPEN_END) {
+                end = new OpenEnd(cases, hosts);
+            } else {
                 Optional<String> difference = play(step, cases, hosts);
                 if (difference.isPresent()) {
-                    return Optional.of(new Failure(new Story(seed, size, played), difference.get()));
+                    return difference;
                 }
             }
         }
-        return Optional.empty();
+        return end == null ? Optional.empty() : end.difference();
     }
 
     private static Optional<String> play(Step step, OpenCases cases, StoryHosts hosts) {
         Answer expected = cases.play(step);
-        try {
-            Answer answer = hosts.play(step);
-            if (answer != expected && answer != Answer.INTERRUPTED) {
-                return Optional.of("the command answers " + answer + " instead of " + expected);
-            }
-            hosts.settle(() -> new TrustComparison(cases, hosts).difference().isEmpty());
-            return new TrustComparison(cases, hosts).difference();
-        } catch (RuntimeException e) {
-            return Optional.of(e + " at " + Stream.of(e.getStackTrace()).limit(4).toList());
+        Answer answer = hosts.play(step);
+        if (answer != expected && answer != Answer.INTERRUPTED) {
+            return Optional.of("the command answers " + answer + " instead of " + expected);
         }
+        hosts.settle(() -> new TrustComparison(cases, hosts).difference().isEmpty());
+        return new TrustComparison(cases, hosts).difference();
     }
 
     /** Leaves out steps of a failed story for as long as it still fails on new hosts. */

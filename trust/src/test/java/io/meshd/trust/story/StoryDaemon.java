@@ -9,7 +9,6 @@ import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.Outbox;
-import io.meshd.trust.Facts;
 import io.meshd.trust.Founders;
 import io.meshd.trust.KeySuccession;
 import io.meshd.trust.LocalTrust;
@@ -47,8 +46,8 @@ final class StoryDaemon implements LogExchange.Surroundings, Outbox {
     }
 
     private ThisHost thisHost() {
-        return new ThisHost(new Facts(host.key(), host.disk.name, List.of(), false, null), NETWORK, "mesh",
-                new Trust.Self(host.key(), List.of(), OverlayAddresses.DEFAULT), List::of, capabilities,
+        return new ThisHost(host.disk.facts(), NETWORK, "mesh",
+                new Trust.Self(host.key(), host.disk.addresses, OverlayAddresses.DEFAULT), List::of, capabilities,
                 host.disk.invited, host.disk.invitations.keySet());
     }
 

@@ -22,6 +22,10 @@ public final class StoryGenerator {
     /** These stand in the lottery three times, so that every story has some of them. */
     private static final Set<Kind> FREQUENT = Set.of(Kind.INVITE, Kind.UNTRUST, Kind.TRUST, Kind.ADMIN_ADD,
             Kind.PARTITION);
+    private static final int OPEN_STEPS = 10;
+    private static final List<Kind> OPEN_KINDS = List.of(Kind.ADMIN_ADD, Kind.ADMIN_ADD, Kind.ADMIN_REMOVE,
+            Kind.ADMIN_REMOVE, Kind.UNTRUST, Kind.UNTRUST, Kind.RENEW, Kind.WITHDRAW, Kind.RENAME, Kind.APPROVE,
+            Kind.PARTITION, Kind.KILL, Kind.RESTORE);
 
     private final SplittableRandom random;
     private final Set<Kind> leftOut;
@@ -66,8 +70,12 @@ public final class StoryGenerator {
                 add(Kind.ADMIN_ADD, inviter, host, cases.whole().administrators.size() > 1 ? Step.RECOVERY : 0);
             }
         }
+        if (hasEarlier && random.nextBoolean()) {
+            propose(Kind.BACKUP);
+        }
         // Each story has its own mixture, so that rare kinds of step meet each other.
-        List<Kind> lottery = Stream.of(Kind.values()).filter(kind -> hasEarlier || kind != Kind.INSTALL_EARLIER)
+        List<Kind> lottery = Stream.of(Kind.values())
+                .filter(kind -> kind != Kind.OPEN_END && (hasEarlier || kind != Kind.INSTALL_EARLIER))
                 .flatMap(kind -> Collections.nCopies(FREQUENT.contains(kind) ? 3 : random.nextInt(3), kind).stream())
                 .collect(Collectors.toCollection(ArrayList::new));
         lottery.addAll(List.of(Kind.UPGRADE, Kind.START));
@@ -79,6 +87,31 @@ public final class StoryGenerator {
         for (Kind kind : List.of(Kind.START, Kind.UPGRADE)) {
             IntStream.range(0, size).forEach(host -> add(kind, host, host, 0));
         }
+        if (cases.whole().administrators.size() > 1 && add(Kind.OPEN_END, 0, 0, 0)) {
+            steps.add(new Step(Kind.PARTITION, 0, 0, (1 << administrator()) | (1 << random.nextInt(size))));
+            IntStream.range(0, OPEN_STEPS).mapToObj(_ -> openStep()).filter(step -> !leftOut.contains(step.kind()))
+                    .forEach(steps::add);
+        }
+    }
+
+    /** A step for {@link OpenEnd}, which leaves out those that cannot be typed. */
+    private Step openStep() {
+        Kind kind = pick(OPEN_KINDS);
+        int host = random.nextInt(5) == 0 ? random.nextInt(size) : administrator();
+        int subject = kind != Kind.ADMIN_ADD && random.nextBoolean() ? administrator() : random.nextInt(size);
+        List<Step> backups = steps.stream().filter(step -> step.kind() == Kind.BACKUP).toList();
+        if (kind == Kind.RESTORE && !backups.isEmpty()) {
+            Step backup = pick(backups);
+            return new Step(kind, backup.host(), backup.host(), backup.number());
+        }
+        return switch (kind) {
+            case PARTITION -> new Step(kind, 0, 0, random.nextInt(1 << size));
+            case KILL -> new Step(kind, host, host, random.nextInt(4));
+            case RENEW, WITHDRAW, RESTORE -> new Step(kind, host, host, kind == Kind.RENEW ? Step.RECOVERY : 0);
+            case RENAME -> new Step(kind, host, subject, steps.size());
+            case ADMIN_ADD -> new Step(kind, host, subject, random.nextInt(4) == 0 ? 0 : Step.RECOVERY);
+            default -> new Step(kind, host, subject, kind == Kind.APPROVE ? 1 : Step.RECOVERY);
+        };
     }
 
     private <T> T pick(Collection<T> some) {
@@ -113,18 +146,26 @@ public final class StoryGenerator {
                 add(kind, invite.host(), invite.subject(), 0);
             }
             case UNTRUST -> untrust(host, subject, recovery);
-            case TRUST -> IntStream.range(0, size).map(one -> (subject + one) % size)
+            case TRUST, CONFIRM -> IntStream.range(0, size).map(one -> (subject + one) % size)
                     .filter(one -> cases.allows(new Step(kind, host, one, 0))).findFirst().ifPresent(one -> {
                         if (add(kind, host, one, 0)) {
                             mayKill(any);
                         }
                     });
-            case RENAME -> add(kind, host, subject, steps.size());
-            case EXPIRE -> add(kind, host, subject, random.nextBoolean() ? 1 : 50);
+            case RENAME -> add(kind, host, subject, random.nextBoolean() ? Step.SHARED_NAME : steps.size());
+            case RENAME_TO_TAKEN -> add(kind, host, subject, any);
+            case APPROVE -> add(kind, host, subject, 1);
+            case EXPIRE -> add(kind, host, subject, pick(List.of(0, 1, 50)));
             case ADMIN_ADD, ADMIN_REMOVE ->
                 vote(kind, host, kind == Kind.ADMIN_ADD ? subject : administrator(), recovery);
-            case NEW_RECOVERY, RENEW -> add(kind, host, host, recovery);
-            case APPROVE, SEED, DELETE_FILE -> add(kind, host, subject, 0);
+            case NEW_RECOVERY -> add(kind, host, 0, recovery);
+            case RENEW -> {
+                if (random.nextInt(3) == 0 && cases.allows(new Step(kind, host, host, recovery))) {
+                    add(Kind.KILL, host, host, random.nextInt(4));
+                }
+                add(kind, host, host, recovery);
+            }
+            case SEED, DELETE_FILE -> add(kind, host, subject, 0);
             case EMPTY_DIRECTORY -> add(kind, host, host, random.nextBoolean() ? 3 : 8);
             case PARTITION -> add(kind, 0, 0, model.partition != 0 && random.nextBoolean()
                     ? 0
@@ -140,7 +181,7 @@ public final class StoryGenerator {
             case INSTALL_EARLIER -> add(kind, any, any, random.nextInt(1, 3));
             case START, UPGRADE, LEAVE -> add(kind, any, any, 0);
             case THEFT -> theft(host, recovery);
-            case WITHDRAW, STOP -> add(kind, host, host, 0);
+            case WITHDRAW, STOP, OPEN_END -> add(kind, host, host, 0);
         }
     }
 
@@ -150,7 +191,8 @@ public final class StoryGenerator {
             return;
         }
         for (int deeds = random.nextInt(1, 5); deeds > 0; deeds--) {
-            propose(pick(List.of(Kind.INVITE, Kind.UNTRUST, Kind.RENAME, Kind.EXPIRE, Kind.CLOCK, Kind.PARTITION)),
+            propose(pick(List.of(Kind.INVITE, Kind.UNTRUST, Kind.RENAME, Kind.APPROVE, Kind.EXPIRE, Kind.CLOCK,
+                    Kind.PARTITION)),
                     thief);
         }
         int since = random.nextInt(4) == 0 ? 0 : Step.SINCE;
@@ -159,6 +201,7 @@ public final class StoryGenerator {
                 add(Kind.UNTRUST, owner, thief, since | recovery);
             }
         }
+        propose(Kind.CONFIRM);
     }
 
     private void mayKill(int host) {
@@ -173,6 +216,9 @@ public final class StoryGenerator {
             vote(Kind.UNTRUST, host, target,
                     recovery | (target == model.thief && random.nextInt(3) > 0 ? Step.SINCE : 0)
                             | (random.nextInt(4) == 0 ? Step.KEEP << random.nextInt(size) : 0));
+            if (random.nextBoolean()) {
+                propose(Kind.CONFIRM);
+            }
         } else if (!cases.whole().administrators.contains(target) || random.nextInt(3) == 0) {
             mayKill(host);
             add(Kind.UNTRUST, host, target, 0);
@@ -187,6 +233,8 @@ public final class StoryGenerator {
             add(kind, host, subject, number);
         } else if (first.act() == Act.THEFT) {
             add(Kind.UNTRUST, host, first.subject(), number & Step.SINCE);
+        } else if (first.act() == Act.NEW_LINE) {
+            add(Kind.NEW_RECOVERY, host, 0, 0);
         } else {
             add(first.act() == Act.ADD ? Kind.ADMIN_ADD : Kind.ADMIN_REMOVE, host, first.subject(), 0);
         }

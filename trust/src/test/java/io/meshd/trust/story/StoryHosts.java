@@ -8,9 +8,10 @@ public interface StoryHosts {
     /**
      * A valid trust entry.
      *
-     * @param key how often the host had renewed its key when it got this one
+     * @param key        how often the host had renewed its key when it got this one
+     * @param isApproved whether it has its {@link Step#prefix}
      */
-    record Trusted(int key, String name) {}
+    record Trusted(int key, String name, boolean isApproved) {}
 
     /** Types a command or lets something happen. */
     Step.Answer play(Step step);

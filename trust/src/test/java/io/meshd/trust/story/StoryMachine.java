@@ -46,7 +46,7 @@ final class StoryMachine {
     StoryMachine(int number, StoryNetwork network) {
         this.number = number;
         this.network = network;
-        this.disk = new MemoryDisk(Identity.generate(network.random), Step.NAMES.get(number));
+        this.disk = new MemoryDisk(Identity.generate(network.random), Step.NAMES.get(number), network.parsedFiles);
         keys.add(key());
     }
 

@@ -5,15 +5,18 @@ import static io.meshd.trust.story.ModelMesh.Standing.OUT;
 
 import io.meshd.trust.story.ModelMesh.Act;
 import io.meshd.trust.story.ModelMesh.Decided;
-import io.meshd.trust.story.ModelMesh.Member;
+import io.meshd.trust.story.ModelMesh.Fact;
 import io.meshd.trust.story.Step.Answer;
+import io.meshd.trust.story.Step.Kind;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -23,6 +26,8 @@ final class StoryModel {
     final ModelHost[] hosts;
     final Map<List<Integer>, ModelHost> backups = new HashMap<>();
     final BitSet stopped = new BitSet();
+    /** The hosts with an earlier version. They are sure to hear only their inviter. */
+    final BitSet earlier = new BitSet();
     final int[] clocks;
     int partition;
     int thief = -1;
@@ -32,7 +37,7 @@ final class StoryModel {
         hosts = Stream.generate(() -> new ModelHost(0)).limit(size).toArray(ModelHost[]::new);
         clocks = new int[size];
         hosts[0].inviter = 0;
-        decide(new Step(Step.Kind.JOIN, 0, 0, 0), Act.ADMIT, 0, Set.of(Step.NAMES.getFirst()), Set.of(0));
+        admit(new Step(Kind.JOIN, 0, 0, 0), _ -> Set.of(0));
     }
 
     ModelMesh mesh(BitSet known) {
@@ -40,23 +45,21 @@ final class StoryModel {
                 _ -> new ModelMesh(known.stream().mapToObj(decided::get).toList()));
     }
 
-    private Answer decide(Step step, Act act, int subject, Set<String> names, Set<Integer> expiries) {
+    private Decided draft(Step step, Act act, Map<Fact, Set<Integer>> facts) {
         ModelHost at = hosts[step.host()];
-        decided.add(new Decided(decided.size(), act, step.host(), subject, mesh(at.sure).carried.size(),
-                (BitSet) at.sure.clone(), names, expiries, step.has(Step.RECOVERY),
-                step.has(Step.SINCE) ? (BitSet) at.early.clone() : null));
-        at.sure.set(decided.size() - 1);
-        at.maybe.or(at.sure);
+        return new Decided(decided.size(), act, step.host(), step.subject(), mesh(at.sure).changes.size(),
+                (BitSet) at.sure.clone(), (BitSet) at.early.clone(), step, facts);
+    }
+
+    private Answer decide(Step step, Act act, Map<Fact, Set<Integer>> facts) {
+        decided.add(draft(step, act, facts));
+        hosts[step.host()].sure.set(decided.size() - 1);
+        hosts[step.host()].maybe.set(decided.size() - 1);
         return Answer.FOR_MESH;
     }
 
-    private Answer decide(Step step, Act act) {
-        return decide(step, act, step.subject(), Set.of(), act == Act.ADD ? Set.of(0) : Set.of());
-    }
-
-    private Answer admitAgain(Step step, int subject) {
-        Member was = mesh(hosts[step.host()].sure).members.get(subject);
-        return decide(step, Act.ADMIT, subject, was.names(), was.expiries());
+    private Answer admit(Step step, Function<Fact, Set<Integer>> values) {
+        return decide(step, Act.ADMIT, Stream.of(Fact.values()).collect(Collectors.toMap(fact -> fact, values)));
     }
 
     /** Follows a step that {@link OpenCases} allows, and returns what it must answer. */
@@ -65,114 +68,114 @@ final class StoryModel {
         ModelMesh mesh = mesh(at.sure);
         int subject = step.subject();
         boolean decides = mesh.administrators.contains(step.host());
-        boolean isAlone = mesh.administrators.size() == 1;
+        boolean isOneOfSeveral = decides && mesh.administrators.size() > 1;
+        boolean mayPromote = decides && mesh.standing(subject) == IN;
+        Set<Integer> number = Set.of(step.number());
         Answer answer = switch (step.kind()) {
-            case JOIN -> join(step, at, mesh);
+            case JOIN -> join(step, at, mesh, decides);
             case UNTRUST, DELETE_FILE -> untrust(step, at, mesh, decides);
             case TRUST -> trust(step, at, mesh, decides);
-            case RENAME -> decides
-                    ? decide(step, Act.RENAME, subject, Set.of(step.newName()), Set.of())
-                    : Answer.ONLY_HERE;
-            case APPROVE -> decides ? Answer.FOR_MESH : Answer.ONLY_HERE;
-            case EXPIRE -> decide(step, Act.EXPIRE, subject, Set.of(), Set.of(step.number()));
-            case ADMIN_ADD -> decides && mesh.standing(subject) == IN ? decide(step, Act.ADD) : Answer.REFUSED;
-            case ADMIN_REMOVE -> decides && !isAlone ? decide(step, Act.END) : Answer.REFUSED;
-            case NEW_RECOVERY -> decides && !isAlone ? decide(step, Act.NEW_LINE) : Answer.REFUSED;
-            case WITHDRAW -> decides ? decide(step, Act.WITHDRAW) : Answer.REFUSED;
-            case RENEW -> decides && !isAlone && !step.has(Step.RECOVERY) ? Answer.REFUSED : renew(step, decides);
+            case CONFIRM -> decides ? trust(step, at, mesh, true) : Answer.REFUSED;
+            case RENAME -> decides ? decide(step, Act.CHANGE, Map.of(Fact.NAME, number)) : Answer.ONLY_HERE;
+            case RENAME_TO_TAKEN -> Answer.REFUSED;
+            case APPROVE -> decides ? decide(step, Act.CHANGE, Map.of(Fact.GRANT, number)) : Answer.ONLY_HERE;
+            case EXPIRE -> decide(step, Act.CHANGE, Map.of(Fact.EXPIRY, number));
+            case ADMIN_ADD -> mayPromote ? decide(step, Act.ADD, Map.of(Fact.EXPIRY, Set.of(0))) : Answer.REFUSED;
+            case ADMIN_REMOVE -> isOneOfSeveral ? decide(step, Act.END, Map.of()) : Answer.REFUSED;
+            case NEW_RECOVERY -> isOneOfSeveral ? decide(step, Act.NEW_LINE, Map.of()) : Answer.REFUSED;
+            case WITHDRAW -> decides ? decide(step, Act.WITHDRAW, Map.of()) : Answer.REFUSED;
+            case RENEW -> isOneOfSeveral && !step.has(Step.RECOVERY) ? Answer.REFUSED : renew(step, at, decides);
             default -> Answer.NONE;
         };
         switch (step.kind()) {
-            case INVITE -> at.invitations.put(subject,
-                    new ModelHost.Invited((BitSet) at.sure.clone(), step.number(), decides));
-            case WITHDRAW -> mesh.pending.stream()
-                    .filter(vote -> vote.author() == step.host() && vote.act() == Act.THEFT)
-                    .forEach(vote -> at.untrusted.remove(vote.subject()));
+            case INVITE -> at.invitations.put(subject, draft(step, Act.ADMIT, Map.of()));
             case CANCEL -> at.invitations.remove(subject);
-            case RENAME -> at.names.compute(subject, (_, _) -> decides ? null : step.newName());
+            case WITHDRAW -> accused(step, mesh).forEach(at.untrusted::remove);
+            case RENAME -> at.names.compute(subject, (_, _) -> decides ? null : step.number());
             case LEAVE -> hosts[step.host()] = new ModelHost(at.key);
             case PARTITION -> partition = step.number();
-            case STOP -> stopped.set(step.host());
+            case STOP, START -> stopped.flip(step.host());
             case BACKUP -> backups.put(List.of(step.host(), step.number()), at.copy());
             case RESTORE -> hosts[step.host()] = backups.get(List.of(step.host(), step.number())).copy();
             case CLOCK -> clocks[step.host()] = step.number();
             case THEFT -> thief = step.host();
-            case INSTALL_EARLIER, UPGRADE -> at.version = step.number();
-            case START -> stopped.clear(step.host());
+            case INSTALL_EARLIER, UPGRADE -> earlier.flip(step.host());
             default -> {}
         }
-        spread();
+        spread(false);
+        spread(true);
+        Stream.of(hosts).filter(_ -> thief < 0).forEach(host -> host.early.or(host.sure));
         // A vote that has become a removal is no local word any more.
         decided.stream().filter(vote -> vote.act() == Act.THEFT && hosts[vote.author()].sure.get(vote.id())
                 && mesh(hosts[vote.author()].sure).last(Act.THEFT, vote.subject()) == vote.round())
-                .forEach(vote -> hosts[vote.author()].untrusted.computeIfPresent(vote.subject(),
-                        (_, had) -> mesh(had).carried.size() <= vote.round() ? null : had));
-        return stopped.get(step.host()) || step.kind() == Step.Kind.DELETE_FILE ? Answer.NONE : answer;
+                .forEach(vote -> hosts[vote.author()].untrusted.values()
+                        .removeIf(word -> word.subject() == vote.subject() && word.round() <= vote.round()));
+        return stopped.get(step.host()) || step.kind() == Kind.DELETE_FILE ? Answer.NONE : answer;
     }
 
-    private Answer join(Step step, ModelHost at, ModelMesh mesh) {
+    /** The administrators that a waiting vote of the step's host calls stolen. */
+    private static List<Integer> accused(Step step, ModelMesh mesh) {
+        return mesh.pending.stream().filter(vote -> vote.author() == step.host() && vote.act() == Act.THEFT)
+                .map(Decided::subject).toList();
+    }
+
+    private Answer join(Step step, ModelHost at, ModelMesh mesh, boolean decides) {
         int subject = step.subject();
-        ModelHost.Invited invited = at.invitations.remove(subject);
-        if (invited == null || mesh.removals(subject).stream().anyMatch(one -> !invited.saw().get(one.id()))
-                || mesh.last(Act.THEFT, subject) >= mesh(invited.saw()).carried.size()) {
+        Decided invited = at.invitations.remove(subject);
+        if (invited == null || !mesh.knewRemovals(invited)) {
             return Answer.REFUSED;
         }
-        at.untrusted.remove(subject);
         at.names.remove(subject);
         hosts[subject].names.remove(step.host());
         hosts[subject].inviter = step.host();
-        hosts[subject].isGuest = !invited.isForMesh();
-        if (!invited.isForMesh()) {
-            at.own.add(subject);
+        if (!decides) {
+            at.own.set(subject);
             return Answer.ONLY_HERE;
         }
         if (mesh.standing(subject) != IN) {
-            decide(step, Act.ADMIT, subject, Set.of(Step.NAMES.get(subject)), Set.of(invited.expiry()));
+            admit(step, fact -> Set.of(fact == Fact.EXPIRY ? invited.step().number() : 0));
         }
         // The newcomer may pass decisions on before it drops its former peers.
         hosts[subject].maybe.or(at.maybe);
-        spread();
+        spread(false);
         hosts[subject].sure.or(at.sure);
         return Answer.FOR_MESH;
     }
 
     private Answer untrust(Step step, ModelHost at, ModelMesh mesh, boolean decides) {
         boolean isAdministrator = mesh.administrators.contains(step.subject());
-        at.own.remove(step.subject());
+        at.own.clear(step.subject());
         at.names.remove(step.subject());
         if (decides && !isAdministrator && mesh.standing(step.subject()) != OUT) {
-            return decide(step, Act.REMOVE);
+            return decide(step, Act.REMOVE, Map.of());
         }
-        at.untrusted.putIfAbsent(step.subject(), (BitSet) at.sure.clone());
-        if (!decides || !isAdministrator || stopped.get(step.host()) || step.kind() == Step.Kind.DELETE_FILE) {
+        at.untrusted.putIfAbsent(step.subject(), draft(step, Act.REMOVE, Map.of()));
+        if (!decides || !isAdministrator || stopped.get(step.host()) || step.kind() == Kind.DELETE_FILE) {
             return Answer.ONLY_HERE;
         }
-        step.kept().forEach(kept -> admitAgain(step, kept));
-        return decide(step, Act.THEFT);
+        step.kept().forEach(one -> admit(new Step(Kind.TRUST, step.host(), one, 0), fact -> mesh.values(one, fact)));
+        return decide(step, Act.THEFT, Map.of());
     }
 
     private Answer trust(Step step, ModelHost at, ModelMesh mesh, boolean decides) {
         at.untrusted.remove(step.subject());
-        if (mesh.standing(step.subject()) == IN) {
-            return mesh.pending.stream().anyMatch(vote -> vote.author() == step.host() && vote.act() == Act.THEFT
-                    && vote.subject() == step.subject()) ? decide(step, Act.WITHDRAW) : Answer.ONLY_HERE;
+        if (mesh.standing(step.subject()) != IN) {
+            at.own.set(step.subject(), !decides);
+            return decides ? admit(step, fact -> mesh.values(step.subject(), fact)) : Answer.ONLY_HERE;
         }
-        if (!decides) {
-            at.own.add(step.subject());
-        }
-        return decides ? admitAgain(step, step.subject()) : Answer.ONLY_HERE;
+        return accused(step, mesh).contains(step.subject()) ? decide(step, Act.WITHDRAW, Map.of()) : Answer.ONLY_HERE;
     }
 
     /** The host tells its peers before it takes the new key. */
-    private Answer renew(Step step, boolean decides) {
-        decide(step, Act.RENEW);
+    private Answer renew(Step step, ModelHost at, boolean decides) {
+        decide(step, Act.RENEW, Map.of());
         if (decides) {
-            decide(step, Act.NEW_KEY);
+            decide(step, Act.NEW_KEY, Map.of());
         }
-        for (int peer : IntStream.range(0, hosts.length).filter(one -> isLinked(step.host(), one, true)).toArray()) {
-            hosts[peer].sure.or(hosts[step.host()].sure);
-        }
-        hosts[step.host()].key++;
+        IntStream.range(0, hosts.length).filter(peer -> isLinked(step.host(), peer, true))
+                .forEach(peer -> hosts[peer].sure.or(at.sure));
+        at.invitations.clear();
+        at.key++;
         return Answer.NONE;
     }
 
@@ -180,31 +183,28 @@ final class StoryModel {
     List<ModelMesh> views(int host) {
         ModelHost at = hosts[host];
         BitSet heeded = (BitSet) at.sure.clone();
-        at.untrusted.forEach((other, had) -> at.sure.stream().filter(id -> !had.get(id)
-                && decided.get(id).author() == other && decided.get(id).act().compareTo(Act.RENEW) < 0)
-                .forEach(heeded::clear));
-        BitSet some = (BitSet) at.sure.clone();
+        decided.stream().filter(one -> one.act().compareTo(Act.RENEW) < 0 && at.untrusted.containsKey(one.author())
+                && !at.untrusted.get(one.author()).saw().get(one.id())).forEach(one -> heeded.clear(one.id()));
         List<ModelMesh> views = new ArrayList<>(List.of(mesh(at.sure), mesh(heeded)));
-        at.maybe.stream().filter(id -> !at.sure.get(id)).forEach(id -> {
+        BitSet some = (BitSet) at.sure.clone();
+        for (int id : at.maybe.stream().filter(one -> !at.sure.get(one)).toArray()) {
             some.set(id);
             views.add(mesh(some));
-        });
+        }
         return views;
     }
 
     /** Whether a host must, or else may, accept a peer that stands at least so well. */
     boolean accepts(int host, int peer, ModelMesh.Standing least, boolean must) {
-        ModelHost at = hosts[host];
         Predicate<Integer> lasts = year -> year == 0 || year > clocks[host];
         Predicate<ModelMesh> admits = mesh -> mesh.standing(peer).compareTo(least) <= 0
-                && !(must && at.untrusted.keySet().containsAll(mesh.administrators))
-                && (must ? expiries(mesh, peer).allMatch(lasts) : expiries(mesh, peer).anyMatch(lasts));
-        return !at.untrusted.containsKey(peer)
-                && (must ? views(host).stream().allMatch(admits) : views(host).stream().anyMatch(admits));
+                && !(must && hosts[host].untrusted.keySet().containsAll(mesh.administrators))
+                && (mesh.administrators.contains(peer) || holds(must, mesh.values(peer, Fact.EXPIRY).stream(), lasts));
+        return !hosts[host].untrusted.containsKey(peer) && holds(must, views(host).stream(), admits);
     }
 
-    private static Stream<Integer> expiries(ModelMesh mesh, int host) {
-        return mesh.members.get(host).expiries().stream();
+    private static <T> boolean holds(boolean must, Stream<T> outcomes, Predicate<T> condition) {
+        return must ? outcomes.allMatch(condition) : outcomes.anyMatch(condition);
     }
 
     boolean isConnected(int one, int other) {
@@ -217,27 +217,23 @@ final class StoryModel {
     }
 
     private boolean talks(int host, int peer, boolean must) {
-        return (!must && hosts[host].own.contains(peer)) || (accepts(host, peer, ModelMesh.Standing.ON_HOLD, must)
-                && (!must || views(host).stream().allMatch(mesh -> mesh.members.get(peer).key() == hosts[peer].key)));
+        return (!must && hosts[host].own.get(peer)) || (accepts(host, peer, ModelMesh.Standing.ON_HOLD, must)
+                && (!must || views(host).stream().allMatch(mesh -> mesh.key(peer) == hosts[peer].key)));
     }
 
     /** Decisions may pass each link that exists for a moment, and must pass those that last. */
-    private void spread() {
-        for (boolean must : new boolean[]{false, true}) {
-            for (int pair = 0; pair < hosts.length * hosts.length; pair++) {
-                int from = pair / hosts.length;
-                int to = pair % hosts.length;
-                BitSet news = (BitSet) (must ? hosts[from].sure : hosts[from].maybe).clone();
+    private void spread(boolean must) {
+        for (int from = 0; from < hosts.length; from++) {
+            for (int to = 0; to < hosts.length; to++) {
+                BitSet told = must ? hosts[from].sure : hosts[from].maybe;
                 BitSet known = must ? hosts[to].sure : hosts[to].maybe;
-                news.andNot(known);
-                boolean isPassed = hosts[from].version + hosts[to].version == 0 || hosts[to].inviter == from;
-                if (!news.isEmpty() && isPassed && isLinked(from, to, must)) {
-                    known.or(news);
-                    hosts[to].maybe.or(news);
-                    pair = -1;
+                boolean isHeard = hosts[to].inviter == from || !(earlier.get(from) || earlier.get(to));
+                if (isHeard && !told.stream().allMatch(known::get) && isLinked(from, to, must)) {
+                    known.or(told);
+                    hosts[to].maybe.or(told);
+                    spread(must);
                 }
             }
         }
-        Stream.of(hosts).filter(_ -> thief < 0).forEach(host -> host.early.or(host.sure));
     }
 }

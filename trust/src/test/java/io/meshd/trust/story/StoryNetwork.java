@@ -8,6 +8,7 @@ import io.meshd.protocol.Decoded;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.Introduction;
+import io.meshd.trust.TrustFile;
 import io.meshd.trust.earlier.DecisionStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ final class StoryNetwork {
 
     final SplittableRandom random;
     final List<StoryMachine> hosts = new ArrayList<>();
+    final Map<List<String>, TrustFile> parsedFiles = new HashMap<>();
     long nanos;
     int partition;
     /** Whether sessions and gossip must be looked at again. */

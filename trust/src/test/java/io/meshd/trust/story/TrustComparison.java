@@ -1,6 +1,6 @@
 package io.meshd.trust.story;
 
-import io.meshd.trust.story.ModelMesh.Member;
+import io.meshd.trust.story.ModelMesh.Fact;
 import io.meshd.trust.story.ModelMesh.Standing;
 import io.meshd.trust.story.StoryHosts.Trusted;
 import java.util.List;
@@ -9,8 +9,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /** Compares whom the running hosts trust at one moment with the model, and with each other. */
 final class TrustComparison {
@@ -21,25 +19,25 @@ final class TrustComparison {
     TrustComparison(OpenCases cases, StoryHosts hosts) {
         this.cases = cases;
         this.model = cases.model;
-        all().filter(host -> !model.stopped.get(host)).forEach(host -> seen.put(host, hosts.trusted(host)));
-    }
-
-    private IntStream all() {
-        return IntStream.range(0, model.hosts.length);
+        cases.hosts().filter(host -> !model.stopped.get(host)).forEach(host -> seen.put(host, hosts.trusted(host)));
     }
 
     Optional<String> difference() {
-        return seen.keySet().stream().flatMap(host -> all().filter(peer -> peer != host).boxed()
+        return seen.keySet().stream().flatMap(host -> cases.hosts().filter(peer -> peer != host).boxed()
                 .flatMap(peer -> fromModel(host, peer).or(() -> fromOthers(host, peer)).stream()
                         .map(what -> Step.NAMES.get(host) + " has " + describe(host, peer) + ", but " + what)))
                 .findFirst();
     }
 
     private String describe(int host, int peer) {
-        Trusted entry = seen.get(host).get(peer);
+        return describe(peer, seen.get(host).get(peer));
+    }
+
+    static String describe(int peer, Trusted entry) {
         return entry == null
                 ? "no trust in " + Step.NAMES.get(peer)
-                : "key " + entry.key() + " of " + Step.NAMES.get(peer) + " as " + entry.name();
+                : "key " + entry.key() + " of " + Step.NAMES.get(peer) + " as " + entry.name()
+                        + (entry.isApproved() ? " with its prefix" : "");
     }
 
     private static Optional<String> unless(boolean isRight, String what) {
@@ -49,17 +47,18 @@ final class TrustComparison {
     private Optional<String> fromModel(int host, int peer) {
         ModelHost at = model.hosts[host];
         Trusted entry = seen.get(host).get(peer);
-        if (at.isGuest) {
+        if (cases.isGuest(host)) {
             return peer == at.inviter
                     ? unless(entry != null || cases.lastKey(peer) > 0, "that is its inviter")
                     : unless(entry == null || cases.everOwn.contains(peer), "it is only the guest of a member");
         }
-        if (at.own.contains(peer)) {
+        if (at.own.get(peer)) {
             return unless(entry != null, "its operator trusts that host");
         }
         // An earlier version follows its inviter, by whose clock a host expires.
-        if (at.version != 0 && host != 0 && (!cases.isInStep(host) || model.decided.stream()
-                .anyMatch(one -> one.subject() == peer && one.expiries().stream().anyMatch(year -> year != 0)))) {
+        if (model.earlier.get(host) && host != 0 && (!cases.isInStep(host) || model.decided.stream()
+                .anyMatch(one -> one.subject() == peer
+                        && one.facts().getOrDefault(Fact.EXPIRY, Set.of()).stream().anyMatch(year -> year != 0)))) {
             return Optional.empty();
         }
         if (entry == null) {
@@ -68,14 +67,26 @@ final class TrustComparison {
         if (!model.accepts(host, peer, Standing.IN, false)) {
             return unless(peer == at.inviter && isCutOff(host), "must not trust it");
         }
-        List<Member> members = model.views(host).stream().map(mesh -> mesh.members.get(peer)).filter(Objects::nonNull)
-                .toList();
-        Set<String> names = at.names.containsKey(peer)
-                ? Set.of(at.names.get(peer))
-                : members.stream().flatMap(member -> member.names().stream()).collect(Collectors.toSet());
-        boolean isOpen = members.stream().distinct().count() > 1;
-        return unless(isOpen || members.getFirst().key() == entry.key(), "must have key " + members.getFirst().key())
-                .or(() -> unless(isOpen || names.isEmpty() || names.contains(entry.name()), "must call it " + names));
+        List<ModelMesh> views = model.views(host).stream().distinct().toList();
+        if (views.size() > 1 && views.stream().map(mesh -> OpenCases.summary(mesh, peer)).distinct().count() > 1) {
+            return Optional.empty();
+        }
+        ModelMesh mesh = views.getFirst();
+        Set<Integer> names = at.names.containsKey(peer) ? Set.of(at.names.get(peer)) : mesh.values(peer, Fact.NAME);
+        Set<Integer> grants = mesh.values(peer, Fact.GRANT);
+        return unless(mesh.key(peer) == entry.key(), "must have key " + mesh.key(peer))
+                .or(() -> unless(names.isEmpty() || names.stream().anyMatch(name -> isCalled(entry, peer, name)),
+                        "must call it " + names.stream().map(name -> Step.name(peer, name)).toList()))
+                .or(() -> unless(grants.isEmpty() || grants.contains(entry.isApproved() ? 1 : 0)
+                        || (entry.isApproved() && cases.approvedLocally.contains(List.of(host, peer))),
+                        "the mesh says otherwise about its prefix"));
+    }
+
+    /** Of two hosts with one name, one gets a suffix. */
+    private boolean isCalled(Trusted entry, int peer, int number) {
+        String name = Step.name(peer, number);
+        return entry.name().equals(name)
+                || (number == Step.SHARED_NAME && cases.sharingName.size() > 1 && entry.name().startsWith(name + "-"));
     }
 
     private boolean isCutOff(int host) {
@@ -94,8 +105,9 @@ final class TrustComparison {
     private boolean follows(int host, int other, int peer) {
         ModelHost at = model.hosts[host];
         Trusted entry = seen.get(host).get(other);
-        return at.version == 0 && !at.isGuest && at.untrusted.isEmpty() && !at.own.contains(other)
-                && !at.own.contains(peer) && !at.names.containsKey(peer) && entry != null
+        return !model.earlier.get(host) && !cases.isGuest(host) && at.untrusted.isEmpty() && !at.own.get(other)
+                && !at.own.get(peer) && !at.names.containsKey(peer) && !at.names.containsValue(Step.SHARED_NAME)
+                && !cases.approvedLocally.contains(List.of(host, peer)) && entry != null
                 && entry.key() == model.hosts[other].key;
     }
 }
