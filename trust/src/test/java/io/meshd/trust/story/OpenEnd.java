@@ -64,7 +64,9 @@ final class OpenEnd {
             case UNTRUST -> acts && mayEnd && knows;
             case RENEW -> acts && step.has(Step.RECOVERY);
             case WITHDRAW -> acts;
-            case RENAME, APPROVE -> acts && knows;
+            case RENAME -> acts && knows;
+            // An earlier version has left the inviter's file as the operator's own, which no grant changes.
+            case APPROVE -> acts && knows && !cases.whole().administrators.contains(step.subject());
             default -> false;
         };
     }

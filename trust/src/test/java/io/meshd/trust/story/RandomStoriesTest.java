@@ -19,8 +19,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RandomStoriesTest {
     private static final int STORIES = 200;
     private static final int SEARCHED_MAX = 500;
-    /** Four hosts need six steps to meet. */
-    private static final int SHRUNK_STEPS_MAX = 12;
+    /** Four hosts need six steps to meet, and three more to become administrators. */
+    private static final int SHRUNK_STEPS_MAX = 14;
 
     @Test
     void hostsAgreeWithTheModel() {

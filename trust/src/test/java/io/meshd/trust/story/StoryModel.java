@@ -28,14 +28,13 @@ final class StoryModel {
     final BitSet stopped = new BitSet();
     /** The hosts with an earlier version. They are sure to hear only their inviter. */
     final BitSet earlier = new BitSet();
-    final int[] clocks;
+    final int[] clocks = new int[Step.NAMES.size()];
     int partition;
     int thief = -1;
     private final Map<BitSet, ModelMesh> meshes = new HashMap<>();
 
     StoryModel(int size) {
         hosts = Stream.generate(() -> new ModelHost(0)).limit(size).toArray(ModelHost[]::new);
-        clocks = new int[size];
         hosts[0].inviter = 0;
         admit(new Step(Kind.JOIN, 0, 0, 0), _ -> Set.of(0));
     }
@@ -189,7 +188,8 @@ final class StoryModel {
         BitSet some = (BitSet) at.sure.clone();
         for (int id : at.maybe.stream().filter(one -> !at.sure.get(one)).toArray()) {
             some.set(id);
-            views.add(mesh(some));
+            heeded.set(id);
+            views.addAll(List.of(mesh(some), mesh(heeded)));
         }
         return views;
     }
