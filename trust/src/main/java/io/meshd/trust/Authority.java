@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -86,6 +88,8 @@ public final class Authority {
     private final List<Step> proposed = new ArrayList<>();
     /** The votes of steps that lost against a concurrent one. */
     private final Set<LogEntry> defeated = new LinkedHashSet<>();
+    /** The former key for each new key that an administrator took in a step that lost. It did not know that then. */
+    private final Map<PublicKey, PublicKey> renewedInVain = new HashMap<>();
     private final Set<PublicKey> administrators;
     /** The keys that have lost an office. */
     private final Set<PublicKey> ended = new HashSet<>();
@@ -153,7 +157,7 @@ public final class Authority {
         List<Step> concurrent = steps.stream().filter(other -> !step.base.contains(other)).toList();
         if ((isDefeated(step, concurrent) && !isOwnAndOlder(step, concurrent))
                 || administrators(Stream.concat(steps.stream(), Stream.of(step)).toList()).isEmpty()) {
-            defeated.addAll(step.votes);
+            defeat(step);
             proposed.remove(step);
             return true;
         }
@@ -161,10 +165,21 @@ public final class Authority {
         boolean hasDefeated = false;
         for (Step other : concurrent) {
             if (isDefeated(other, steps.stream().filter(one -> isConcurrent(one, other)).toList())) {
-                hasDefeated |= defeated.addAll(other.votes);
+                hasDefeated |= defeat(other);
             }
         }
         return !hasDefeated;
+    }
+
+    /** Returns whether that is news. */
+    private boolean defeat(Step step) {
+        PublicKey former = step.proposal.end();
+        // One for each key, because each new key may add to the log.
+        if (step.right == Right.RECOVERY && step.proposal.add() != null && former != null
+                && !renewedInVain.containsValue(former)) {
+            renewedInVain.put(step.proposal.add(), former);
+        }
+        return defeated.addAll(step.votes);
     }
 
     @SuppressWarnings("ReferenceEquality") // Each step exists once.
@@ -257,6 +272,11 @@ public final class Authority {
         return log.founders().keys().contains(key) || steps.stream().anyMatch(step -> step.adds(key));
     }
 
+    /** Whether decisions of this key may have an effect. */
+    boolean mayHaveDecided(PublicKey key) {
+        return wasAdministrator(key) || renewedInVain.containsKey(key);
+    }
+
     /** Whether an office of this key has ended, although it may have another one now. */
     boolean hasEnded(PublicKey key) {
         return ended.contains(key);
@@ -317,7 +337,14 @@ public final class Authority {
     }
 
     Standing standing(LogEntry entry) {
-        PublicKey author = entry.author();
+        PublicKey former = renewedInVain.get(entry.author());
+        if (former == null || wasAdministrator(entry.author())) {
+            return standing(entry, entry.author());
+        }
+        return standing(entry, former) == Standing.VOID ? Standing.VOID : Standing.LATE;
+    }
+
+    private Standing standing(LogEntry entry, PublicKey author) {
         if (!ended.contains(author) && log.founders().keys().contains(author)) {
             return Standing.COUNTS;
         }

@@ -131,7 +131,7 @@ public final class SignedLog {
     /** Whether the author is or was an administrator, and within its limits. */
     synchronized boolean hasRoom(PublicKey author, Change change) {
         // An administrator without room for other decisions can still give its place to another one.
-        return authority().wasAdministrator(author) && (isVote(change)
+        return authority().mayHaveDecided(author) && (isVote(change)
                 ? votesOf.getOrDefault(author, 0) < AUTHOR_VOTES_MAX
                 : bytes < BYTES_MAX && bytesOf.getOrDefault(author, 0) < AUTHOR_BYTES_MAX);
     }
@@ -141,7 +141,7 @@ public final class SignedLog {
      * got different parts of a flood, which must not keep the decisions of others from them.
      */
     synchronized boolean maySponsor(PublicKey sponsor, PublicKey author) {
-        return !sponsor.equals(author) && (authority().wasAdministrator(author)
+        return !sponsor.equals(author) && (authority().mayHaveDecided(author)
                 || votes.stream().anyMatch(entry -> entry.change() instanceof Change.Vote vote
                         && author.equals(vote.proposal().add()) && !entry.author().equals(sponsor)));
     }

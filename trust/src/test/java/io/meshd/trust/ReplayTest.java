@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
-import io.meshd.protocol.KeyRenewal;
 import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -129,12 +128,24 @@ final class ReplayTest {
     void theftReachesBackBeforeANewKey() {
         List<Bytes> beforeTheft = beta.log.parents();
         alpha.admit("evil", random);
-        Identity next = Identity.generate(random);
-        alpha.decide(new Change.Renew(KeyRenewal.sign(alpha.identity, next, 1)));
-        alpha.vote(new Change.Proposal(next.publicKey(), alpha.key, false, null), null, recovery);
+        Signer next = alpha.renew(random, recovery);
 
-        beta.learn(alpha).vote(new Change.Proposal(null, next.publicKey(), true, null), beforeTheft, recovery);
+        beta.learn(alpha).vote(new Change.Proposal(null, next.key, true, null), beforeTheft, recovery);
 
         assertThat(beta.names(Roster.State.IN)).containsExactly("beta", "gamma");
+    }
+
+    @Test
+    void removalByANewKeyStaysThoughItsOfficeEndedMeanwhile() {
+        Signer renewed = beta.renew(random, recovery);
+        renewed.decide(new Change.Remove(gamma.key));
+        renewed.admit("late", random);
+        alpha.vote(new Change.Proposal(null, beta.key, false, null), null, recovery);
+
+        for (Signer host : List.of(alpha.copy().learn(renewed), renewed.learn(alpha))) {
+            assertThat(host.roster().administrators()).containsExactly(alpha.key);
+            assertThat(host.names(Roster.State.REMOVED)).containsExactly("gamma");
+            assertThat(host.names(Roster.State.ON_HOLD)).containsExactly("late");
+        }
     }
 }

@@ -3,6 +3,7 @@ package io.meshd.trust;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
+import io.meshd.protocol.KeyRenewal;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,14 @@ final class Signer {
         Identity other = Identity.generate(random);
         decide(admission(other.publicKey(), name));
         return new Signer(other, this);
+    }
+
+    /** Gives the office of this key to a new one. */
+    Signer renew(RandomGenerator random, Identity recovery) {
+        Identity next = Identity.generate(random);
+        decide(new Change.Renew(KeyRenewal.sign(identity, next, 1)));
+        vote(new Change.Proposal(next.publicKey(), key, false, null), null, recovery);
+        return new Signer(next, this);
     }
 
     static Change.Admit admission(PublicKey host, String name) {
