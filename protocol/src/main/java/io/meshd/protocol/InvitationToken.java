@@ -1,7 +1,6 @@
 package io.meshd.protocol;
 
 import io.meshd.identity.Bytes;
-import io.meshd.identity.FileText;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
 import io.meshd.identity.NodeName;
@@ -31,6 +30,8 @@ public final class InvitationToken {
     public static final String SCHEME = "meshd://";
     /** Longest token in characters: all lists full of IPv6 addresses, and four DNS names among the endpoints. */
     public static final int LENGTH_MAX = 4_096;
+    /** Longest text around a token or an answer that is searched, such as a mail with its headers. */
+    public static final int TEXT_MAX = MailedLine.TEXT_MAX;
 
     private static final String SIGNATURE_DOMAIN = "meshd invitation v1";
     private static final byte[] DOMAIN = SIGNATURE_DOMAIN.getBytes(StandardCharsets.US_ASCII);
@@ -39,6 +40,14 @@ public final class InvitationToken {
     private static final int MEETING_VERSION = 3;
     /** The version of tokens with a meeting whose inviter understands only answers without a proof. */
     private static final int UNPROVEN_MEETING_VERSION = 2;
+    /** A higher first byte is damage, not a later version. */
+    private static final int VERSION_MAX = 15;
+    /** A token of any version has a secret, a key and a signature. */
+    private static final int BYTES_MIN = Identity.SEED_BYTES + PublicKey.BYTES + Identity.SIGNATURE_BYTES;
+    /** Bounds the signatures that one text makes this host check. */
+    private static final int COPIES_MAX = 8;
+    /** A shorter word beside the slash is taken for text, such as the signature "/Anna" of a mail. */
+    private static final int CONTACTS_WORD_MIN = 16;
     private static final int RELAY = 1;
     private static final int INVITER_RELAYS = 2;
     private static final int TYPICAL_BYTES = 512;
@@ -68,6 +77,9 @@ public final class InvitationToken {
 
     /** The token was cut off, mistyped or changed. */
     public record Altered() implements Reading {}
+
+    /** The text contains different tokens, whole or damaged. */
+    public record Several() implements Reading {}
 
     /** A later version of meshd made the token. */
     public record OfLaterVersion() implements Reading {}
@@ -137,66 +149,56 @@ public final class InvitationToken {
     }
 
     /**
-     * Reads a token and checks its signature. Ignores blanks and line ends in it, and text that was copied with it: the
-     * command before it, quotation marks, the line below.
+     * Finds the token in a text, such as a mail, and checks its signature. Ignores the text around it, and what
+     * {@link MailedLine} names in it. Of several copies of one token, the first whole one counts.
      */
     public static Reading read(String typed) {
-        int start = typed.indexOf(SCHEME);
-        if (start < 0) {
+        List<MailedLine> lines = MailedLine.in(typed, SCHEME, LENGTH_MAX - SCHEME.length());
+        if (lines.isEmpty()) {
             return new NoToken();
         }
-        String from = typed.substring(start + SCHEME.length());
-        Reading joined = readOne(SCHEME + beginning(FileText.withoutBlanks(from)));
-        if (!(joined instanceof Altered)) {
-            return joined;
+        if (MailedLine.differ(lines)) {
+            return new Several();
         }
-        // The text behind the token may be no part of it, such as a sentence that was printed below.
-        return readOne(SCHEME + beginning(FileText.strip(from)));
+        return lines.stream().filter(line -> line.letters().length() > BYTES_MIN).limit(COPIES_MAX)
+                .map(InvitationToken::read).filter(reading -> !(reading instanceof Altered)).findFirst()
+                .orElseGet(Altered::new);
     }
 
-    /** The characters of base64url at the beginning of the text. Quotation marks, a full stop or a blank may follow. */
-    private static String beginning(String text) {
-        int end = 0;
-        while (end < text.length() && isOfBase64(text.charAt(end))) {
-            end++;
-        }
-        return text.substring(0, end);
-    }
-
-    private static boolean isOfBase64(char c) {
-        return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_'
-                || c == '=' || c == '/';
-    }
-
-    private static Reading readOne(String text) {
-        int slash = text.indexOf('/', SCHEME.length());
-        Reading first = readInvitation(slash < 0 ? text : text.substring(0, slash));
-        if (slash < 0 || slash == text.length() - 1 || !(first instanceof Genuine(InvitationToken token))) {
-            return first;
-        }
-        byte[] signed = text.length() > LENGTH_MAX ? null : decoded(text.substring(slash + 1));
-        List<Contact> contacts = signed == null ? null : ContactCodec.verified(signed, token.invitation);
-        if (contacts == null) {
-            token.destroy();
-            return new Altered();
-        }
-        return new Genuine(new InvitationToken(token.invitation, token.guest, text, token.version, contacts));
-    }
-
-    private static Reading readInvitation(String text) {
-        byte[] whole = text.length() > LENGTH_MAX ? null : decoded(text.substring(SCHEME.length()));
-        if (whole == null || whole.length == 0) {
-            return new Altered();
-        }
+    private static Reading read(MailedLine line) {
+        byte[] bytes = line.bytes();
         try {
-            if ((whole[0] & 0xff) > MEETING_VERSION) {
+            if (bytes.length > BYTES_MIN && bytes[0] > MEETING_VERSION && bytes[0] <= VERSION_MAX) {
                 return new OfLaterVersion();
             }
-            InvitationToken token = read(whole, text);
-            return token == null ? new Altered() : new Genuine(token);
+            InvitationToken token = read(bytes, line);
+            return token == null ? new Altered() : token.withContacts(line);
         } finally {
-            Arrays.fill(whole, (byte) 0);
+            Arrays.fill(bytes, (byte) 0);
         }
+    }
+
+    /** Reads the contacts that follow this token. Only their signature tells where they end. */
+    private Reading withContacts(MailedLine line) {
+        String letters = line.letters();
+        int slash = text.length() - SCHEME.length();
+        if (!letters.startsWith("/", slash)) {
+            return new Genuine(this);
+        }
+        int[] ends = line.endsAfter(slash + 1).toArray();
+        for (int end : ends) {
+            byte[] signed = decoded(letters.substring(slash + 1, end));
+            List<Contact> read = signed == null ? null : ContactCodec.verified(signed, invitation);
+            if (read != null) {
+                return new Genuine(
+                        new InvitationToken(invitation, guest, SCHEME + letters.substring(0, end), version, read));
+            }
+        }
+        if ((line.endsAt(slash) || line.endsAt(slash + 1)) && ends[0] - slash < CONTACTS_WORD_MIN) {
+            return new Genuine(this);
+        }
+        destroy();
+        return new Altered();
     }
 
     /** The decoded bytes, or null when this is not their canonical text. */
@@ -209,11 +211,12 @@ public final class InvitationToken {
         }
     }
 
-    private static @Nullable InvitationToken read(byte[] whole, String text) {
+    /** Reads the token at the beginning of the bytes of this line. */
+    private static @Nullable InvitationToken read(byte[] whole, MailedLine line) {
         WireReader reader = new WireReader(whole, 0, whole.length);
         int version = reader.u8();
         byte[] secret = reader.array(Identity.SEED_BYTES);
-        if (version == 0 || reader.isFaulty()) {
+        if (version == 0 || version > MEETING_VERSION || reader.isFaulty()) {
             return null;
         }
         Identity guest = Identity.ofSeed(secret);
@@ -222,14 +225,17 @@ public final class InvitationToken {
         int signed = whole.length - reader.remaining();
         Bytes signature = reader.bytes(Identity.SIGNATURE_BYTES);
         byte[] message = signedMessage(whole, signed);
-        boolean genuine = invitation != null && !reader.isFaulty() && reader.remaining() == 0
+        byte[] used = Arrays.copyOf(whole, whole.length - reader.remaining());
+        String text = Base64.getUrlEncoder().withoutPadding().encodeToString(used);
+        Arrays.fill(used, (byte) 0);
+        boolean genuine = invitation != null && !reader.isFaulty() && line.beginsWith(text)
                 && invitation.inviter().verifies(message, signature);
         Arrays.fill(message, (byte) 0);
         if (invitation == null || !genuine) {
             guest.destroy();
             return null;
         }
-        return new InvitationToken(invitation, guest, text, version, List.of());
+        return new InvitationToken(invitation, guest, SCHEME + text, version, List.of());
     }
 
     private static @Nullable Invitation readInvitation(WireReader reader, PublicKey guest, boolean meets) {

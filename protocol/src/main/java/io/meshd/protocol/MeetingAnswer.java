@@ -1,11 +1,12 @@
 package io.meshd.protocol;
 
 import io.meshd.identity.Bytes;
-import io.meshd.identity.FileText;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -85,29 +86,42 @@ public record MeetingAnswer(PublicKey guest, Frame.Join join, Meeting meeting, @
                 .encodeToString(writer.i32(checksum(body, body.length)).toArray());
     }
 
+    /** Whether an answer begins in the text, whole or not. */
+    public static boolean isIn(String typed) {
+        return lines(typed).stream().anyMatch(MailedLine::isBegun);
+    }
+
+    /** Whether the text contains different answers. */
+    public static boolean areSeveralIn(String typed) {
+        List<MailedLine> lines = lines(typed);
+        return MailedLine.differ(lines) || whole(lines).count() > 1;
+    }
+
     /**
-     * Reads an answer and ignores text that was copied around it. Null when there is none, or it was cut off or
-     * mistyped. Checks no signature.
+     * Finds the answer in a text, such as a mail, as {@link InvitationToken#read} finds a token. Null when there is
+     * none, there are several, or it was cut off or mistyped. Checks no signature.
      */
     public static @Nullable MeetingAnswer read(String typed) {
-        int start = typed.indexOf(SCHEME);
-        String text = start < 0 ? "" : FileText.withoutBlanks(typed.substring(start + SCHEME.length()));
-        if (text.isEmpty() || text.length() > LENGTH_MAX) {
-            return null;
-        }
-        byte[] whole;
-        try {
-            whole = Base64.getUrlDecoder().decode(text);
-        } catch (IllegalArgumentException _) {
-            return null;
-        }
+        return areSeveralIn(typed) ? null : whole(lines(typed)).findFirst().orElse(null);
+    }
+
+    private static List<MailedLine> lines(String typed) {
+        return MailedLine.in(typed, SCHEME, LENGTH_MAX);
+    }
+
+    private static Stream<MeetingAnswer> whole(List<MailedLine> lines) {
+        return lines.stream().flatMap(line -> Stream.ofNullable(read(line))).distinct();
+    }
+
+    private static @Nullable MeetingAnswer read(MailedLine line) {
+        byte[] whole = line.bytes();
         WireReader reader = new WireReader(whole, 0, whole.length);
         int version = reader.u8();
         MeetingAnswer answer = version == VERSION || version == UNPROVEN_VERSION
                 ? readFields(reader, version == VERSION)
                 : null;
         int length = whole.length - reader.remaining();
-        boolean isWhole = reader.i32() == checksum(whole, length) && !reader.isFaulty() && reader.remaining() == 0;
+        boolean isWhole = reader.i32() == checksum(whole, length) && !reader.isFaulty();
         return isWhole ? answer : null;
     }
 

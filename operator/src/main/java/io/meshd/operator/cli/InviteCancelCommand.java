@@ -5,6 +5,7 @@ import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.InvitationsReport;
 import io.meshd.protocol.InvitationToken;
 import java.io.IOException;
+import java.util.List;
 import java.util.Objects;
 
 /** Cancels an invitation. */
@@ -18,6 +19,11 @@ final class InviteCancelCommand implements Command {
                 .reporting()
                 .example("sudo meshd invite cancel k3vqmzpa", "by ID")
                 .example("sudo meshd invite cancel beta", "by name");
+    }
+
+    @Override
+    public List<String> rewrite(List<String> tokens) {
+        return JoinInput.asOneArgument(tokens);
     }
 
     @Override
@@ -42,6 +48,8 @@ final class InviteCancelCommand implements Command {
                 yield token.invitation().guest().peerId();
             }
             case InvitationToken.NoToken _ -> id;
+            case InvitationToken.Several _ -> throw CommandException
+                    .usage("this text contains several different invitations: give only the one to cancel");
             case InvitationToken.Altered _,InvitationToken.OfLaterVersion _ ->
                 throw CommandException
                         .failed("the token is damaged or incomplete: use the ID that `meshd invite list` shows");

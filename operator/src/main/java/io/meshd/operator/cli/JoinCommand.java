@@ -1,8 +1,6 @@
 package io.meshd.operator.cli;
 
 import io.meshd.config.ConfigException;
-import io.meshd.config.files.ArgumentFile;
-import io.meshd.identity.FileText;
 import io.meshd.identity.NodeName;
 import io.meshd.operator.control.ControlException;
 import io.meshd.protocol.Frame;
@@ -13,14 +11,11 @@ import io.meshd.protocol.Meeting;
 import io.meshd.protocol.MeetingAnswer;
 import io.meshd.trust.TrustLine;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +25,6 @@ final class JoinCommand implements Command {
     private static final String FORCE = "force";
     private static final String MERGE = "merge";
     private static final String NO_INTRODUCER = "no-introducer";
-    /** Enough for a token in UTF-16 with the line breaks of a mail. */
-    private static final int FILE_MAX_BYTES = 4 * InvitationToken.LENGTH_MAX;
     /**
      * Time limit for the whole command, unless both hosts are behind NATs and {@link MeetingCommands} connects them, or
      * the daemon starts slowly.
@@ -55,7 +48,8 @@ final class JoinCommand implements Command {
         return CommandSpec.of("join", "Join a mesh with an invitation.")
                 .taking("TOKEN|FILE|-", 1, 1)
                 .saying("TOKEN is the line that `meshd invite` printed. With - the command reads it from standard",
-                        "input, so that other users of this host cannot see it.",
+                        "input, so that other users of this host cannot see it. The text can be a whole mail: the",
+                        "command finds the line, also if it is wrapped, quoted, or in quoted-printable.",
                         "",
                         "The command creates a key if there is none, writes the configuration and the trust in the",
                         "inviter, starts or reloads the daemon, and returns when the inviter has answered. You can",
@@ -78,18 +72,24 @@ final class JoinCommand implements Command {
     }
 
     @Override
+    public List<String> rewrite(List<String> tokens) {
+        return JoinInput.asOneArgument(tokens);
+    }
+
+    @Override
     public int run(Invocation invocation)
             throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
         boolean asJson = invocation.isJson();
-        String argument = Objects.requireNonNull(invocation.argument(0));
-        if (argument.contains(MeetingAnswer.SCHEME)) {
-            new MeetingCommands(invocation).admit(argument);
+        JoinInput input = JoinInput.read(invocation);
+        MeetingAnswer answer = input.answer();
+        if (answer != null) {
+            new MeetingCommands(invocation).admit(answer);
             return ExitStatus.DONE;
         }
         long endNanos = System.nanoTime() + TIME_MAX.toNanos();
         String typed = invocation.value(NAME);
         String name = typed == null ? null : NodeName.fit(typed);
-        InvitationToken token = token(invocation);
+        InvitationToken token = input.token();
         Invitation invitation = token.invitation();
         try {
             Instant now = invocation.environment().clock().instant();
@@ -134,34 +134,6 @@ final class JoinCommand implements Command {
 
     private static String askAgain(Invitation invitation) {
         return ": create another with `meshd invite` on " + invitation.inviterName();
-    }
-
-    private static InvitationToken token(Invocation invocation) throws CommandException, IOException {
-        String given = Objects.requireNonNull(invocation.argument(0));
-        String text = given;
-        if (given.equals("-")) {
-            text = text(ArgumentFile.read(invocation.environment().in(), FILE_MAX_BYTES, "standard input"));
-        } else if (!given.contains(InvitationToken.SCHEME)) {
-            Path file = invocation.path(given);
-            if (!ArgumentFile.isOpened(file) && (!Files.exists(file) || Files.isDirectory(file))) {
-                throw invocation.usage("expected a token meshd://…, a file with one, or -, found \"" + given + "\"");
-            }
-            text = text(ArgumentFile.read(file, FILE_MAX_BYTES));
-        }
-        return switch (InvitationToken.read(text)) {
-            case InvitationToken.Genuine(InvitationToken token) -> token;
-            case InvitationToken.NoToken _ ->
-                throw invocation.usage((given.equals("-") ? "standard input" : given) + " contains no token meshd://…");
-            case InvitationToken.Altered _ -> throw CommandException.failed(
-                    "this invitation is damaged or incomplete: copy the whole line that `meshd invite` printed");
-            case InvitationToken.OfLaterVersion _ -> throw CommandException.failed(
-                    "this invitation is from a newer version of meshd: install that version here");
-        };
-    }
-
-    private static String text(byte[] content) {
-        String text = FileText.of(content).orNull();
-        return text == null ? "" : text;
     }
 
     private static JoinAnswer.Welcome welcome(InvitationToken token, JoinAnswer answer) throws CommandException {

@@ -12,13 +12,14 @@ import io.meshd.protocol.Invitation;
 import io.meshd.protocol.InvitationToken;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.MeetingAnswer;
-import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects an inviter and a newcomer that cannot reach each other, see {@link Meeting}.
@@ -31,6 +32,10 @@ final class MeetingCommands {
     static final Duration TIME_MAX = Duration.ofMinutes(10);
     /** A daemon without other peers tries every five seconds. */
     private static final Duration CALL_MAX = Duration.ofSeconds(30);
+    /** The lines of one paste follow each other faster. */
+    private static final Duration PASTE_PAUSE = Duration.ofMillis(100);
+    /** How much of an unfinished answer is kept: enough for its quote marks and line ends. */
+    private static final int BEGUN_MAX = 4 * MeetingAnswer.LENGTH_MAX;
 
     private final Invocation invocation;
 
@@ -44,21 +49,24 @@ final class MeetingCommands {
     void awaitAnswer()
             throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
         invocation.note("the other host then prints a line " + MeetingAnswer.SCHEME + "…; type it here:");
-        BufferedReader typed = new BufferedReader(
-                new InputStreamReader(invocation.environment().in(), StandardCharsets.UTF_8));
+        InputStream in = invocation.environment().in();
         boolean isRefused = false;
-        for (String line = typed.readLine(); line != null; line = typed.readLine()) {
-            if (MeetingAnswer.read(line) != null) {
+        String begun = "";
+        for (String pasted = pasted(in); pasted != null; pasted = pasted(in)) {
+            // The lines of a wrapped answer can also come one by one.
+            String text = MeetingAnswer.isIn(pasted) ? pasted : begun + pasted;
+            MeetingAnswer answer = MeetingAnswer.read(text);
+            begun = answer == null ? text.substring(Math.max(0, text.length() - BEGUN_MAX)) : "";
+            if (answer != null) {
                 try {
-                    admit(line);
+                    admit(answer);
                     return;
                 } catch (ControlException e) {
                     isRefused = true;
                     invocation.complain(e.getMessage() + "; type the right line here:");
                 }
-            } else if (!line.isBlank()) {
-                invocation.note(
-                        "this line is incomplete or damaged: copy the whole line " + MeetingAnswer.SCHEME + "… again:");
+            } else if (!pasted.isBlank()) {
+                invocation.note(fault(text) + "; type it here:");
             }
         }
         if (isRefused) {
@@ -68,10 +76,35 @@ final class MeetingCommands {
         invocation.note("the input has ended: when you have the line, run `meshd join LINE` here");
     }
 
+    /**
+     * Reads a line, and those that were pasted with it, which the shell would otherwise run when this command ends.
+     * Null at the end of the input.
+     */
+    private static @Nullable String pasted(InputStream in) throws IOException, InterruptedException {
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        for (int next = in.read(); next >= 0; next = in.read()) {
+            text.write(next);
+            if (next == '\n' && in.available() == 0) {
+                Thread.sleep(PASTE_PAUSE);
+            }
+            if ((next == '\n' && in.available() == 0) || text.size() == InvitationToken.TEXT_MAX) {
+                break;
+            }
+        }
+        return text.size() == 0 ? null : text.toString(StandardCharsets.UTF_8);
+    }
+
+    /** Says why a text has no usable answer. */
+    static String fault(String text) {
+        return MeetingAnswer.areSeveralIn(text)
+                ? "this text contains several different answers: copy only the line that the other host printed last"
+                : "this line is incomplete or damaged: copy the whole line " + MeetingAnswer.SCHEME + "… again";
+    }
+
     /** Lets the daemon admit the newcomer that printed this line, and waits until both are connected. */
-    void admit(String line)
+    void admit(MeetingAnswer answer)
             throws CommandException, ControlException, IOException, InterruptedException {
-        AdmitReport admitted = invocation.daemon().ask(new ControlRequest.Admit(line), AdmitReport.class);
+        AdmitReport admitted = invocation.daemon().ask(new ControlRequest.Admit(answer.text()), AdmitReport.class);
         PublicKey newcomer = Objects.requireNonNull(PublicKey.ofPeerId(admitted.peerId()));
         List<String> _ = new JoinedDaemon(invocation).awaitAnswer(newcomer, admitted.name(),
                 "the invitation was accepted", System.nanoTime() + CALL_MAX.toNanos());
