@@ -47,7 +47,8 @@ public final class Main {
                 System.out.charset());
         Map<String, String> variables = System.getenv();
         CommandEnvironment environment = new CommandEnvironment(System.in, out, System.err, variables,
-                Path.of("").toAbsolutePath(), output.isTerminal(), output.isInteractive(), InstantSource.system());
+                Path.of("").toAbsolutePath(), output.isTerminal(), output.isInteractive(), output.isErrorTerminal(),
+                InstantSource.system());
         int status = new Cli(new DaemonRunner(LogOutput.standardError(System.err, variables), variables), environment)
                 .run(List.of(arguments));
         out.flush();

@@ -53,6 +53,11 @@ final class StandardOutput extends FilterOutputStream {
         return isTerminal() && isTerminal(target(FILE.resolveSibling("0")));
     }
 
+    /** Whether standard error is a terminal. */
+    boolean isErrorTerminal() {
+        return isTerminal(target(FILE.resolveSibling("2")));
+    }
+
     private static boolean isTerminal(String target) {
         return target.startsWith("/dev/pts/") || target.startsWith("/dev/tty");
     }

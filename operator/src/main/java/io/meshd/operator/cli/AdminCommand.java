@@ -147,14 +147,11 @@ final class AdminCommand implements Command {
             invocation.line(text(proposal));
         }
         if (report.recovery() != null) {
-            invocation.line("""
-
-                    Write this recovery line on paper, and keep it in a safe place. It is not stored anywhere:
-
-                        %s
-
-                    Whoever has it can decide who the administrators are. You need it if one of two is lost or stolen.\
-                    """.formatted(report.recovery()));
+            invocation.line(
+                    "\nWrite this recovery line on paper, and keep it in a safe place. It is not stored anywhere:");
+            invocation.verbatim("\n    " + report.recovery() + "\n\n");
+            invocation.line("Whoever has it can decide who the administrators are. You need it if one of two is lost "
+                    + "or stolen.");
         }
     }
 

@@ -15,7 +15,7 @@ import java.io.StringWriter;
 import java.util.List;
 import org.apache.commons.cli.CommandLine;
 
-/** Runs one command line. Prints each error as one line and turns it into an exit status. */
+/** Runs one command line. Prints each error, and turns it into an exit status. */
 public final class Cli {
     private static final String TRACE_VARIABLE = "MESHD_TRACE";
 
@@ -84,14 +84,19 @@ public final class Cli {
         }
         if (words.getFirst().equals("help")) {
             // `meshd help help` and `meshd help --help` print the same as `meshd help`.
-            return help(words.stream().skip(1).filter(word -> !word.startsWith("-") && !word.equals("help")).toList());
+            List<String> about = words.stream().skip(1).filter(word -> !word.startsWith("-") && !word.equals("help"))
+                    .toList();
+            return about.isEmpty() || about.equals(List.of(HelpText.ALL.getLongOpt()))
+                    ? list(!about.isEmpty() || asksForAll(split))
+                    : help(about);
         }
         CommandTable.Found found = table.find(words);
         if (split.asksForHelp()) {
             return help(found == null ? words.subList(0, 1) : words.subList(0, found.words()));
         }
         if (found == null) {
-            CommandException option = table.unknownOption(split);
+            CommandException foreign = ForeignWords.option(split.after(0));
+            CommandException option = foreign == null ? table.unknownOption(split) : foreign;
             throw option == null ? table.unknown(words) : option;
         }
         if (split.asksFor("--" + GlobalOptions.VERSION)) {
@@ -113,27 +118,34 @@ public final class Cli {
             return printVersion();
         }
         if (split.asksForHelp()) {
-            return help(List.of());
+            return list(asksForAll(split));
         }
         if (!split.global().isEmpty()) {
             // The user probably mistyped an option in front, rather than forgot the command. So report the option.
             CommandLines.parse(CommandSpec.of("", ""), split.global());
         }
-        environment.err().print(HelpText.overview(table.specs()));
+        environment.err().print(new HelpText(environment.errorColumns()).overview(table.specs()));
         return ExitStatus.USAGE;
     }
 
+    private static boolean asksForAll(CommandLines.Split split) {
+        return CompletionWords.names(HelpText.ALL).stream().anyMatch(split::asksFor);
+    }
+
+    private int list(boolean isAll) {
+        HelpText help = new HelpText(environment.columns());
+        environment.out().print(isAll ? help.all(table.specs()) : help.overview(table.specs()));
+        return ExitStatus.DONE;
+    }
+
     private int help(List<String> words) throws CommandException {
-        if (words.isEmpty()) {
-            environment.out().print(HelpText.overview(table.specs()));
-            return ExitStatus.DONE;
-        }
+        HelpText help = new HelpText(environment.columns());
         CommandTable.Found found = table.find(words);
         List<CommandSpec> group = table.group(words.getFirst());
         if (found != null && found.words() == words.size()) {
-            environment.out().print(HelpText.of(found.command().spec()));
+            environment.out().print(help.of(found.command().spec()));
         } else if (words.size() == 1 && !group.isEmpty()) {
-            environment.out().print(HelpText.group(words.getFirst(), group));
+            environment.out().print(help.group(words.getFirst(), group));
         } else if (found != null && group.isEmpty()) {
             throw CommandException.usage("`meshd " + words.getFirst() + "` has no command " + words.getLast()
                     + " (see `meshd help " + words.getFirst() + "`)");
@@ -149,7 +161,8 @@ public final class Cli {
     }
 
     private void complain(String message) {
-        environment.err().println("error: " + commands.in(SecretText.hide(message)));
+        environment.err().println(
+                LineBreaks.text("error: " + commands.in(SecretText.hide(message)), environment.errorColumns()));
     }
 
     private static int status(ControlException.Code code) {

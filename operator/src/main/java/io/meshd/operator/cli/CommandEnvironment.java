@@ -16,27 +16,34 @@ import java.util.Map;
  * @param workingDirectory where the command was typed
  * @param isTerminal       whether {@code out} is a terminal
  * @param isInteractive    whether {@code in} is one too, so that a person can be asked
+ * @param isErrorTerminal  whether {@code err} is a terminal
  * @param clock            the time of day
  */
 public record CommandEnvironment(InputStream in, PrintStream out, PrintStream err, Map<String, String> variables,
-        Path workingDirectory, boolean isTerminal, boolean isInteractive, InstantSource clock) {
+        Path workingDirectory, boolean isTerminal, boolean isInteractive, boolean isErrorTerminal, InstantSource clock) {
     public CommandEnvironment {
         variables = Map.copyOf(variables);
     }
 
-    /** An environment in which either both {@code in} and {@code out} are a terminal, or neither. */
+    /** An environment in which either all streams are a terminal, or none. */
     public CommandEnvironment(InputStream in, PrintStream out, PrintStream err, Map<String, String> variables,
             Path workingDirectory, boolean isTerminal, InstantSource clock) {
-        this(in, out, err, variables, workingDirectory, isTerminal, isTerminal, clock);
+        this(in, out, err, variables, workingDirectory, isTerminal, isTerminal, isTerminal, clock);
     }
 
     /** The width of the terminal on which results appear; 0 if they do not, or if it is unknown. */
     int columns() {
-        if (!isTerminal) {
-            return 0;
-        }
+        return isTerminal ? columns(TerminalSize.OUTPUT) : 0;
+    }
+
+    /** The same for the terminal on which errors and notes appear. */
+    int errorColumns() {
+        return isErrorTerminal ? columns(TerminalSize.ERROR) : 0;
+    }
+
+    private int columns(Path terminal) {
         String exported = variables.getOrDefault("COLUMNS", "");
-        return exported.matches("[1-9][0-9]{0,3}") ? Integer.parseInt(exported) : TerminalSize.columns();
+        return exported.matches("[1-9][0-9]{0,3}") ? Integer.parseInt(exported) : TerminalSize.columns(terminal);
     }
 
     /** Whether results may be coloured ({@code NO_COLOR}, https://no-color.org). */

@@ -132,7 +132,8 @@ final class CommandLines {
     private static CommandException unknown(CommandSpec spec, String token) {
         String option = token.contains("=") ? token.substring(0, token.indexOf('=')) : token;
         List<String> known = GlobalOptions.of(spec).stream().map(CommandLines::name).toList();
-        return usage(spec, "unknown option " + option + Suggestion.hint(option, known));
+        CommandException foreign = ForeignWords.option(List.of(option));
+        return foreign == null ? usage(spec, "unknown option " + option + Suggestion.hint(option, known)) : foreign;
     }
 
     static CommandException usage(CommandSpec spec, String what) {

@@ -87,7 +87,7 @@ final class CommandTable {
         return token.equals("-" + option.getOpt()) || token.equals("--" + option.getLongOpt());
     }
 
-    /** Returns the descriptions of all commands, in the order of the help. */
+    /** Returns the descriptions of all commands, in the order of the reference. */
     List<CommandSpec> specs() {
         return commands.stream().map(Command::spec).toList();
     }
@@ -99,6 +99,10 @@ final class CommandTable {
 
     /** Returns the error for words that name no command. */
     CommandException unknown(List<String> words) {
+        CommandException foreign = ForeignWords.command(words);
+        if (foreign != null) {
+            return foreign;
+        }
         String first = words.getFirst();
         List<CommandSpec> group = group(first);
         if (!group.isEmpty()) {

@@ -4,7 +4,7 @@ import io.meshd.operator.doctor.HostView;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Creates all commands, in the order of the help. */
+/** Creates all commands, in the order of the reference. {@link CommandGroup} orders them for the help. */
 final class Commands {
     private Commands() {}
 

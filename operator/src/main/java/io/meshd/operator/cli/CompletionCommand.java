@@ -98,7 +98,7 @@ final class CompletionCommand implements Command {
 
     @Override
     public int run(Invocation invocation) {
-        invocation.text(script(Objects.requireNonNull(invocation.argument(0)).toLowerCase(Locale.ROOT)));
+        invocation.verbatim(script(Objects.requireNonNull(invocation.argument(0)).toLowerCase(Locale.ROOT)));
         return ExitStatus.DONE;
     }
 

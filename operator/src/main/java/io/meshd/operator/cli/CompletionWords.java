@@ -54,7 +54,7 @@ record CompletionWords(Map<String, Place> places) {
         List<Word> helped = List.copyOf(first);
         first.add(new Word(HELP, "Explain a command."));
         places.put("", new Place(first, GlobalOptions.everywhere(), List.of(), false));
-        places.put(HELP, new Place(helped, List.of(), List.of(), false));
+        places.put(HELP, new Place(helped, List.of(HelpText.ALL), List.of(), false));
         for (Word word : helped) {
             List<Word> second = following(word.text() + " ", names);
             places.put(word.text(), new Place(second, GlobalOptions.everywhere(), List.of(), false));

@@ -47,7 +47,7 @@ final class ConfigShowCommand implements Command {
             TextTable table = new TextTable().wrapping(1);
             settings.forEach(setting -> table.row(setting.key(), Json.line(setting.value()),
                     invocation.coloured(Colour.FAINT, setting.origin().toString())));
-            invocation.text(table.text(invocation.environment().columns()));
+            invocation.text(table.text(invocation.columns()));
         }
         config.warnings().forEach(warning -> invocation.warn(warning.toString()));
         return ExitStatus.DONE;

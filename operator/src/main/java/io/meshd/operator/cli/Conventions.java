@@ -14,7 +14,9 @@ final class Conventions {
     static final String OPTIONS = "Options can stand before or after the command, as --option VALUE or "
             + "--option=VALUE. In `meshd ping`, -c followed by a number is the count. Results go to standard output, "
             + "everything else to standard error. For a mistyped command, option or name, meshd proposes the nearest "
-            + "one. On a narrow terminal, tables leave out columns and shorten texts; a pipe or file gets everything.";
+            + "one. For a command or option of another VPN, it names its own. On a narrow terminal, lines break "
+            + "between words, and tables leave out columns and shorten texts; a pipe or file gets everything. "
+            + "`meshd help` lists the daily commands, and `meshd help --all` lists all.";
     static final String JSON = "Commands that report accept --format text|json, or --json for short. The output is "
             + "one JSON document with names in snake_case and times in RFC 3339 (UTC). Rates and sizes are plain "
             + "numbers in the unit that the name of the field contains. Later versions may add fields, and remove "

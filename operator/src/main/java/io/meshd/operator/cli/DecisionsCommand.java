@@ -36,7 +36,7 @@ final class DecisionsCommand implements Command {
         } else if (report.decisions().isEmpty()) {
             invocation.line("this host has no such decisions");
         } else {
-            invocation.text(table(report.decisions(), invocation.environment().columns()));
+            invocation.text(table(report.decisions(), invocation.columns()));
         }
         if (!report.complete()) {
             invocation.note("decisions are missing here while an administrator has an earlier version, or has not "

@@ -96,7 +96,7 @@ final class DeviceOutput {
     void print(String text, boolean withCode) throws CommandException, IOException {
         Path out = invocation.outputFile(OUT);
         if (out == null) {
-            invocation.text(text);
+            invocation.verbatim(text);
         } else {
             AtomicFile.write(out, text, Access.SECRET);
             invocation.line("written to " + out);
@@ -108,7 +108,7 @@ final class DeviceOutput {
             // The code needs its colours even if the output is a pipe, as over ssh, or NO_COLOR is set: most apps
             // cannot read it without.
             boolean coloured = !"never".equals(invocation.value(GlobalOptions.COLOR));
-            invocation.text(QrText.of(DevicePlan.bare(text), coloured));
+            invocation.verbatim(QrText.of(DevicePlan.bare(text), coloured));
         }
     }
 

@@ -20,6 +20,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks this host, and the mesh as the daemon sees it, for faults. */
 final class DoctorCommand implements Command {
+    private static final String ALL = "all";
+    /** The width of a result and the gap after it. */
+    private static final int INDENT = 6;
+
     private final HostView host;
 
     DoctorCommand(HostView host) {
@@ -31,9 +35,14 @@ final class DoctorCommand implements Command {
         return CommandSpec.of("doctor", "Check this host and, if the daemon runs, the mesh.")
                 .saying("Each check passes, warns or fails, and the remedy is printed below the fault. The command",
                         "changes nothing. The exit status is 1 if a check fails. As root it checks more, such as the",
-                        "firewall.")
+                        "firewall.",
+                        "",
+                        "On a terminal it prints the checks that warn or fail, and counts those that pass. A pipe, a",
+                        "file and JSON get all checks, numbered.")
                 .reporting()
-                .example("meshd doctor", "all checks, numbered")
+                .with(CommandSpec.flag(ALL, "on a terminal, also print the checks that pass"))
+                .example("meshd doctor", "what needs attention")
+                .example("meshd doctor --all", "all checks")
                 .example("meshd doctor -c new.toml --json", "with another configuration, for a script");
     }
 
@@ -43,6 +52,8 @@ final class DoctorCommand implements Command {
         List<Check> checks = examine(invocation);
         if (asJson) {
             invocation.json(document(checks));
+        } else if (invocation.environment().isTerminal()) {
+            showOnTerminal(invocation, checks);
         } else {
             show(invocation, checks);
         }
@@ -82,24 +93,48 @@ final class DoctorCommand implements Command {
         }
     }
 
+    private static void showOnTerminal(Invocation invocation, List<Check> checks) {
+        boolean isAll = invocation.has(ALL);
+        for (Check check : checks) {
+            if (isAll || check.result() != Check.Result.PASS) {
+                indented(invocation, result(invocation, check) + "  " + check.topic().label() + ": " + check.message());
+            }
+            if (check.remedy() != null) {
+                indented(invocation, " ".repeat(INDENT) + "do: " + check.remedy());
+            }
+        }
+        invocation.line(summary(checks) + (isAll ? "" : "; `meshd doctor --all` shows all checks"));
+    }
+
+    private static void indented(Invocation invocation, String line) {
+        invocation.verbatim(
+                LineBreaks.hanging(invocation.commands().inResult(line), invocation.columns(), INDENT) + "\n");
+    }
+
     private static void show(Invocation invocation, List<Check> checks) {
         TextTable table = new TextTable();
         for (int i = 0; i < checks.size(); i++) {
             Check check = checks.get(i);
-            Colour colour = switch (check.result()) {
-                case PASS -> Colour.GREEN;
-                case WARN -> Colour.YELLOW;
-                case FAIL -> Colour.RED;
-            };
-            table.row(String.valueOf(i + 1), invocation.coloured(colour, check.result().name()), check.topic().label(),
-                    check.message());
+            table.row(String.valueOf(i + 1), result(invocation, check), check.topic().label(), check.message());
             if (check.remedy() != null) {
                 table.row("", "", "", "do: " + check.remedy());
             }
         }
         invocation.text(table.text());
-        invocation.line(count(checks, Check.Result.PASS) + " passed, " + count(checks, Check.Result.WARN)
-                + " warned, " + count(checks, Check.Result.FAIL) + " failed");
+        invocation.line(summary(checks));
+    }
+
+    private static String result(Invocation invocation, Check check) {
+        return invocation.coloured(switch (check.result()) {
+            case PASS -> Colour.GREEN;
+            case WARN -> Colour.YELLOW;
+            case FAIL -> Colour.RED;
+        }, check.result().name());
+    }
+
+    private static String summary(List<Check> checks) {
+        return count(checks, Check.Result.PASS) + " passed, " + count(checks, Check.Result.WARN) + " warned, "
+                + count(checks, Check.Result.FAIL) + " failed";
     }
 
     private static Map<String, Object> document(List<Check> checks) {

@@ -59,7 +59,7 @@ final class ExitCommand implements Command {
         if (asJson) {
             invocation.json(word == null ? report(invocation) : reportIfRunning(invocation));
         } else if (word == null) {
-            invocation.text(text(report(invocation)));
+            invocation.text(text(report(invocation), invocation.columns()));
         }
         return ExitStatus.DONE;
     }
@@ -85,14 +85,15 @@ final class ExitCommand implements Command {
         return report == null ? new ExitsReport(chosen == null ? null : chosen.peerId(), List.of()) : report;
     }
 
-    private static String text(ExitsReport report) {
+    private static String text(ExitsReport report, int columns) {
         if (report.exits().isEmpty()) {
             return "no peer offers the internet: run `meshd claim 0.0.0.0/0` on the one that is to do so\n";
         }
-        TextTable table = new TextTable().row("PEER", "OFFERS", "RTT", "STATE");
+        TextTable table = new TextTable().row("PEER", "OFFERS", "RTT", "STATE").leavingOut("OFFERS", "RTT")
+                .wrapping("OFFERS", "STATE");
         report.exits().forEach(exit -> table.row(exit.name(), Texts.list(exit.prefixes()), Texts.ms(exit.rttMs()),
                 (exit.used() ? "in use" : "not in use") + (exit.available() ? "" : ", not available")));
-        return table.text();
+        return table.text(columns);
     }
 
     private static void use(Invocation invocation, Consumer<String> results)

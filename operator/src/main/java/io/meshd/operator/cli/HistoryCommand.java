@@ -46,7 +46,7 @@ final class HistoryCommand implements Command {
         int until = seconds(invocation, UNTIL, now, now, 0);
         ZonedDateTime end = now.minusSeconds(until);
         int since = seconds(invocation, SINCE, now, end, until + HistoryRequest.SINCE_SECONDS_DEFAULT);
-        int columns = environment.columns() == 0 ? COLUMNS_DEFAULT : environment.columns();
+        int columns = invocation.columns() == 0 ? COLUMNS_DEFAULT : invocation.columns();
         HistoryRequest request;
         try {
             request = new HistoryRequest(invocation.argument(0) == null ? null : invocation.peer(), since, until,

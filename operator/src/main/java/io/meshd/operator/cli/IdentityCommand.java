@@ -81,7 +81,7 @@ final class IdentityCommand implements Command {
             case INIT -> invocation.line("created the identity " + path + "\n" + describe(config, key, path));
             case SHOW -> invocation.line(describe(config, key, path));
             case FINGERPRINT -> invocation.line(key.fingerprint());
-            case EXPORT -> invocation.line(new OpenSshKey(key, config.node().name()).line());
+            case EXPORT -> invocation.verbatim(new OpenSshKey(key, config.node().name()).line() + "\n");
         }
         return ExitStatus.DONE;
     }

@@ -28,7 +28,7 @@ final class InviteListCommand implements Command {
         } else if (report.invitations().isEmpty()) {
             invocation.line("no invitations: create one with `meshd invite`");
         } else {
-            invocation.text(text(report, invocation.environment().columns()));
+            invocation.text(text(report, invocation.columns()));
         }
         return ExitStatus.DONE;
     }

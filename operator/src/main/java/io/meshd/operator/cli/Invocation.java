@@ -39,6 +39,8 @@ final class Invocation {
     private final CommandSpec spec;
     private final CommandLine line;
     private final CommandEnvironment environment;
+    /** The width of the terminal for results; negative until it was asked for, which starts a process. */
+    private int columns = -1;
     private boolean hasAskedDaemon;
     /** The running daemon's configuration file, once it was asked; null for the default. */
     private @Nullable Path daemonConfigFile;
@@ -337,14 +339,27 @@ final class Invocation {
         return environment.out();
     }
 
-    /** Prints one line of the result. */
+    /** Prints one line of the result. On a terminal, it is broken between words. */
     void line(String text) {
-        environment.out().println(commands().inResult(text));
+        text(text + "\n");
     }
 
     /** Prints a part of the result that contains its own line ends. */
     void text(String text) {
-        environment.out().print(commands().inResult(text));
+        verbatim(LineBreaks.text(commands().inResult(text), columns()));
+    }
+
+    /** Prints what must keep its lines also on a narrow terminal, such as a key, a file or a log. */
+    void verbatim(String text) {
+        environment.out().print(text);
+    }
+
+    /** The width of the terminal on which results appear; 0 if they do not, or if it is unknown. */
+    int columns() {
+        if (columns < 0) {
+            columns = environment.columns();
+        }
+        return columns;
     }
 
     /** Prints the result as one JSON document. */
@@ -355,7 +370,7 @@ final class Invocation {
     /** Prints a JSON document from the daemon, indented. */
     void document(byte[] document) throws IOException {
         JsonStream.pretty(document, environment.out());
-        line("");
+        verbatim("\n");
     }
 
     /**
@@ -368,17 +383,17 @@ final class Invocation {
 
     /** Prints a message that is not part of the result. */
     void note(String text) {
-        environment.err().println(commands().in(text));
+        environment.err().println(LineBreaks.text(commands().in(text), environment.errorColumns()));
     }
 
     /** Prints an error that ends only a part of the command. */
     void complain(String text) {
-        environment.err().println("error: " + commands().in(SecretText.hide(text)));
+        note("error: " + SecretText.hide(text));
     }
 
     /** Warns the operator. */
     void warn(String text) {
-        environment.err().println("warning: " + commands().in(SecretText.hide(text)));
+        note("warning: " + SecretText.hide(text));
     }
 
     /** Colours the text if results are coloured. */
@@ -397,7 +412,6 @@ final class Invocation {
 
     /** How reports are formatted for the output of this command. */
     ReportCommand.Paint paint() {
-        int columns = environment.columns();
         return new ReportCommand.Paint() {
             @Override
             public String in(Colour colour, String text) {
@@ -406,7 +420,7 @@ final class Invocation {
 
             @Override
             public int columns() {
-                return columns;
+                return Invocation.this.columns();
             }
         };
     }

@@ -77,7 +77,8 @@ final class JoinInput {
         }
         Path file = invocation.path(given);
         if (!ArgumentFile.isOpened(file) && (!Files.exists(file) || Files.isDirectory(file))) {
-            throw invocation.usage("expected a token meshd://…, a file with one, or -, found \"" + given + "\"");
+            throw invocation.usage("expected a token meshd://…, a file with one, or -, found \"" + given
+                    + "\": `meshd invite` on an administrator prints the token");
         }
         return new JoinInput(invocation, given, decoded(ArgumentFile.read(file, InvitationToken.TEXT_MAX)));
     }

@@ -49,7 +49,7 @@ final class LogCommand implements Command {
             invocation.json(report);
         } else {
             ControlClient.read(report, LogReport.class).lines()
-                    .forEach(line -> invocation.line(text(line, invocation)));
+                    .forEach(line -> invocation.verbatim(text(line, invocation) + "\n"));
         }
         return ExitStatus.DONE;
     }
@@ -66,7 +66,7 @@ final class LogCommand implements Command {
     private static void follow(Invocation invocation, LogRequest request, boolean asJson)
             throws CommandException, ControlException, IOException {
         Predicate<JsonNode> shown = document -> {
-            invocation.line(asJson ? Json.line(document) : text(line(document), invocation));
+            invocation.verbatim((asJson ? Json.line(document) : text(line(document), invocation)) + "\n");
             // The reader, such as head(1), may have closed the pipe.
             return invocation.hasReader();
         };

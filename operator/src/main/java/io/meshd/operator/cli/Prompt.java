@@ -26,7 +26,7 @@ final class Prompt {
     /** Returns the answer; null at the end of the input. */
     static @Nullable String ask(Invocation invocation, String question) throws IOException {
         PrintStream err = invocation.environment().err();
-        err.print(question + " ");
+        err.print(LineBreaks.text(question, invocation.environment().errorColumns()) + " ");
         err.flush();
         String answer = line(invocation.environment().in());
         if (answer == null) {

@@ -81,14 +81,14 @@ final class ReportCommand<R> implements Command {
     static final class ReportCommands {
         private ReportCommands() {}
 
-        /** Returns all of them, in the order of the help. */
+        /** Returns all of them, in the order of the reference. */
         static List<Command> commands() {
             return List.of(
                     new ReportCommand<>(
                             spec("status", "Show who is reached, what waits for a decision, and this node."),
                             ControlRequest.Simple.STATUS, StatusReport.class, ReportText::status),
                     new ReportCommand<>(
-                            spec("peers", "Show each trusted peer, and how it is reached.").aliased("peer list"),
+                            spec("peers", "Show each trusted peer, its address, and the path to it.").aliased("peer list"),
                             ControlRequest.Simple.PEERS,
                             PeersReport.class, ReportText::peers),
                     new ReportCommand<>(spec("routes", "Show the prefixes of the peers, and which have a route."),

@@ -5,6 +5,9 @@ import io.meshd.operator.control.RoutesReport;
 import io.meshd.operator.control.SessionsReport;
 import io.meshd.operator.control.StatusReport;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** Formats the reports of the daemon as text. */
 final class ReportText {
@@ -18,7 +21,7 @@ final class ReportText {
         };
         StatusReport.PeerCounts peers = report.peers();
         TextTable table = new TextTable()
-                .row("node", paint.in(Colour.BOLD, report.node().name()) + " in network " + report.node().networkId())
+                .row("host", paint.in(Colour.BOLD, report.node().name()) + " in network " + report.node().networkId())
                 .row("phase",
                         paint.in(phase, Texts.constant(report.daemon().phase())) + ", pid " + report.daemon().pid()
                                 + ", up "
@@ -58,22 +61,38 @@ final class ReportText {
         if (report.peers().isEmpty()) {
             return "no trusted peers: add one with `meshd trust` or `meshd invite`\n";
         }
-        TextTable table = new TextTable().row("PEER", "STATE", "PATH", "RTT", "LOSS", "OWNS", "RECEIVED", "SENT",
-                "LAST SEEN").leavingOut("SENT", "RECEIVED", "OWNS", "LOSS", "LAST SEEN", "RTT").cutting("PATH", 27);
+        // Scripts count the columns, so only a terminal gets the one with the address.
+        boolean hasAddress = paint.columns() > 0;
+        TextTable table = new TextTable().row(peerRow(hasAddress, "PEER", "ADDRESS", "STATE", "PATH", "RTT", "LOSS",
+                "OWNS", "RECEIVED", "SENT", "LAST SEEN"))
+                .leavingOut("SENT", "RECEIVED", "OWNS", "LOSS", "LAST SEEN", "RTT").cutting("PATH", 27)
+                .below("PATH", "ADDRESS", "STATE");
         for (PeersReport.Peer peer : report.peers()) {
             PeersReport.Path path = peer.path();
             String name = peer.source() == PeersReport.Source.OPEN ? peer.name() + " (open)" : peer.name();
-            table.row(name, paint.in(Texts.colour(peer.state()), Texts.constant(peer.state())),
+            table.row(peerRow(hasAddress, name, address(peer),
+                    paint.in(Texts.colour(peer.state()), Texts.constant(peer.state())),
                     Texts.path(path.pathClass(), path.endpoint(), path.relay())
                             + (path.kernel() ? ", by the kernel" : ""),
                     Texts.ms(path.rttMs()),
                     Texts.percent(path.loss()), Texts.list(peer.prefixes()), Texts.bytes(peer.rxBytes()),
-                    Texts.bytes(peer.txBytes()), Texts.ago(peer.lastSeen(), now));
+                    Texts.bytes(peer.txBytes()), Texts.ago(peer.lastSeen(), now)));
         }
         StringBuilder text = new StringBuilder(table.text(paint.columns()));
         report.peers().stream().filter(peer -> peer.why() != null).forEach(
                 peer -> text.append(paint.in(Colour.YELLOW, peer.name() + ": " + peer.why())).append('\n'));
         return text.toString();
+    }
+
+    private static String[] peerRow(boolean hasAddress, String name, String address, String... rest) {
+        return Stream.concat(hasAddress ? Stream.of(name, address) : Stream.of(name), Stream.of(rest))
+                .toArray(String[]::new);
+    }
+
+    /** The address of a peer, IPv4 if it has both. For a peer without a single address, its first prefix. */
+    private static String address(PeersReport.Peer peer) {
+        List<String> own = peer.addresses().isEmpty() ? peer.prefixes() : peer.addresses();
+        return Texts.orDash(own.stream().min(Comparator.comparing(address -> address.contains(":"))).orElse(null));
     }
 
     static String routes(RoutesReport report, ReportCommand.Paint paint, Instant now) {
@@ -100,7 +119,7 @@ final class ReportText {
                     + (session.relayCapable() ? ", may relay" : "")
                     + (session.cipher() == null ? "" : ", " + session.cipher())
                     + (session.postQuantum() ? " with post-quantum keys" : "");
-            text.append('\n').append(String.join("\n    ", TextTable.lines(first, Math.max(0, paint.columns() - 4))))
+            text.append('\n').append(LineBreaks.hanging(first, paint.columns(), 4))
                     .append('\n');
             TextTable table = new TextTable();
             session.candidates().forEach(candidate -> table.row("  " + candidate.endpoint(), candidate.kind(),

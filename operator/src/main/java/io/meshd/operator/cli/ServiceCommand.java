@@ -145,7 +145,7 @@ final class ServiceCommand implements Command {
                 POLICY);
         own.forEach(entry -> table.row(entry.key().name(), String.valueOf(entry.key().traffic().accept()),
                 entry.source()));
-        invocation.text(table.text(invocation.environment().columns()));
+        invocation.text(table.text(invocation.columns()));
     }
 
     private static void show(Invocation invocation) throws CommandException, ConfigException, IOException {

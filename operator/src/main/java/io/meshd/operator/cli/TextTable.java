@@ -7,13 +7,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Formats rows of text with aligned columns, separated by two blanks.
  *
  * <p>On a terminal, a table that is too wide first loses the columns {@link #leavingOut}, one after the other until the
- * rest fits. Cells of the columns {@link #wrapping} then continue on the next line, and at last the widest cells are
- * cut.
+ * rest fits. If that cannot be enough, the columns {@link #below} move to a second line of each row. Cells of the columns
+ * {@link #wrapping} then continue on the next line, and at last the widest cells are cut.
  */
 final class TextTable {
     private static final String GAP = "  ";
@@ -25,6 +26,7 @@ final class TextTable {
 
     private final List<List<String>> rows = new ArrayList<>();
     private final List<String> lessNeeded = new ArrayList<>();
+    private final List<String> movable = new ArrayList<>();
     private final List<String> wrapped = new ArrayList<>();
     private final Map<String, Integer> cut = new HashMap<>();
     private int wrappedIndex = -1;
@@ -38,6 +40,12 @@ final class TextTable {
     /** Names columns by their headings, the least needed first. */
     TextTable leavingOut(String... headings) {
         lessNeeded.addAll(List.of(headings));
+        return this;
+    }
+
+    /** Names columns that move below their row rather than be cut, in the order in which they move. */
+    TextTable below(String... headings) {
+        movable.addAll(List.of(headings));
         return this;
     }
 
@@ -72,7 +80,19 @@ final class TextTable {
     String text(int columns) {
         List<Column> all = IntStream.range(0, rows.stream().mapToInt(List::size).max().orElse(0))
                 .mapToObj(this::column).toList();
-        return format(columns == 0 ? all : fitting(all, columns));
+        if (columns == 0) {
+            return format(all, List.of(), 0);
+        }
+        List<Column> kept = new ArrayList<>(all);
+        List<Column> moved = new ArrayList<>();
+        for (String heading : movable) {
+            if (width(kept.stream().filter(column -> !lessNeeded.contains(column.cells.getFirst()))
+                    .mapToInt(Column::least)) > columns) {
+                kept.stream().filter(column -> column.cells.getFirst().equals(heading)).forEach(moved::add);
+                kept.removeAll(moved);
+            }
+        }
+        return format(fitting(kept, columns), moved, columns);
     }
 
     private Column column(int index) {
@@ -139,51 +159,43 @@ final class TextTable {
         return widths.map(width -> width + GAP.length()).sum() - GAP.length();
     }
 
-    private String format(List<Column> columns) {
+    private String format(List<Column> columns, List<Column> moved, int lineWidth) {
         StringBuilder text = new StringBuilder();
         for (int row = 0; row < rows.size(); row++) {
             List<List<String>> cells = new ArrayList<>();
             for (Column column : columns) {
                 String cell = column.cells.get(row);
-                cells.add(column.wraps ? lines(cell, column.width) : List.of(cut(cell, column.width)));
+                List<String> lines = column.wraps ? LineBreaks.lines(words(cell), column.width, 0) : List.of(cell);
+                // A long word at the end of a line shifts no other column.
+                cells.add(column.wraps && cells.size() == columns.size() - 1
+                        ? lines
+                        : lines.stream().map(line -> cut(line, column.width)).toList());
             }
             int height = cells.stream().mapToInt(List::size).max().orElse(0);
             for (int at = 0; at < height; at++) {
                 StringBuilder line = new StringBuilder();
                 for (int i = 0; i < cells.size(); i++) {
                     String part = at < cells.get(i).size() ? cells.get(i).get(at) : "";
-                    line.append(part).repeat(" ", columns.get(i).width - width(part)).append(GAP);
+                    line.append(part).repeat(" ", Math.max(0, columns.get(i).width - LineBreaks.width(part))).append(GAP);
                 }
                 text.append(line.toString().stripTrailing()).append('\n');
+            }
+            List<String> second = new ArrayList<>(List.of(GAP));
+            for (Column column : moved) {
+                second.add(column.cells.get(row) + GAP);
+            }
+            if (!moved.isEmpty()) {
+                LineBreaks.lines(second, lineWidth, GAP.length()).forEach(line -> text.append(line).append('\n'));
             }
         }
         return text.toString();
     }
 
-    /**
-     * Breaks a text after blanks and commas. Words that are longer than a line are cut.
-     *
-     * @param width of a line; 0 if there is no limit
-     */
-    static List<String> lines(String text, int width) {
-        if (width == 0 || width(text) <= width) {
-            return List.of(text);
-        }
-        List<String> lines = new ArrayList<>();
-        StringBuilder line = new StringBuilder();
-        for (String word : words(text)) {
-            if (!line.isEmpty() && width(line + word.stripTrailing()) > width) {
-                lines.add(line.toString().stripTrailing());
-                line.setLength(0);
-            }
-            line.append(cut(word, width));
-        }
-        lines.add(line.toString().stripTrailing());
-        return lines;
-    }
-
-    private static List<String> words(String text) {
-        return List.of(text.split("(?<= )|(?<=,)(?! )", -1));
+    /** Splits a cell after blanks, and a list also after commas. */
+    private static List<String> words(String cell) {
+        return LineBreaks.words(cell).stream().flatMap(word -> word.strip().contains(" ")
+                ? Stream.of(word)
+                : Stream.of(word.split("(?<=,)(?! )", -1))).toList();
     }
 
     /** Shortens a text, a path at its beginning. */
@@ -200,12 +212,6 @@ final class TextTable {
     }
 
     private static int width(List<String> cells) {
-        return cells.stream().mapToInt(TextTable::width).max().orElse(0);
-    }
-
-    /** Counts visible characters, without colour sequences. */
-    private static int width(String cell) {
-        String seen = Colour.strip(cell);
-        return seen.codePointCount(0, seen.length());
+        return cells.stream().mapToInt(LineBreaks::width).max().orElse(0);
     }
 }

@@ -47,7 +47,7 @@ final class TopCommand implements Command {
         if (invocation.has(ONCE) || !environment.isTerminal() || "dumb".equals(environment.variables().get("TERM"))) {
             TimeUnit.SECONDS.sleep(1);
             state.take(look(client, environment.clock()));
-            invocation.text(view.plain(state));
+            invocation.verbatim(view.plain(state));
             return ExitStatus.DONE;
         }
         try {

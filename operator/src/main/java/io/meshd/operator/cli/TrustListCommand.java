@@ -48,7 +48,7 @@ final class TrustListCommand implements Command {
         } else if (entries.isEmpty()) {
             invocation.line("no trusted peers: add one with `meshd trust` or `meshd invite`");
         } else {
-            invocation.text(text(entries, reading, files.now(), invocation.environment().columns()));
+            invocation.text(text(entries, reading, files.now(), invocation.columns()));
         }
         reading.problems().stream().map(Problem::toString).forEach(invocation::warn);
         reading.notes().forEach(note -> invocation.warn(note.toString()));

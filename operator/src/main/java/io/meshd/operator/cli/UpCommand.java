@@ -38,15 +38,17 @@ final class UpCommand implements Command {
     @Override
     public CommandSpec spec() {
         return switch (form) {
-            case UP -> CommandSpec.of("up", "Run the daemon until SIGTERM, SIGINT or `meshd down`.")
-                    .saying("When ready, it prints one line with the interface, addresses and port. The first start",
+            case UP -> CommandSpec.of("up", "Start meshd on this host; with --detach, in the background.")
+                    .saying("The daemon runs until SIGTERM, SIGINT or `meshd down`.",
+                            "When ready, it prints one line with the interface, addresses and port. The first start",
                             "creates a key. The daemon needs CAP_NET_ADMIN, but not root; with --no-tun it needs neither.",
                             "All further networks start too. With --network, the running daemon starts that one.",
                             "",
                             "With --open, any host that reaches the UDP port and knows this host's key can join. It gets",
                             "a free name and its derived addresses. The daemon stores names and keys in",
                             "/var/lib/meshd/known_peers. It refuses another key with a known name until `meshd untrust",
-                            "NAME`. Newcomers use `meshd up --open --seed PEER_ID@HOST:PORT`, or trust this host.")
+                            "NAME`. Newcomers use `meshd up --open --seed PEER_ID@HOST:PORT`, or trust this host.",
+                            "`meshd down --open` is another option, which concerns exit nodes.")
                     .with(options(true))
                     .example("sudo meshd up", "run in the foreground")
                     .example("sudo meshd up --detach --seed beta@198.51.100.10:51821",
@@ -73,7 +75,7 @@ final class UpCommand implements Command {
         }
         options.add(CommandSpec.flag(NO_TUN, "create no interface, and only help others: discovery and relay"));
         options.add(CommandSpec.flag(KERNEL, "let the kernel's WireGuard carry packets where possible"));
-        options.add(CommandSpec.flag(OPEN, "admit any host, also those whose key is not trusted"));
+        options.add(CommandSpec.flag(OPEN, "open the mesh: admit any host, even if its key is not trusted"));
         return options.toArray(Option[]::new);
     }
 

@@ -35,7 +35,7 @@ final class WhyCommand implements Command {
         if (asJson) {
             invocation.json(report);
         } else {
-            invocation.text(text(ControlClient.read(report, WhyReport.class), invocation::coloured,
+            invocation.text(text(ControlClient.read(report, WhyReport.class), invocation.paint(),
                     invocation.environment().clock().instant()));
         }
         return ExitStatus.DONE;
@@ -46,7 +46,7 @@ final class WhyCommand implements Command {
         if (report.verdict().remedy() != null) {
             text.append(report.verdict().remedy()).append('\n');
         }
-        text.append('\n').append(candidates(report));
+        text.append('\n').append(candidates(report, paint.columns()));
         for (WhyReport.Relay relay : report.relays()) {
             text.append("relay ").append(relay.relay()).append(": ").append(relay.state())
                     .append(relay.reason() == null ? "" : ", " + relay.reason().replace('_', ' ')).append('\n');
@@ -89,11 +89,12 @@ final class WhyCommand implements Command {
         return Texts.constant(mapping).replace('_', ' ');
     }
 
-    private static String candidates(WhyReport report) {
+    private static String candidates(WhyReport report, int columns) {
         if (report.candidates().isEmpty()) {
             return "no known path\n";
         }
-        TextTable table = new TextTable().row("PATH", "FROM", "STATE", "RTT", "LOSS", "NAMED", "SIGNALLED BY");
+        TextTable table = new TextTable().row("PATH", "FROM", "STATE", "RTT", "LOSS", "NAMED", "SIGNALLED BY")
+                .leavingOut("SIGNALLED BY", "NAMED", "FROM", "LOSS", "RTT").wrapping("FROM", "STATE").below("STATE");
         for (WhyReport.Candidate candidate : report.candidates()) {
             String state = candidate.heldSeconds() == 0
                     ? candidate.state()
@@ -102,7 +103,7 @@ final class WhyCommand implements Command {
                     Texts.percent(candidate.loss()), Texts.duration(candidate.ageSeconds()) + " ago",
                     Texts.orDash(candidate.signaledBy()));
         }
-        return table.text();
+        return table.text(columns);
     }
 
     private static String decisions(WhyReport report, Instant now) {
