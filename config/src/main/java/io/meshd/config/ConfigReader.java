@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts a parsed file to a {@link Config}, whose parts read their own tables, and checks what concerns several. */
 final class ConfigReader {
-    private static final String OPEN = "this node is open: any host that reaches its UDP port and knows its key can "
+    private static final String OPEN = "this host is open: any host that reaches its UDP port and knows its key can "
             + "join the mesh. To close it, trust the peers with `meshd trust`, and remove this setting";
 
     /** Settings that are the same for all networks of a process. */

@@ -56,16 +56,16 @@ public final class KeySpecs {
                     text -> text.chars().anyMatch(Character::isLetterOrDigit) && SecretText.hide(text).equals(text)
                             ? Parsed.valid(NodeName.fit(text))
                             : Parsed.invalid("")),
-            "the host's name, adapted to that rule", "\"alpha\"", "Name of this node.");
+            "the hostname, adapted to that rule", "\"alpha\"", "Name of this host.");
     static final KeySpec.One<String> NETWORK_ID = one("node.network_id",
             ValueType.name("1 to 63 of a-z 0-9 . _ -", NetworkId::isValid), "default",
-            "ID of the mesh. Nodes with another ID are refused.")
+            "ID of the mesh. Hosts with another ID are refused.")
             .restarting("it means another mesh, with other sessions and peers");
     static final KeySpec.One<Path> IDENTITY_PATH = varying("node.identity_path",
             ValueType.parsed("an absolute path", KeySpecs::absolutePath),
             "/var/lib/meshd/identity, or identity in the directory of --home",
-            "\"/var/lib/meshd/identity\"", "File with the secret key of this node, mode 0600.")
-            .restarting("another identity is another node");
+            "\"/var/lib/meshd/identity\"", "File with the secret key of this host, mode 0600.")
+            .restarting("another key is another host");
     static final KeySpec.One<String> FINGERPRINT_KEY = one("node.fingerprint",
             ValueType.text("\"\" or a fingerprint such as \"SHA256:…\"",
                     text -> text.isEmpty() || FINGERPRINT.matcher(text).matches()),
@@ -75,7 +75,7 @@ public final class KeySpecs {
             "UDP port; 0 chooses a free one.");
     static final KeySpec.Many<Prefix> PREFIXES = many("node.prefixes", PREFIX, List.of(),
             "network of tun.address, or the derived addresses",
-            "Prefixes that this node owns. Peers accept those that their trust files grant. `meshd claim` changes this "
+            "Prefixes that this host owns. Peers accept those that their trust files grant. `meshd claim` changes this "
                     + "list.");
 
     static final KeySpec.Many<Prefix> FORWARD = many("gateway.forward", PREFIX, List.of(), "",
@@ -97,7 +97,7 @@ public final class KeySpecs {
                     text -> text.contains("/")
                             ? Parsed.invalid("set its length with prefix_len")
                             : IpAddress.parse(text)),
-            "derived from the key", "\"10.42.0.1\"", "Address of this node in the mesh, without prefix length.");
+            "derived from the key", "\"10.42.0.1\"", "Address of this host in the mesh, without prefix length.");
     static final KeySpec.One<Integer> PREFIX_LEN = varying("tun.prefix_len", ValueType.number(0, BITS_MAX),
             "24, for IPv6 64", "24", "Prefix length of that address.");
     static final KeySpec.Many<InterfaceAddress> ADDRESSES = many("tun.addresses",
@@ -108,8 +108,8 @@ public final class KeySpecs {
             Stream.of(OverlayAddresses.DEFAULT.v4(), OverlayAddresses.DEFAULT.v6()).filter(Objects::nonNull).toList(),
             "",
             "Ranges for the addresses that are derived from keys, at most one for IPv4 and one for IPv6. They must "
-                    + "be the same on every node.")
-            .restarting("the derived addresses of all nodes change");
+                    + "be the same on every host.")
+            .restarting("the derived addresses of all hosts change");
     static final KeySpec.One<Integer> MTU = one("tun.mtu", ValueType.number(MTU_MIN, MTU_MAX), 1420,
             "Largest packet on the interface, in bytes.");
     static final KeySpec.One<Boolean> ENABLED = one("tun.enabled", ValueType.flag(), true,
@@ -122,7 +122,7 @@ public final class KeySpecs {
     static final KeySpec.One<BootstrapPeer.Address> SEED_ADDRESS = varying("bootstrap_peers.address",
             ValueType.parsed(BootstrapPeer.EXPECTED, BootstrapPeer::address), KeySpec.REQUIRED,
             "\"udp://198.51.100.10:51821\"",
-            "Address of another node to contact first: IPv4, [IPv6] or DNS name, or a domain with TXT records.");
+            "Address of another host to contact first: IPv4, [IPv6] or DNS name, or a domain with TXT records.");
 
     static final KeySpec.One<String> ALLOWED_NAME = varying("allowed_peers.name",
             ValueType.name("a name that matches " + NodeName.RULE, NodeName::isValid),
@@ -166,7 +166,7 @@ public final class KeySpecs {
             "Connections that peers without rules of their own may open to this host.");
 
     static final KeySpec.One<Boolean> SERVE = one("relay.serve", ValueType.flag(), true,
-            "Forward encrypted packets between peers that this node trusts.");
+            "Forward encrypted packets between peers that this host trusts.");
     static final KeySpec.One<Integer> MAX_PEERS = one("relay.max_peers", ValueType.number(0, RELAYED_MAX), 32,
             "Largest number of peers at a time.");
     static final KeySpec.One<Long> MAX_RATE = one("relay.max_bytes_per_second", ValueType.size(), 0L,
@@ -178,7 +178,7 @@ public final class KeySpecs {
                     + "default port is 443.");
     static final KeySpec.One<List<HostPort>> TCP_ADDRESS = varying("relay.tcp_address",
             optional("\"\" or HOST[:PORT]", KeySpecs::tcpAddress),
-            "this node's own address, and the port of listen_tcp",
+            "this host's own address, and the port of listen_tcp",
             "\"\"", "Address that peers use for that, if the relay is behind a web server or router.");
     static final KeySpec.One<List<Path>> TLS_CERTIFICATE = varying("relay.tls_certificate",
             optional("\"\" or an absolute path", KeySpecs::absolutePath), "a new one at each start", "\"\"",
@@ -204,7 +204,7 @@ public final class KeySpecs {
     }
 
     static final KeySpec.Many<HostPort> STUN_SERVERS = many("nat.stun_servers", HOST_PORT, List.of(), "",
-            "Public STUN servers, which tell this node its outside address. Connected peers do the same.");
+            "Public STUN servers, which tell this host its outside address. Connected peers do the same.");
     static final KeySpec.One<Boolean> PORT_MAPPING = one("nat.port_mapping", ValueType.flag(), true,
             "Ask the router to map the port, by PCP, NAT-PMP or UPnP.");
     static final KeySpec.One<Boolean> LAN_DISCOVERY = one("nat.lan_discovery", ValueType.flag(), true,
@@ -217,7 +217,7 @@ public final class KeySpecs {
 
     static final KeySpec.One<String> CIPHER = one("tunnel.cipher", ValueType.oneOf(List.of("auto", "chacha20")),
             "auto",
-            "Cipher between meshd nodes. auto: AES-256-GCM if both have processor instructions for it, else "
+            "Cipher between meshd hosts. auto: AES-256-GCM if both have processor instructions for it, else "
                     + "ChaCha20-Poly1305. chacha20: always that one.");
 
     static final KeySpec.One<Boolean> KERNEL = one("tunnel.kernel", ValueType.flag(), false,
@@ -292,16 +292,16 @@ public final class KeySpecs {
     /** Describes a table for the operator. */
     public static String meaning(String table) {
         return switch (table) {
-            case NODE -> "This node.";
+            case NODE -> "This host.";
             case GATEWAY -> "What this host forwards for peers, and its own exit node.";
             case TUN -> "The interface.";
-            case SEEDS -> "Nodes to contact first, one table each.";
+            case SEEDS -> "Hosts to contact first, one table each.";
             case ALLOWED -> "Trusted peers, one table each. Files in authorized_keys/ do the same, and `meshd trust` "
                     + "writes them.";
             case POLICY -> "What peers and strangers may do.";
-            case RELAY -> "This node as a relay for others.";
+            case RELAY -> "This host as a relay for others.";
             case NAT -> "Ways through NATs.";
-            case TUNNEL -> "How packets travel between nodes.";
+            case TUNNEL -> "How packets travel between hosts.";
             case NAMES -> "Names of the hosts in the mesh.";
             case LOG -> "The log.";
             case METRICS -> "Metrics for Prometheus.";

@@ -404,10 +404,10 @@ final class ConfigLoaderTest {
     void warnsThatAnOpenNodeLetsAnybodyIn() throws Exception {
         assertThat(load("[policy]\nstrict_allowlist = false\n").warnings()).map(Problem::toString).singleElement()
                 .asString()
-                .startsWith(file() + ":2: policy.strict_allowlist: this node is open: any host that reaches its");
+                .startsWith(file() + ":2: policy.strict_allowlist: this host is open: any host that reaches its");
         assertThat(loader(new Overrides(List.of(), false, true, false)).load().warnings()).map(Problem::toString)
                 .anyMatch(
-                        warning -> warning.startsWith("--open: this node is open: any host that reaches its UDP port"));
+                        warning -> warning.startsWith("--open: this host is open: any host that reaches its UDP port"));
         assertThat(load("[policy]\nstrict_allowlist = true\n").warnings()).isEmpty();
     }
 

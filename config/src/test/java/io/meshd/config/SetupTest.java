@@ -86,7 +86,7 @@ final class SetupTest {
             assertThat(beta.entry().prefixes()).containsExactly(Prefix.parse("10.43.0.0/24").orThrow());
             assertThat(((AuthorizedKey.Member) beta.entry()).relay()).isTrue();
         });
-        assertThat(setup.warnings()).singleElement().asString().contains("beta.pub", "of this node");
+        assertThat(setup.warnings()).singleElement().asString().contains("beta.pub", "of this host");
         assertThat(loader().load().configuredPrefixes()).containsExactly(Prefix.parse("10.42.0.0/24").orThrow());
     }
 
@@ -218,7 +218,7 @@ final class SetupTest {
                 new OpenSshKey(own.publicKey(), "").line() + "\n");
 
         assertThat(names(read())).containsExactly("beta");
-        assertThat(read().warnings()).singleElement().asString().contains("alpha has this node's own key");
+        assertThat(read().warnings()).singleElement().asString().contains("alpha has this host's own key");
     }
 
     @Test

@@ -18,7 +18,7 @@ final class PrefixOwners {
      */
     record Owned(Prefix prefix, @Nullable TrustEntry owner, int order) {
         String ownerName() {
-            return owner == null ? "this node" : owner.key().name() + " (" + owner.source() + ")";
+            return owner == null ? "this host" : owner.key().name() + " (" + owner.source() + ")";
         }
     }
 

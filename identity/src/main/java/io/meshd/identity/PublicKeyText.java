@@ -73,7 +73,7 @@ public sealed interface PublicKeyText {
         }
         // Most WireGuard keys are not valid Ed25519 keys, and nothing else distinguishes them.
         return new Refused(form == Form.BASE64 && weakness != KeyCheck.Weakness.SMALL_ORDER
-                ? "this is not the key of a meshd node; for a WireGuard device use `meshd peer add NAME --wireguard "
+                ? "this is not the key of a meshd host; for a WireGuard device use `meshd peer add NAME --wireguard "
                         + "KEY`"
                 : "the key " + weakness.text() + "; no program creates such Ed25519 keys");
     }

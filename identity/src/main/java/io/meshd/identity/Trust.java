@@ -116,7 +116,7 @@ public final class Trust {
     public record Note(String name, PublicKey key, IpAddress address, @Nullable String holder) {
         @Override
         public String toString() {
-            String keeper = holder == null ? "this node" : holder;
+            String keeper = holder == null ? "this host" : holder;
             return name + " has no " + (address.isV6() ? "IPv6" : "IPv4") + " address: its derived address " + address
                     + " belongs to " + keeper + ". Set another one in its configuration, and run here: meshd trust "
                     + key.peerId() + " --name " + name + " --add --prefix ADDRESS/" + address.bits();

@@ -68,8 +68,8 @@ final class TrustBuilder {
         if (tunnelKey.equals(ownTunnelKey)) {
             boolean own = key instanceof AuthorizedKey.Member member && member.key().equals(self.key());
             conflict(own ? Trust.ConflictKind.OWN_KEY : Trust.ConflictKind.TWIN, null, entry, own
-                    ? key.name() + " has this node's own key"
-                    : "the key of " + key.name() + " has the same WireGuard key as this node");
+                    ? key.name() + " has this host's own key"
+                    : "the key of " + key.name() + " has the same WireGuard key as this host");
         } else if (sameTunnelKey != null) {
             boolean same = isSameKey(key, sameTunnelKey.key());
             conflict(same ? Trust.ConflictKind.SAME_KEY : Trust.ConflictKind.TWIN, sameTunnelKey, entry, same

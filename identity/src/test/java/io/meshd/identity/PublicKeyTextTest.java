@@ -106,7 +106,7 @@ class PublicKeyTextTest {
                 "this is the key of a WireGuard device: use `meshd peer add");
         // Most WireGuard keys are not valid Ed25519 keys, such as this one.
         assertRefused(RandomSeeds.key(3).tunnelKey().base64(),
-                "this is not the key of a meshd node; for a WireGuard device"
+                "this is not the key of a meshd host; for a WireGuard device"
                         + " use `meshd peer add NAME --wireguard KEY`");
     }
 

@@ -89,11 +89,11 @@ class TrustTest {
 
     @Test
     void theNodeIsNoPeerOfItself() {
-        assertConflicts(SELF, List.of(member("me", SELF_KEY)), "OWN_KEY me: me has this node's own key");
+        assertConflicts(SELF, List.of(member("me", SELF_KEY)), "OWN_KEY me: me has this host's own key");
         assertConflicts(SELF, List.of(member("me", twin(SELF_KEY))),
-                "TWIN me: the key of me has the same WireGuard key as this node");
+                "TWIN me: the key of me has the same WireGuard key as this host");
         assertConflicts(SELF, List.of(stock("me", 100)),
-                "TWIN me: the key of me has the same WireGuard key as this node");
+                "TWIN me: the key of me has the same WireGuard key as this host");
     }
 
     @Test
@@ -134,7 +134,7 @@ class TrustTest {
         assertConflicts(SELF, List.of(member("alpha", ALPHA, "fd42::/64"), stock("phone", 4, "fd42::/64")),
                 "OVERLAP phone: prefix fd42::/64 of phone belongs to alpha (alpha.pub)");
         assertConflicts(self("10.1.0.0/16"), List.of(member("alpha", ALPHA, "10.1.2.0/24")),
-                "OVERLAP alpha: prefix 10.1.2.0/24 of alpha overlaps 10.1.0.0/16 of this node");
+                "OVERLAP alpha: prefix 10.1.2.0/24 of alpha overlaps 10.1.0.0/16 of this host");
         assertThat(consistent(SELF, member("alpha", ALPHA, "10.1.0.0/16", "10.1.2.0/24")).peers()).hasSize(1);
     }
 
@@ -144,9 +144,9 @@ class TrustTest {
         assertThat(prefixes(trust, "phone")).containsExactly(prefix("10.1.2.3/32"));
         assertThat(trust.ownPrefixes()).contains(prefix("10.1.0.0/16"));
         assertConflicts(self("10.1.0.0/16"), List.of(stock("phone", 4, "10.1.0.0/16")),
-                "OVERLAP phone: prefix 10.1.0.0/16 of phone belongs to this node");
+                "OVERLAP phone: prefix 10.1.0.0/16 of phone belongs to this host");
         assertConflicts(self("10.1.2.0/24"), List.of(stock("phone", 4, "10.1.0.0/16")),
-                "OVERLAP phone: prefix 10.1.0.0/16 of phone overlaps 10.1.2.0/24 of this node");
+                "OVERLAP phone: prefix 10.1.0.0/16 of phone overlaps 10.1.2.0/24 of this host");
         assertConflicts(self("10.1.0.0/16"), List.of(stock("phone", 4, "10.1.2.0/24"), stock("tv", 5, "10.1.2.3/32")),
                 "OVERLAP tv: prefix 10.1.2.3/32 of tv overlaps 10.1.2.0/24 of phone (phone.pub)");
     }
@@ -167,11 +167,11 @@ class TrustTest {
         assertConflicts(self("10.9.0.0/16"),
                 List.of(member("alpha", ALPHA, "10.1.0.0/16"), member("me", SELF_KEY),
                         member("beta", BETA, "10.1.1.0/24", "10.9.0.0/24"), member("b", BETA), member("alpha", GAMMA)),
-                "OWN_KEY me: me has this node's own key",
+                "OWN_KEY me: me has this host's own key",
                 "SAME_KEY b: the key of b is already trusted, as beta (beta.pub)",
                 "SAME_NAME alpha: another key already has the name alpha, in alpha.pub",
                 "OVERLAP beta: prefix 10.1.1.0/24 of beta overlaps 10.1.0.0/16 of alpha (alpha.pub)",
-                "OVERLAP beta: prefix 10.9.0.0/24 of beta overlaps 10.9.0.0/16 of this node");
+                "OVERLAP beta: prefix 10.9.0.0/24 of beta overlaps 10.9.0.0/16 of this host");
     }
 
     /** A /30 has only two usable addresses, so the keys collide at once. */
@@ -268,7 +268,7 @@ class TrustTest {
                 @Nullable
                 TrustEntry earlier = j < 0 ? null : entries.get(j);
                 List<Prefix> theirs = earlier == null ? self.configuredPrefixes() : earlier.key().prefixes();
-                String owner = earlier == null ? "this node" : earlier.key().name() + " (" + earlier.source() + ")";
+                String owner = earlier == null ? "this host" : earlier.key().name() + " (" + earlier.source() + ")";
                 for (Prefix mine : later.key().prefixes()) {
                     for (Prefix other : theirs) {
                         boolean counts = mine.equals(other)

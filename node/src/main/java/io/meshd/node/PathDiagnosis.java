@@ -320,7 +320,7 @@ final class PathDiagnosis {
         // If this node is the only one that could reach it, the peer may be alive but not trust this node.
         if (state == MemberState.DEAD && !relayDiagnosis.isUnknownToSome(paths.peer())) {
             return isAnyDirect(nowNanos)
-                    ? new Reason(Cause.GONE, "No member of the mesh can reach it.",
+                    ? new Reason(Cause.GONE, "No host of the mesh can reach it.",
                             "Check that the host is on, that meshd runs there, and that its network allows UDP.")
                     : new Reason(Cause.GONE, "It no longer answers, and no other peer is reached.",
                             "Check that both hosts are online, that meshd runs on " + peer.name()

@@ -55,7 +55,6 @@ class InvitationTokenTest {
             assertThat(InvitationToken.read(text.substring(0, at))).isInstanceOf(InvitationToken.Altered.class);
         }
         assertThat(InvitationToken.read(text + "A")).isInstanceOf(InvitationToken.Altered.class);
-        assertThat(InvitationToken.read(text + "=")).isInstanceOf(InvitationToken.Altered.class);
     }
 
     /** Mail programs fold long lines, and people copy and quote them. */

@@ -42,7 +42,7 @@ final class Exposition {
     private void node(StatusReport status) {
         metrics.info("build", "Version of the running program.", "version", status.daemon().version(), "java",
                 System.getProperty("java.version", ""));
-        metrics.info("node", "Name and network of this node.", "name", status.node().name(), "network_id",
+        metrics.info("node", "Name and network of this host.", "name", status.node().name(), "network_id",
                 status.node().networkId());
         metrics.gauge("ready", "1 while the daemon runs, 0 while it starts or stops.",
                 status.daemon().phase() == StatusReport.Phase.RUNNING ? 1 : 0);
@@ -54,9 +54,9 @@ final class Exposition {
                 "Mapping behaviour of the NAT (RFC 4787): 1 for the present one.");
         Metrics.oneOf(mapping, MappingBehaviour.class, status.nat().mapping(), "mapping");
         mapping.end();
-        metrics.gauge("port_mapped", "1 while a router maps a port to this node.",
+        metrics.gauge("port_mapped", "1 while a router maps a port to this host.",
                 status.nat().portMapped() ? 1 : 0);
-        metrics.gauge("public_endpoints", "Addresses at which others see this node.",
+        metrics.gauge("public_endpoints", "Addresses at which others see this host.",
                 status.publicEndpoints().size());
     }
 
@@ -184,7 +184,7 @@ final class Exposition {
 
     private void process(MetricsSnapshot reading) {
         metrics.gauge("waiting_tasks", "Tasks waiting for the node thread.", reading.waitingTasks());
-        metrics.gauge("newcomers", "Strangers that an open node has not admitted yet.", reading.newcomers());
+        metrics.gauge("newcomers", "Strangers that an open host has not admitted yet.", reading.newcomers());
         metrics.counter("membership_failures", "Unexpected failures in the daemon. Any is a defect.",
                 reading.defects());
         Runtime runtime = Runtime.getRuntime();

@@ -196,8 +196,8 @@ final class ConfigurationSources implements AutoCloseable {
                 if (claims.size() < NodeRecord.PREFIXES_MAX) {
                     claims.add(prefix);
                 } else {
-                    warnings.add("this node does not announce " + prefix + " of " + peer.name()
-                            + ": a node can claim at most " + NodeRecord.PREFIXES_MAX
+                    warnings.add("this host does not announce " + prefix + " of " + peer.name()
+                            + ": a host can claim at most " + NodeRecord.PREFIXES_MAX
                             + " prefixes. Give the devices addresses in node.prefixes");
                 }
             }

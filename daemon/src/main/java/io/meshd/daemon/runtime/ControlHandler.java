@@ -138,7 +138,7 @@ final class ControlHandler implements NodeControl {
         try {
             return thread.ask((node, now) -> question.apply(node, reports(now)), PATIENCE_MILLIS);
         } catch (TimeoutException _) {
-            throw new ControlException(ControlException.Code.TIMEOUT, "the node did not answer in time: try again");
+            throw new ControlException(ControlException.Code.TIMEOUT, "the daemon did not answer in time: try again");
         }
     }
 

@@ -32,7 +32,7 @@ final class Diagnostics {
                     lines(node.snapshot());
                     TimeUnit.SECONDS.sleep(REST_SECONDS);
                 } catch (ControlException e) {
-                    LOG.log(System.Logger.Level.WARNING, "cannot read the state of the node: {0}", e.getMessage());
+                    LOG.log(System.Logger.Level.WARNING, "cannot read the state of the daemon: {0}", e.getMessage());
                 } catch (InterruptedException _) {
                     Thread.currentThread().interrupt();
                 } finally {

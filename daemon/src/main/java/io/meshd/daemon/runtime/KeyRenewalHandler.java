@@ -235,7 +235,7 @@ final class KeyRenewalHandler {
         try {
             return thread.ask((node, now) -> answers(node, now, self, isInLog), NODE_MILLIS);
         } catch (TimeoutException _) {
-            throw new ControlException(ControlException.Code.TIMEOUT, "the node did not answer in time: try again");
+            throw new ControlException(ControlException.Code.TIMEOUT, "the daemon did not answer in time: try again");
         }
     }
 

@@ -63,7 +63,7 @@ final class NodeFactory {
         try {
             return failed.knownPeers();
         } catch (RuntimeException e) {
-            faults.caught("a failed node was asked for its peers", e);
+            faults.caught("the daemon listed its peers after a failure", e);
             return last;
         }
     }

@@ -106,7 +106,7 @@ final class NodeThread {
             step.run();
             return true;
         } catch (RuntimeException | Error e) {
-            faults.caught("the node did its work", e);
+            faults.caught("the daemon did its work", e);
             return false;
         }
     }
@@ -190,12 +190,12 @@ final class NodeThread {
             }
         });
         if (!added) {
-            throw new TimeoutException("the node is too busy");
+            throw new TimeoutException("the daemon is too busy");
         }
         try {
             return answer.get(patienceMillis, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
-            throw new IllegalStateException("the node failed", e.getCause());
+            throw new IllegalStateException("the daemon failed", e.getCause());
         }
     }
 

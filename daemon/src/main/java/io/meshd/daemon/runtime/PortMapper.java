@@ -207,7 +207,7 @@ final class PortMapper implements Part {
         List<MappedPort> mapped = mappings.mapped();
         if (!mapped.equals(reported)) {
             reported = mapped;
-            mapped.forEach(port -> LOG.log(System.Logger.Level.INFO, "the router {0} maps {1} to this node by {2}{3}",
+            mapped.forEach(port -> LOG.log(System.Logger.Level.INFO, "the router {0} maps {1} to this host by {2}{3}",
                     port.gateway().router().getHostAddress(), text(port), port.protocol().label(),
                     port.isPublic() ? "" : ", behind another NAT"));
             listener.accept(mapped);

@@ -185,6 +185,6 @@ final class Reload {
     }
 
     private static ControlException late() {
-        return new ControlException(ControlException.Code.TIMEOUT, "the node did not answer in time: try again");
+        return new ControlException(ControlException.Code.TIMEOUT, "the daemon did not answer in time: try again");
     }
 }

@@ -292,7 +292,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
             invitations.begin();
             renewals.begin();
             LOG.log(System.Logger.Level.WARNING,
-                    "the node was restarted after a failure, and opens its sessions again");
+                    "the daemon has recovered from a failure, and opens its sessions again");
             return next;
         }
     }
@@ -353,7 +353,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
                 TimeUnit.MILLISECONDS.sleep(20);
             }
         } catch (TimeoutException _) {
-            LOG.log(System.Logger.Level.WARNING, "could not tell the peers in time that this node stops");
+            LOG.log(System.Logger.Level.WARNING, "could not tell the peers in time that this host stops");
         }
     }
 

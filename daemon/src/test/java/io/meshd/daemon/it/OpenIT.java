@@ -53,7 +53,7 @@ class OpenIT {
     @Test
     void newcomerWithTheOpenNodesKeyJoinsAndIsRememberedByName() throws IOException {
         open.up("--open");
-        assertThat(status(open)).contains("--open: this node is open: any host that reaches its UDP port");
+        assertThat(status(open)).contains("--open: this host is open: any host that reaches its UDP port");
         join(beta);
 
         assertThat(pingEachOther(open, beta)).isTrue();
@@ -112,7 +112,7 @@ class OpenIT {
         open.meshd("reload").orThrow();
 
         assertThat(await(Duration.ofSeconds(10), () -> beta.pings(overlay(open)))).isTrue();
-        assertThat(open.json("status").get("warnings").toString()).contains("this node is open");
+        assertThat(open.json("status").get("warnings").toString()).contains("this host is open");
 
         open.configure("");
         open.meshd("reload").orThrow();

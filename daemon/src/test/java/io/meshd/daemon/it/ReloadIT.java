@@ -226,7 +226,7 @@ class ReloadIT {
         all.put("allowed_peers.expires", new Change(beta, named + "expires = \"2020-01-01\"\n",
                 () -> peer(beta, "delta").isMissingNode()));
         all.put("policy.strict_allowlist", new Change(beta, node + "[policy]\nstrict_allowlist = false\n",
-                () -> lists(beta, "warnings", "this node is open")));
+                () -> lists(beta, "warnings", "this host is open")));
         all.put("policy.allow_relay", new Change(beta, node + "[policy]\nallow_relay = false\n",
                 () -> beta.echo(gamma) == null
                         && peer(beta, "gamma").get("path").get("class").asText().equals("none")));

@@ -31,7 +31,7 @@ final class ApproveCommand implements Command {
                         "an exit node, run `meshd exit NAME` instead.")
                 .reporting()
                 .with(CommandSpec.values(PREFIX, "CIDR", "approve only this network of the offer"))
-                .example("sudo meshd approve office", "all members can reach the LAN behind office")
+                .example("sudo meshd approve office", "all hosts can reach the LAN behind office")
                 .example("sudo meshd approve office --json", "also print which networks these are");
     }
 

@@ -2,6 +2,7 @@ package io.meshd.operator.cli;
 
 import io.meshd.operator.control.ReloadReport;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Formats the changes that a reload made, or would make, as text. */
 final class ChangeText {
@@ -17,8 +18,7 @@ final class ChangeText {
         StringBuilder text = new StringBuilder(keys.text());
         peers(report.peers(), text);
         for (ReloadReport.Move move : report.prefixes()) {
-            line(text, "prefix " + move.prefix() + ": " + (move.from() == null ? "nobody" : move.from()) + " -> "
-                    + (move.to() == null ? "nobody" : move.to()));
+            line(text, "prefix " + move.prefix() + ": " + owner(move.from()) + " -> " + owner(move.to()));
         }
         report.routes().added().forEach(route -> line(text, "route added: " + route.prefix() + " via " + route.peer()));
         report.routes().removed()
@@ -41,6 +41,13 @@ final class ChangeText {
         peers.renamed().forEach(peer -> line(text, "peer renamed: " + peer.from() + " -> " + peer.to()));
         peers.expiring().forEach(peer -> line(text, "trust ends soon: " + peer.name() + ", at "
                 + peer.expires()));
+    }
+
+    private static String owner(@Nullable String name) {
+        if (name == null) {
+            return "nobody";
+        }
+        return name.equals(ReloadReport.Move.THIS_HOST) ? "this host" : name;
     }
 
     private static String owned(List<String> prefixes) {

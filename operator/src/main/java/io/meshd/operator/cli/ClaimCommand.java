@@ -34,10 +34,10 @@ final class ClaimCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return CommandSpec.of("claim", "Give other members access to a network behind this host.")
+        return CommandSpec.of("claim", "Give other hosts access to a network behind this host.")
                 .taking("[PREFIX…]", 0, Integer.MAX_VALUE)
                 .saying("An exit node claims 0.0.0.0/0 and ::/0. Without PREFIX, the command shows what this host",
-                        "claims. Other members must also grant the prefix to this host: the command prints what to",
+                        "claims. Other hosts must also grant the prefix to this host: the command prints what to",
                         "run there.",
                         "",
                         "While the daemon runs, this host forwards packets between the mesh and PREFIX, and other",
@@ -146,10 +146,10 @@ final class ClaimCommand implements Command {
     private static void tellOthers(Invocation invocation, String name, List<Prefix> behind) {
         // Each member chooses its exit node itself, so the line for all members leaves out default routes.
         if (!behind.stream().allMatch(Prefix::isDefaultRoute)) {
-            invocation.line("on an administrator of the mesh, or else on each member, run:\nmeshd approve " + name);
+            invocation.line("on an administrator of the mesh, or else on each host, run:\nmeshd approve " + name);
         }
         if (behind.stream().anyMatch(Prefix::isDefaultRoute)) {
-            invocation.line("on each member that is to use this exit node, run:\nmeshd exit " + name);
+            invocation.line("on each host that is to use this exit node, run:\nmeshd exit " + name);
         }
     }
 

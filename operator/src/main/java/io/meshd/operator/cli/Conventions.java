@@ -65,7 +65,7 @@ final class Conventions {
         meanings.put(home.revoked().toString(),
                 "Keys that were untrusted. No administrator and no older invitation can admit them again.");
         meanings.put(home.decisions().toString(), "The decisions of the administrators: see `meshd decisions`.");
-        meanings.put(home.knownPeers().toString(), "Names and keys of newcomers that an open node admitted.");
+        meanings.put(home.knownPeers().toString(), "Names and keys of newcomers that an open host admitted.");
         meanings.put(home.state().resolve(HistoryFile.NAME).toString(), "What `meshd history` shows; always 8 MiB.");
         meanings.put(home.log().toString(), "The log of a daemon started with --detach.");
         meanings.put(home.socket().toString(), "The control socket of the running daemon.");

@@ -41,7 +41,7 @@ final class DeviceOutput {
         return List.of(CommandSpec.flag(QR, "also print it as a QR code for the WireGuard app"),
                 CommandSpec.value(OUT, "FILE", "write the configuration to FILE, readable only by its owner"),
                 CommandSpec.values(ALLOWED, "CIDR,…",
-                        "what the device sends to this node; default: all prefixes of the mesh"));
+                        "what the device sends to this host; default: all prefixes of the mesh"));
     }
 
     /**
@@ -78,7 +78,7 @@ final class DeviceOutput {
         }
         NodeEndpoint endpoint = NodeEndpoint.find(invocation, node, option);
         if (endpoint == null) {
-            invocation.warn("this node knows no address where the device can reach it: give --" + option);
+            invocation.warn("this host knows no address where the device can reach it: give --" + option);
             return null;
         }
         if (endpoint.reachabilityWarning() != null) {
@@ -123,7 +123,7 @@ final class DeviceOutput {
         if (v4 || v6) {
             invocation.note(
                     "this host does not forward packets, so " + device.name()
-                            + " reaches only this node. To reach the others: meshd peer add " + device.name()
+                            + " reaches only this host. To reach the others: meshd peer add " + device.name()
                             + " --forward");
         }
         List<Prefix> outside = Devices.outside(node.trust(), device);
@@ -138,9 +138,9 @@ final class DeviceOutput {
             List<String> inside = device.prefixes().stream()
                     .filter(prefix -> !outside.contains(prefix) && !prefix.isDefaultRoute()).map(Prefix::toString)
                     .toList();
-            invocation.note("other members can reach " + device.name()
+            invocation.note("other hosts can reach " + device.name()
                     + (inside.isEmpty()
-                            ? " when they grant its addresses to this node; run there: "
+                            ? " when they grant its addresses to this host; run there: "
                             : " at " + Texts.list(inside) + " without a change. To reach it at "
                                     + Texts.list(outside.stream().map(Prefix::toString).toList())
                                     + " too, run there: ")

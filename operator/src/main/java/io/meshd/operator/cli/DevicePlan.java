@@ -62,7 +62,7 @@ record DevicePlan(String device, String node, List<Prefix> addresses, List<Prefi
      * @param presharedKey in base64; null if there is none
      */
     String text(@Nullable String privateKey, @Nullable String presharedKey) {
-        StringBuilder text = new StringBuilder("# ").append(device).append(", a device of the meshd node ").append(node)
+        StringBuilder text = new StringBuilder("# ").append(device).append(", a device of the meshd host ").append(node)
                 .append("\n[Interface]\n");
         text.append(privateKey == null
                 ? "# PrivateKey = (put the private key of the device here)\n"
@@ -76,7 +76,7 @@ record DevicePlan(String device, String node, List<Prefix> addresses, List<Prefi
         }
         text.append("AllowedIPs = ").append(joined(allowedIps)).append('\n');
         text.append(endpoint == null
-                ? "# Endpoint = (HOST:PORT where the device reaches this node)\n"
+                ? "# Endpoint = (HOST:PORT where the device reaches this host)\n"
                 : "Endpoint = " + endpoint + "\n");
         if (keepaliveSeconds > 0) {
             text.append("PersistentKeepalive = ").append(keepaliveSeconds).append('\n');

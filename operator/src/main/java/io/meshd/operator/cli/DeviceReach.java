@@ -48,7 +48,7 @@ final class DeviceReach {
     static void requireRoom(ComparedSetup node, String name, Collection<Prefix> prefixes) throws CommandException {
         if (Devices.claims(node, prefixes).size() > NodeRecord.PREFIXES_MAX) {
             throw CommandException.failed("this host can claim at most " + NodeRecord.PREFIXES_MAX
-                    + " prefixes, so members would not reach " + name
+                    + " prefixes, so other hosts would not reach " + name
                     + ": add it on another host, or give it addresses "
                     + "in node.prefixes");
         }
@@ -67,9 +67,9 @@ final class DeviceReach {
         invocation.note(isAdministrator && claimed.stream().allMatch(prefix -> Devices.isAccepted(ranges, prefix))
                 ? "all hosts that follow this administrator accept " + device.name()
                 // Trust files of the members name an administrator, and no decision changes them.
-                : "for the other members to reach " + device.name() + ", run on "
+                : "for the other hosts to reach " + device.name() + ", run on "
                         + (isAdministrator ? "" : "an administrator of the mesh, or else on ")
-                        + "each member: meshd approve " + node.config().node().name());
+                        + "each host: meshd approve " + node.config().node().name());
     }
 
     /** Waits until the running daemon has followed, and repeats what it could not change on this host. */

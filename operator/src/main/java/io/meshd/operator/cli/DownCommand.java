@@ -30,9 +30,10 @@ final class DownCommand implements Command {
     public CommandSpec spec() {
         return CommandSpec.of("down", "Stop the daemon, and wait until it has ended.")
                 .saying("If this host uses an exit node, its internet access stays closed. With --open, the host uses",
-                        "its own connection until the daemon starts again. That works without a daemon, too.")
+                        "its own connection until the daemon starts again. That works without a daemon, too.",
+                        "It admits no host: `meshd up --open` is another option.")
                 .aliased("daemon stop", "goodbye")
-                .with(CommandSpec.flag(OPEN, "let packets to the internet bypass the exit node"))
+                .with(CommandSpec.flag(OPEN, "open internet access: let packets bypass the exit node"))
                 .example("sudo meshd down", "tell the peers, and remove the interface and routes")
                 .example("sudo meshd down --open", "the same, and use this host's own internet connection")
                 .example("meshd down --home /srv/mesh", "stop the daemon that uses this directory");

@@ -36,7 +36,7 @@ final class ForeignWords {
             new Advice("--accept-routes", "routes that an administrator has approved apply by themselves; "
                     + "`meshd approve NAME` approves those of a host"),
             new Advice("exit-node, --exit-node", "`meshd exit` lists the exit nodes, and `meshd exit NAME` uses one"),
-            new Advice("--hostname", "`meshd join TOKEN --name NAME` names a new host, and `meshd rename OLD NEW` on an "
+            new Advice("--hostname", "`meshd join TOKEN --name NAME` names a new host, and `meshd rename NAME NEW` on an "
                     + "administrator renames one"),
             new Advice("--shields-up, --block-inbound", "`meshd service default deny` refuses connections from peers"),
             new Advice("--accept-dns, --disable-dns",

@@ -38,8 +38,8 @@ final class InviteCommand implements Command {
                 .saying("Run `meshd join TOKEN` on the other host with the line that this command prints. Keep the",
                         "line secret: whoever has it can join, once.",
                         "",
-                        "On an administrator, all hosts of the mesh then trust the new one. On another member, only",
-                        "that member does.",
+                        "On an administrator, all hosts of the mesh then trust the new one. On another host, only",
+                        "that host does.",
                         "",
                         "Use --meet if neither host can reach the other, because both are behind NATs. `meshd join`",
                         "then prints a line. Type it here, where this command waits for it.")

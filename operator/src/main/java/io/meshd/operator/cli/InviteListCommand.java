@@ -11,7 +11,7 @@ final class InviteListCommand implements Command {
     @Override
     public CommandSpec spec() {
         return CommandSpec.of("invite list", "Show the invitations of this host, and who used them.")
-                .saying("For used invitations it also prints the `meshd trust` line for members that do not follow",
+                .saying("For used invitations it also prints the `meshd trust` line for hosts that do not follow",
                         "this host as administrator. The output contains no secrets.")
                 .reporting()
                 .example("meshd invite list", "open, used, expired and cancelled ones")
@@ -35,7 +35,7 @@ final class InviteListCommand implements Command {
 
     static String text(InvitationsReport report, int columns) {
         TextTable table = new TextTable().row("ID", "STATE", "NAME", "PREFIXES", "RELAY", "EXPIRES", "USED BY")
-                .leavingOut("RELAY", "PREFIXES").wrapping("PREFIXES", "USED BY");
+                .leavingOut("RELAY", "PREFIXES").wrapping("PREFIXES", "USED BY").below("USED BY");
         StringBuilder lines = new StringBuilder();
         for (InvitationsReport.Entry one : report.invitations()) {
             table.row(one.id(), Texts.constant(one.state()), Texts.orDash(one.name()), Texts.list(one.prefixes()),
@@ -48,6 +48,6 @@ final class InviteListCommand implements Command {
         }
         return lines.isEmpty()
                 ? table.text(columns)
-                : table.text(columns) + "\non members that do not follow this host as administrator, run:\n" + lines;
+                : table.text(columns) + "\non hosts that do not follow this host as administrator, run:\n" + lines;
     }
 }

@@ -63,7 +63,7 @@ final class JoinCommand implements Command {
                         "waits.")
                 .reporting()
                 .with(CommandSpec.value(NAME, "N",
-                        "name of this host; default: node.name, or the host's name"),
+                        "name of this host; default: node.name, or its hostname"),
                         CommandSpec.flag(FORCE, "leave the configured network, or give up the configured address"),
                         CommandSpec.flag(MERGE, "merge the present mesh of this host with that of the inviter"),
                         CommandSpec.flag(NO_INTRODUCER, "trust only the inviter, and follow no administrator"))
@@ -210,7 +210,7 @@ final class JoinCommand implements Command {
             String inviter = joining.inviterName();
             return started + "\njoined " + joining.invitation().networkId() + " as " + welcome.name()
                     + (addresses.isEmpty() ? "" : " with " + String.join(", ", addresses)) + "; " + inviter
-                    + " has answered\non members that do not follow " + inviter + " as administrator, run:\n"
+                    + " has answered\non hosts that do not follow " + inviter + " as administrator, run:\n"
                     + trustLine()
                     + "\n";
         }

@@ -55,7 +55,7 @@ final class LeaveCommand implements Command {
     @Override
     public CommandSpec spec() {
         return CommandSpec.of("leave", "Leave the mesh, so that this host can join another one.")
-                .saying("The command tells the members that this host is gone, stops the daemon, and removes the trust in",
+                .saying("The command tells the peers that this host is gone, stops the daemon, and removes the trust in",
                         "all hosts, the settings that `meshd join` writes, and what the daemon remembers of the mesh.",
                         "Open invitations of this host end.",
                         "",
@@ -63,7 +63,7 @@ final class LeaveCommand implements Command {
                         "again if there are any. With --network NAME, the command leaves only that network, and removes",
                         "its configuration and devices.",
                         "",
-                        "Other members trust this host until you run `meshd untrust` on an administrator.")
+                        "Other hosts trust this host until you run `meshd untrust` on an administrator.")
                 .reporting()
                 .with(CommandSpec.flag(Prompt.YES, "do not ask"),
                         CommandSpec.flag(FORGET_KEY, "delete the key of this host, too"))

@@ -74,7 +74,7 @@ final class MeshDecisions {
         }
         if (!delivery.unconfirmed().isEmpty()) {
             invocation.note("not confirmed yet by " + names(delivery.unconfirmed()) + ": a host gets the decision from "
-                    + (delivery.confirmed().isEmpty() ? "this host, so keep it running" : "any member that has it"));
+                    + (delivery.confirmed().isEmpty() ? "this host, so keep it running" : "any host that has it"));
         }
         if (!delivery.notFollowing().isEmpty()) {
             invocation.note("it does not apply on " + names(delivery.notFollowing())

@@ -65,7 +65,7 @@ record NodeEndpoint(String hostPort, @Nullable String reachabilityWarning) {
         }
         String hostPort = text(own, port);
         return new NodeEndpoint(hostPort,
-                "the address of this node on the internet is unknown, so the endpoint is this host's own address "
+                "the address of this host on the internet is unknown, so the endpoint is its local address "
                         + hostPort + ": for a device in another network, give a reachable one with --" + option
                         + " HOST:PORT");
     }
@@ -113,7 +113,7 @@ record NodeEndpoint(String hostPort, @Nullable String reachabilityWarning) {
         }
         String what = seen.isLocal ? "the firewall" : "the router";
         String why = seen.reach == Reach.CLOSED
-                ? what + " accepts packets only from addresses that this node has contacted, so the device gets no "
+                ? what + " accepts packets only from addresses that this host has contacted, so the device gets no "
                         + "answer from "
                         + seen.hostPort
                 : what + " may block packets from the device to " + seen.hostPort;
@@ -122,7 +122,7 @@ record NodeEndpoint(String hostPort, @Nullable String reachabilityWarning) {
                 ? ": let it accept UDP port " + port + " to this host"
                 : ": let it forward UDP port " + port + " to " + source + ", and give --" + option + " "
                         + text(seen.address, port))
-                + ", or add the device on a node that it can reach";
+                + ", or add the device on a host that it can reach";
     }
 
     private static String text(IpAddress address, int port) {

@@ -66,24 +66,24 @@ final class PeerAddCommand implements Command {
                 CommandSpec.value(WIREGUARD, "KEY|new",
                         "public key of the device, as `wg pubkey` prints it; new creates a key"),
                 CommandSpec.flag(FORWARD,
-                        "let the device and all members reach each other; default for a new key"),
+                        "let the device and all hosts reach each other; default for a new key"),
                 CommandSpec.values(PREFIX, "CIDR", "prefix of the device"),
                 TrafficArguments.AS, TrafficArguments.ACCEPT,
                 CommandSpec.value(PRESHARED_KEY, "FILE", "preshared key, as `wg genpsk` prints it"),
                 CommandSpec.value(KEEPALIVE, "S", "send a keepalive every S seconds, 1 to 65535; 0 or off: never"),
                 CommandSpec.value(ENDPOINT, "HOST:PORT",
-                        "address of the device; default: the device contacts this node"),
+                        "address of the device; default: the device contacts this host"),
                 CommandSpec.value(NODE_ENDPOINT, "HOST:PORT",
-                        "for a new key: address where the device reaches this node")));
+                        "for a new key: address where the device reaches this host")));
         options.addAll(DeviceOutput.options());
         return CommandSpec.of("peer add", "Add a device with plain WireGuard, such as a phone or router.")
                 .taking("NAME", 1, 1)
                 .saying("Without --wireguard, the command creates a key and addresses, and prints the configuration: on a",
-                        "terminal also as a QR code. The device and all members then reach each other through this",
-                        "node. Save the configuration: the private key is not stored, and `meshd peer config` prints",
+                        "terminal also as a QR code. The device and all hosts then reach each other through this",
+                        "host. Save the configuration: the private key is not stored, and `meshd peer config` prints",
                         "the configuration without it.",
                         "",
-                        "With --wireguard, the device reaches only this node, unless you add --forward or the host",
+                        "With --wireguard, the device reaches only this host, unless you add --forward or this host",
                         "forwards packets anyway.",
                         "",
                         "If the device exists, it keeps its key and all options that you leave out. For a new key,",
@@ -94,7 +94,7 @@ final class PeerAddCommand implements Command {
                 .example("sudo meshd peer add router --wireguard KEY --prefix 10.42.1.9/32 --forward",
                         "a router that has its own key")
                 .example("sudo meshd peer add nas --wireguard KEY --prefix fd42:9::/64 --endpoint nas.example:51820",
-                        "a device that this node contacts");
+                        "a device that this host contacts");
     }
 
     @Override
@@ -221,7 +221,7 @@ final class PeerAddCommand implements Command {
         if (key == null) {
             throw text.startsWith("ssh-")
                     ? invocation
-                            .usage("option --wireguard: this is the key of a meshd node, so use `meshd trust`")
+                            .usage("option --wireguard: this is the key of a meshd host, so use `meshd trust`")
                     : invocation.malformed(WIREGUARD, text,
                             "base64 of 32 bytes, 44 characters, or a file that contains it");
         }
@@ -322,7 +322,7 @@ final class PeerAddCommand implements Command {
                     : entry.name() + " exists already, and keeps its key and its configuration") + "\nwritten to "
                     + file);
             if (!invocation.has(WIREGUARD) && !entry.forwarded()) {
-                invocation.note("it reaches only this node; to change that, add --forward");
+                invocation.note("it reaches only this host; to change that, add --forward");
             }
             if (entry.prefixes().isEmpty()) {
                 invocation.warn(entry.name() + " has no prefix, so no packets can be sent to it: give --prefix");

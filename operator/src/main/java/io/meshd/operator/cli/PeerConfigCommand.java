@@ -28,12 +28,12 @@ final class PeerConfigCommand implements Command {
     public CommandSpec spec() {
         List<Option> options = new ArrayList<>(List.of(
                 CommandSpec.value(ENDPOINT, "HOST:PORT",
-                        "address where the device reaches this node; default: the one that others see"),
+                        "address where the device reaches this host; default: the one that others see"),
                 CommandSpec.value(PRIVATE_KEY, "FILE", "private key of the device, as `wg genkey` prints it")));
         options.addAll(DeviceOutput.options());
         return CommandSpec.of("peer config", "Print the configuration for a WireGuard device, as for wg-quick.")
                 .taking("NAME", 1, 1)
-                .saying("Use the text for a router, the QR code for a phone. This node does not have the private key",
+                .saying("Use the text for a router, the QR code for a phone. This host does not have the private key",
                         "of the device: give it with --private-key, or add it to the output. The output contains the",
                         "prefixes of the present peers, so print it again when new peers bring more.")
                 .reporting()
@@ -73,7 +73,7 @@ final class PeerConfigCommand implements Command {
                     + Suggestion.hint(name, files.names()));
         }
         if (!peer.isStock()) {
-            throw CommandException.failed(name + " is a meshd node, not a WireGuard device");
+            throw CommandException.failed(name + " is a meshd host, not a WireGuard device");
         }
         return peer;
     }

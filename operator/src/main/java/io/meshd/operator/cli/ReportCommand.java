@@ -85,7 +85,7 @@ final class ReportCommand<R> implements Command {
         static List<Command> commands() {
             return List.of(
                     new ReportCommand<>(
-                            spec("status", "Show who is reached, what waits for a decision, and this node."),
+                            spec("status", "Show who is reached, what waits for a decision, and this host."),
                             ControlRequest.Simple.STATUS, StatusReport.class, ReportText::status),
                     new ReportCommand<>(
                             spec("peers", "Show each trusted peer, its address, and the path to it.").aliased("peer list"),

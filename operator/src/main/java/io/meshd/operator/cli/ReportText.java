@@ -44,7 +44,7 @@ final class ReportText {
         text.append(table.wrapping(1).text(paint.columns()));
         if (!report.seeds().isEmpty()) {
             TextTable seeds = new TextTable().row("SEED", "FROM", "PEER", "STATE", "LAST TRIED", "ERROR")
-                    .leavingOut("FROM", "LAST TRIED", "PEER").wrapping("ERROR");
+                    .leavingOut("FROM", "LAST TRIED", "PEER").wrapping("ERROR").below("ERROR");
             report.seeds().forEach(seed -> seeds.row(seed.address(), seed.source(), Texts.orDash(seed.peer()),
                     seed.state(), Texts.ago(seed.lastAttempt(), now), Texts.orDash(seed.lastError())));
             text.append('\n').append(seeds.text(paint.columns()));
@@ -100,7 +100,7 @@ final class ReportText {
             return "no routes: no trusted peer has a prefix\n";
         }
         TextTable table = new TextTable().row("PREFIX", "PEER", "PATH", "INSTALLED", "REASON")
-                .leavingOut("PATH", "INSTALLED").wrapping("REASON");
+                .leavingOut("PATH", "INSTALLED").wrapping("REASON").below("REASON", "PEER");
         report.routes().forEach(route -> table.row(route.prefix(), route.peer(), Texts.constant(route.pathClass()),
                 route.installed() ? paint.in(Colour.GREEN, "yes") : paint.in(Colour.YELLOW, "no"),
                 Texts.orDash(route.reason())));

@@ -61,7 +61,10 @@ final class TextTable {
         return this;
     }
 
-    /** Names a column with lists or sentences by its index, in a table without headings. */
+    /**
+     * Names a column with lists or sentences by its index, in a table without headings. Unless it is the last, it also
+     * moves {@link #below}.
+     */
     TextTable wrapping(int index) {
         wrappedIndex = index;
         return this;
@@ -85,14 +88,23 @@ final class TextTable {
         }
         List<Column> kept = new ArrayList<>(all);
         List<Column> moved = new ArrayList<>();
-        for (String heading : movable) {
-            if (width(kept.stream().filter(column -> !lessNeeded.contains(column.cells.getFirst()))
+        for (Column column : movable(all)) {
+            if (width(kept.stream().filter(one -> !lessNeeded.contains(one.cells.getFirst()))
                     .mapToInt(Column::least)) > columns) {
-                kept.stream().filter(column -> column.cells.getFirst().equals(heading)).forEach(moved::add);
-                kept.removeAll(moved);
+                kept.remove(column);
+                moved.add(column);
             }
         }
+        moved.sort(Comparator.comparingInt(all::indexOf));
         return format(fitting(kept, columns), moved, columns);
+    }
+
+    private List<Column> movable(List<Column> all) {
+        if (wrappedIndex >= 0 && wrappedIndex < all.size() - 1) {
+            return List.of(all.get(wrappedIndex));
+        }
+        return movable.stream()
+                .flatMap(heading -> all.stream().filter(column -> column.cells.getFirst().equals(heading))).toList();
     }
 
     private Column column(int index) {
@@ -182,7 +194,8 @@ final class TextTable {
             }
             List<String> second = new ArrayList<>(List.of(GAP));
             for (Column column : moved) {
-                second.add(column.cells.get(row) + GAP);
+                String cell = column.cells.get(row) + GAP;
+                second.addAll(column.wraps ? words(cell) : List.of(cell));
             }
             if (!moved.isEmpty()) {
                 LineBreaks.lines(second, lineWidth, GAP.length()).forEach(line -> text.append(line).append('\n'));

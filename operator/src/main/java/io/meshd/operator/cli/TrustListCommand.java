@@ -58,7 +58,7 @@ final class TrustListCommand implements Command {
     private static String text(List<TrustEntry> entries, TrustReading reading, Instant now, int columns) {
         TextTable table = new TextTable().row("NAME", "PEER ID", "FINGERPRINT", "PREFIXES", "RELAY", "EXPIRES", "SEED",
                 "SOURCE", "OPTIONS").leavingOut("PEER ID", "FINGERPRINT", "SOURCE", "SEED", "RELAY", "OPTIONS")
-                .wrapping("PREFIXES", "EXPIRES", "OPTIONS");
+                .wrapping("PREFIXES", "EXPIRES", "OPTIONS").below("PREFIXES");
         for (TrustEntry entry : entries) {
             List<String> prefixes = prefixes(entry, reading);
             switch (entry.key()) {

@@ -50,7 +50,7 @@ final class UntrustCommand implements Command {
                         "If NAME is an administrator, it counts as stolen: run the command on two others, or once with",
                         "--recovery. Without --since, the hosts that it admitted are on hold until `meshd admin confirm`.",
                         "",
-                        "On an open node, the command also frees the name of a newcomer in /var/lib/meshd/known_peers.")
+                        "On an open host, the command also frees the name of a newcomer in /var/lib/meshd/known_peers.")
                 .reporting()
                 .with(CommandSpec.value(StolenAdministrator.SINCE, "TIME",
                         "what the stolen administrator decided since then is void: 2h, 3d, 03:00, 2026-03-01"),
@@ -124,7 +124,7 @@ final class UntrustCommand implements Command {
                 disconnect(invocation);
                 report(invocation, asJson, List.of(newcomer), List.of(newcomers.file().toString()));
                 invocation
-                        .warn("while this node is open, any host can join under the name " + newcomer);
+                        .warn("while this host is open, any host can join under the name " + newcomer);
                 return new Ended(newcomer, List.of(newcomers.file().toString()), false, null);
             }
         }

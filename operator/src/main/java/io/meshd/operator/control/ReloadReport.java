@@ -118,8 +118,11 @@ public record ReloadReport(boolean applied, boolean accepted, List<Change> chang
     /** A peer whose trust ends soon. */
     public record Expiring(String name, String expires) {}
 
-    /** A prefix with another owner: a peer's name, "this node", or null for nobody. */
-    public record Move(String prefix, @Nullable String from, @Nullable String to) {}
+    /** A prefix with another owner: a peer's name, {@link #THIS_HOST}, or null for nobody. */
+    public record Move(String prefix, @Nullable String from, @Nullable String to) {
+        /** The owner of this host's prefixes, as scripts know it. No peer has a name with a space. */
+        public static final String THIS_HOST = "this node";
+    }
 
     /** Destinations that are now routed into the mesh, or no longer. */
     public record Routes(List<Route> added, List<Route> removed) {

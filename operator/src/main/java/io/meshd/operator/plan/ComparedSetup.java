@@ -9,6 +9,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
+import io.meshd.operator.control.ReloadReport;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -24,21 +25,18 @@ import org.jspecify.annotations.Nullable;
  * @param key    the public key of the node
  */
 public record ComparedSetup(Config config, Trust trust, PublicKey key) {
-    /** The owner's name for prefixes of this node. No peer has this name, because names contain no spaces. */
-    static final String THIS_NODE = "this node";
-
     /**
      * The owner of a prefix.
      *
      * @param key  the tunnel key of this node or of a peer
-     * @param name {@link #THIS_NODE} or the peer's name on this host
+     * @param name {@link ReloadReport.Move#THIS_HOST} or the peer's name on this host
      */
     record Owner(TunnelKey key, String name) {}
 
     /** All prefixes with their owners. */
     Map<Prefix, Owner> owners() {
         Map<Prefix, Owner> owners = new LinkedHashMap<>();
-        trust.ownPrefixes().forEach(prefix -> owners.put(prefix, new Owner(key.tunnelKey(), THIS_NODE)));
+        trust.ownPrefixes().forEach(prefix -> owners.put(prefix, new Owner(key.tunnelKey(), ReloadReport.Move.THIS_HOST)));
         for (TrustedPeer peer : inOrder()) {
             peer.prefixes().forEach(prefix -> owners.putIfAbsent(prefix, new Owner(peer.tunnelKey(), peer.name())));
         }

@@ -107,7 +107,7 @@ public final class Difference {
 
     private static ReloadReport.Change change(ConfigChange change) {
         KeySpec key = KeySpecs.of(change.key());
-        String reason = key == null ? "the running node uses the old one" : key.whyRestart();
+        String reason = key == null ? "the running daemon uses the old one" : key.whyRestart();
         return new ReloadReport.Change(change.key(), change.from(), change.to(), change.needsRestart(),
                 change.needsRestart() ? reason : null);
     }

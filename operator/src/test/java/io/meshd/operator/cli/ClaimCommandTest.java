@@ -66,7 +66,7 @@ final class ClaimCommandTest {
 
         assertThat(configured()).containsExactly(v4, LAN);
         assertThat(out).startsWith("this host claims " + v4 + ", " + LAN + ", " + v6 + "\nwritten to " + file + "\n")
-                .endsWith("on an administrator of the mesh, or else on each member, run:\nmeshd approve " + name()
+                .endsWith("on an administrator of the mesh, or else on each host, run:\nmeshd approve " + name()
                         + "\n");
         assertThat(shell.run("claim").done().out()).isEqualTo(out.replace("written to " + file + "\n", ""));
     }
@@ -88,7 +88,7 @@ final class ClaimCommandTest {
         String out = shell.run("claim", "0.0.0.0/0", "::/0").done().out();
 
         assertThat(configured()).containsExactly(v4, "0.0.0.0/0", v6, "::/0");
-        assertThat(out).doesNotContain("meshd approve").contains("on each member that is to use this exit node");
+        assertThat(out).doesNotContain("meshd approve").contains("on each host that is to use this exit node");
         assertThat(out).endsWith("run:\nmeshd exit " + name() + "\n");
         assertThat(shell.run("claim", LAN).done().out()).contains("run:\nmeshd approve " + name() + "\n");
     }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.config.files.Home;
-import io.meshd.operator.control.ControlException.Code;
 import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlException.Code;
 import io.meshd.operator.control.FakeNode;
 import io.meshd.operator.control.Json;
 import io.meshd.operator.control.ReloadReport;
@@ -428,11 +428,11 @@ final class DaemonCommandTest {
             assertThat(document.path("accepted").asBoolean(true)).isFalse();
             assertThat(document.at("/networks/office/applied").asBoolean()).isTrue();
 
-            office.node.willFail(new ControlException(Code.TIMEOUT, "the node did not answer in time: try again"));
+            office.node.willFail(new ControlException(Code.TIMEOUT, "the daemon did not answer in time: try again"));
             Shell.Outcome none = shell.run("reload");
             assertThat(none.status()).isEqualTo(2);
             assertThat(none.out()).isEmpty();
-            assertThat(none.err()).contains("error: network office: the node did not answer in time: try again\n")
+            assertThat(none.err()).contains("error: network office: the daemon did not answer in time: try again\n")
                     .endsWith("error: nothing was applied to these networks: the first one, office\n");
         }
     }

@@ -94,7 +94,7 @@ final class DeviceCommandTest {
 
         assertThat(value(first.out(), "Address")).matches("10\\.99\\.0\\.\\d+/32, fd99:6d67::[0-9a-f]+/128");
         assertThat(Files.readString(directory.resolve("home/authorized_keys/phone.pub"))).contains(",forward ");
-        assertThat(first.err()).contains("run on an administrator of the mesh, or else on each member: "
+        assertThat(first.err()).contains("run on an administrator of the mesh, or else on each host: "
                 + "meshd approve alpha").doesNotContain("meshd trust");
         assertThat(Prefix.around(address(first.out()), 28)).isEqualTo(Prefix.around(address(second), 28));
         assertThat(address(first.out())).isNotEqualTo(address(second));
@@ -222,7 +222,7 @@ final class DeviceCommandTest {
         assertThat(inside.err()).doesNotContain("meshd trust");
         String id = shell.run("identity", "show", "--json").json().path("peer_id").asText();
         assertThat(outside.err())
-                .contains("other members can reach router when they grant its addresses to this node; "
+                .contains("other hosts can reach router when they grant its addresses to this host; "
                         + "run there: meshd trust " + id + " --name alpha --prefix 10.42.1.0/24 --prefix fd99:6d67:")
                 .contains(" --prefix 10.77.0.2/32 --prefix 192.168.7.0/24");
         assertThat(value(outside.out(), "Address")).isEqualTo("10.77.0.2/32");
@@ -232,7 +232,7 @@ final class DeviceCommandTest {
     void othersAreToldWhichAddressesNeedNoChange() {
         String told = shell.run("peer", "add", "phone", "--wireguard", "new", "--node-endpoint", "a.b:1").done().err();
 
-        assertThat(told).contains("other members can reach phone at 10.42.1.2/32 without a change. To reach it at "
+        assertThat(told).contains("other hosts can reach phone at 10.42.1.2/32 without a change. To reach it at "
                 + "fd99:6d67:", "/128 too, run there: meshd trust ");
     }
 
@@ -332,7 +332,7 @@ final class DeviceCommandTest {
         Path file = directory.resolve("phone.conf");
         assertThat(outcome.out()).isEqualTo("written to " + file + "\n");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("rw-------");
-        assertThat(Files.readString(file)).startsWith("# phone, a device of the meshd node alpha\n[Interface]\n");
+        assertThat(Files.readString(file)).startsWith("# phone, a device of the meshd host alpha\n[Interface]\n");
     }
 
     @Test
@@ -357,7 +357,7 @@ final class DeviceCommandTest {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
 
         assertThat(shell.run("peer", "config", "phon").failed(1)).contains("there is no device phon", "phone");
-        assertThat(shell.run("peer", "config", "beta").failed(1)).contains("beta is a meshd node");
+        assertThat(shell.run("peer", "config", "beta").failed(1)).contains("beta is a meshd host");
         assertThat(shell.run("peer", "config", "phone", "--private-key", "other.key").failed(1))
                 .contains("is not the private key of phone");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
@@ -369,6 +369,6 @@ final class DeviceCommandTest {
         assertThat(shell.run("peer", "add", "tv", "--wireguard", KEY, "--qr").failed(2))
                 .contains("--qr needs --wireguard new");
         assertThat(shell.run("peer", "add", "tv", "--wireguard", "new", "--prefix", "10.42.1.0/24").failed(2))
-                .contains("belongs to this node");
+                .contains("belongs to this host");
     }
 }

@@ -95,4 +95,24 @@ final class DoctorCommandTest {
 
         assertThat(shell.run("doctor").out()).contains("does not answer: too many requests", "PASS  config");
     }
+
+    @Test
+    void terminalGetsWhatNeedsAttentionAndAllChecksOnRequest() throws Exception {
+        write("authorized_keys/beta.pub", "nonsense");
+        JsonNode document = shell.run("doctor", "--json").json();
+        int passed = document.path("passed").asInt();
+        String piped = shell.run("doctor").out();
+        assertThat(shell.run("doctor", "--all").out()).isEqualTo(piped);
+        shell.atTerminal().with("COLUMNS", "80").with("NO_COLOR", "1");
+
+        Shell.Outcome brief = shell.run("doctor");
+
+        assertThat(brief.status()).isEqualTo(1);
+        assertThat(brief.out()).contains("FAIL  trust: ", "WARN  daemon: ", "      do:", "\n" + passed + " passed, ",
+                "`meshd doctor --all`").doesNotContain("PASS");
+        assertThat(brief.out().lines().filter(line -> line.length() > 80))
+                .allMatch(line -> line.matches(" *(\\S+|meshd .*)"), "one word or command");
+        assertThat(shell.run("doctor", "--all").out().lines().filter(line -> line.startsWith("PASS"))).hasSize(passed);
+        assertThat(shell.run("doctor", "--json").json().path("checks")).hasSize(document.path("checks").size());
+    }
 }

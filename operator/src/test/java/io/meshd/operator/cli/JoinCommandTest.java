@@ -19,7 +19,9 @@ import io.meshd.protocol.Invitation;
 import io.meshd.protocol.InvitationToken;
 import io.meshd.protocol.JoinRefusal;
 import io.meshd.protocol.Meeting;
+import io.meshd.testing.Mails;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +31,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -235,6 +238,45 @@ final class JoinCommandTest {
         Files.writeString(directory.resolve("gamma.token"), "no token");
         assertThat(shell.run("join", "gamma.token").failed(2)).contains("contains no token");
         assertThat(shell.run("join").failed(2)).contains("needs TOKEN|FILE|-");
+    }
+
+    @Test
+    void mailMayBeTheArgumentAFileOrStandardInput() throws Exception {
+        welcomes("beta", List.of(GRANTED));
+        Map<String, String> mails = Mails.of(token());
+        for (String mail : mails.values()) {
+            shell.run("join", mail).done();
+        }
+        String mail = "Received: from mail.example.org\n".repeat(1_000) + mails.get("quoted twice");
+        shell.typing(mail).run("join", "-").done();
+        for (Charset charset : List.of(StandardCharsets.ISO_8859_1, StandardCharsets.UTF_16)) {
+            Files.writeString(directory.resolve("mail.eml"), mail, charset);
+            shell.run("join", "mail.eml").done();
+        }
+        assertThat(inviter.calls).isEqualTo(mails.size() + 3);
+    }
+
+    @Test
+    void wrappedTokenMayComeAsSeveralArgumentsButNoOtherWord() {
+        welcomes("beta", List.of(GRANTED));
+        String token = token();
+
+        shell.run(("join " + Mails.wrapped(token, 30) + " --name gamma").split("\\s", -1)).done();
+
+        assertThat(inviter.heardName).isEqualTo("gamma");
+        assertThat(shell.run("join", token, "beta").failed(2)).startsWith("unexpected argument beta");
+    }
+
+    @Test
+    void twoInvitationsAndEndlessInputAreRefused() {
+        String both = token() + "\n\n> " + token();
+
+        assertThat(shell.typing(both).run("join", "-").failed(2))
+                .startsWith("standard input contains several different invitations");
+        assertThat(shell.run("invite", "cancel", both).failed(2)).contains("several different invitations");
+        assertThat(shell.typing("x".repeat(InvitationToken.TEXT_MAX + 1)).run("join", "-").failed(1))
+                .contains("has more than");
+        assertThat(inviter.calls).isZero();
     }
 
     @Test

@@ -29,20 +29,24 @@ final class NarrowTerminalTest {
             "backup.frankfurt.example", "raspberry-pi-greenhouse", "build-runner-arm64-03", "phone", "relay",
             "printer-second-floor", "home-assistant");
     private static final ReportCommand.Paint PIPE = (_, text) -> text;
-    private static final ReportCommand.Paint TERMINAL = new ReportCommand.Paint() {
-        @Override
-        public String in(Colour colour, String text) {
-            return colour.paint(text);
-        }
-
-        @Override
-        public int columns() {
-            return COLUMNS;
-        }
-    };
+    private static final ReportCommand.Paint TERMINAL = terminal(COLUMNS);
 
     @TempDir
     private Path directory;
+
+    private static ReportCommand.Paint terminal(int columns) {
+        return new ReportCommand.Paint() {
+            @Override
+            public String in(Colour colour, String text) {
+                return colour.paint(text);
+            }
+
+            @Override
+            public int columns() {
+                return columns;
+            }
+        };
+    }
 
     private static String endpoint(int peer) {
         return peer % 3 == 0
@@ -65,7 +69,7 @@ final class NarrowTerminalTest {
         for (int i = 0; i < count; i++) {
             PathClass by = pathClass(i);
             peers.add(new PeersReport.Peer(NAMES.get(i), "b".repeat(52), "SHA256:" + "x".repeat(43), prefixes(i),
-                    List.of(), i == 1 ? MemberState.DEAD : MemberState.ALIVE, NOW.minusSeconds(1000L * i * i * i), true,
+                    List.of("fd99:6d67::1", "10.99.101." + (180 + i)), i == 1 ? MemberState.DEAD : MemberState.ALIVE, NOW.minusSeconds(1000L * i * i * i), true,
                     new PeersReport.Path(by, by == PathClass.RELAY || by == PathClass.NONE ? null : endpoint(i),
                             by == PathClass.RELAY ? NAMES.getFirst() : null, 123.4 / (i + 1), 0.01 * i, i == 4, false),
                     NOW, 123_456_789L * i, 987_654_321L, 0, PeersReport.Source.TRUST, null, null));
@@ -86,9 +90,51 @@ final class NarrowTerminalTest {
     void peersHaveTheirNameStateAndPath(int count) {
         String text = fits(ReportText.peers(peers(count), TERMINAL, NOW));
 
-        assertThat(text).startsWith("PEER ").contains("STATE", "PATH");
+        assertThat(text).startsWith("PEER ").contains("STATE", "PATH", "10.99.101.180", "10.99.101.182");
         assertThat(text.lines()).hasSize(count + 1);
         assertThat(text).contains(NAMES.subList(0, count));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {40, 60, 80, 200})
+    void peersKeepLongNamesAndIpv6AddressesWhole(int columns) {
+        String address = "fd99:6d67:1111:2222:65b9:75b9:a76f:9a10";
+        String name = "n".repeat(Math.min(63, columns - 4));
+        List<PeersReport.Peer> peers = new ArrayList<>(peers(3).peers());
+        peers.add(new PeersReport.Peer(name, null, null, List.of(address + "/128"), List.of(address),
+                MemberState.ALIVE, NOW, false, PeersReport.Path.NONE, NOW, 0, 0, 0, PeersReport.Source.TRUST, null,
+                null));
+        peers.add(new PeersReport.Peer("router", null, null, List.of("10.42.9.0/24"), List.of(), MemberState.ALIVE, NOW,
+                false, PeersReport.Path.NONE, NOW, 0, 0, 0, PeersReport.Source.TRUST, null, null));
+
+        String text = Colour.strip(ReportText.peers(new PeersReport(peers), terminal(columns), NOW));
+
+        assertThat(text).containsSubsequence(NAMES.getFirst(), "10.99.101.180", name, address, "router",
+                "10.42.9.0/24");
+        assertThat(text).contains("dead", "direct ");
+        assertThat(text.lines().filter(line -> line.length() > columns))
+                .allMatch(line -> line.strip().equals("direct " + endpoint(0)), "a path that no line can hold");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {40, 60, 80})
+    void messagesBreakBetweenWordsAndKeysStayOneLine(int columns) {
+        Shell shell = new Shell(directory);
+        shell.run("identity", "init").done();
+        String error = shell.run("up", "--accept-routes").err();
+        String key = shell.run("export").done().out();
+        String script = shell.run("completion", "bash").done().out();
+        shell.atTerminal().with("COLUMNS", Integer.toString(columns));
+
+        String broken = shell.run("up", "--accept-routes").err();
+
+        assertThat(broken.lines()).hasSizeGreaterThan(1).allMatch(line -> line.length() <= columns);
+        assertThat(broken.strip().replace('\n', ' ')).isEqualTo(error.strip());
+        assertThat(broken).contains("`meshd approve NAME`");
+        assertThat(shell.run("export").done().out()).isEqualTo(key);
+        assertThat(shell.run("completion", "bash").done().out()).isEqualTo(script);
+        assertThat(shell.run("config", "show").done().out()).contains("policy.allow_signaling_upgrade")
+                .doesNotContain("…");
     }
 
     @Test

@@ -43,11 +43,11 @@ final class NodeEndpointTest {
     @Test
     void routerThatLetsOnlyKnownHostsInDeservesAWarningAndWhatToDo() {
         assertThat(reachabilityWarning("address_and_port_dependent", seen(OUTSIDE, "reflexive"))).isEqualTo(
-                "the router accepts packets only from addresses that this node has contacted, so the device "
+                "the router accepts packets only from addresses that this host has contacted, so the device "
                         + "gets no answer from "
                         + OUTSIDE
                         + ": let it forward UDP port 51821 to 192.168.1.7, and give --endpoint 11.22.33.1:51821,"
-                        + " or add the device on a node that it can reach");
+                        + " or add the device on a host that it can reach");
         assertThat(reachabilityWarning("unknown", seen(OUTSIDE, "reflexive")))
                 .contains("may block packets from the device to " + OUTSIDE);
         assertThat(reachabilityWarning("address_dependent", seen("11.22.33.1:51821", "local")))

@@ -117,6 +117,17 @@ final class Shell {
         return this;
     }
 
+    /** Types a text so slowly that no further input is ever waiting. */
+    Shell typingLineByLine(String text) {
+        input = () -> new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)) {
+            @Override
+            public synchronized int available() {
+                return 0;
+            }
+        };
+        return this;
+    }
+
     /** Types a text and does not end the input. A command that reads further would wait for ever, so it fails. */
     Shell typingWithoutEnd(String text) {
         input = () -> new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)) {

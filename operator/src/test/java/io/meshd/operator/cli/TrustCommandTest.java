@@ -459,7 +459,7 @@ final class TrustCommandTest {
     void refusesItsOwnKey() throws Exception {
         String own = shell.run("export").done().out().strip();
 
-        assertThat(shell.run("trust", own, "--name", "me").failed(2)).contains("this node's own key");
+        assertThat(shell.run("trust", own, "--name", "me").failed(2)).contains("this host's own key");
         assertThat(names()).isEmpty();
     }
 
@@ -653,7 +653,7 @@ final class TrustCommandTest {
 
         assertThat(file("phone")).content().contains("wireguard-x25519 " + key);
         assertThat(shell.run("peer", "add", "nas", "--wireguard", line(beta, "beta")).failed(2))
-                .contains("the key of a meshd node, so use `meshd trust`");
+                .contains("the key of a meshd host, so use `meshd trust`");
         assertThat(shell.run("peer", "add", "nas", "--wireguard", key, "--preshared-key", key).failed(2))
                 .startsWith("option --preshared-key needs a file");
         assertThat(shell.run("peer", "config", "phone", "--private-key", key).failed(2))

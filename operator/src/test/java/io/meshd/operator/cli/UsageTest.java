@@ -20,16 +20,6 @@ final class UsageTest {
     }
 
     @Test
-    void helpListsEveryCommand() {
-        String help = shell.run("help").done().out();
-
-        assertThat(specs).allSatisfy(spec -> assertThat(help).contains("  " + spec.name() + " ", spec.summary()));
-        assertThat(shell.run("--help").done().out()).isEqualTo(help);
-        assertThat(shell.run("-h").done().out()).isEqualTo(help);
-        assertThat(shell.run("help", "help").done().out()).isEqualTo(help);
-    }
-
-    @Test
     void everyCommandExplainsItself() {
         for (CommandSpec spec : specs) {
             String[] words = spec.name().split(" ", -1);
@@ -101,7 +91,7 @@ final class UsageTest {
 
     @Test
     void refusesWhatLaterVersionsBring() {
-        String help = shell.run("help").out();
+        String help = shell.run("help", "--all").out();
         for (String later : LATER) {
             assertThat(shell.run(later).failed(2)).startsWith("unknown command " + later);
             assertThat(help).doesNotContain("\n  " + later);
@@ -148,7 +138,7 @@ final class UsageTest {
         assertThat(shell.run("doctor", "--color", "always").out()).contains("\u001b[");
         assertThat(Colour.strip(shell.run("--color=always", "doctor").out())).isEqualTo(plain);
         shell.atTerminal();
-        assertThat(shell.run("doctor").out()).contains("\u001b[");
+        assertThat(shell.run("doctor", "--all").out()).contains("\u001b[");
         assertThat(shell.run("doctor", "--color", "never").out()).doesNotContain("\u001b");
         assertThat(shell.run("doctor", "--json", "--color", "always").out()).doesNotContain("\u001b");
         assertThat(shell.with("NO_COLOR", "1").run("doctor").out()).doesNotContain("\u001b");

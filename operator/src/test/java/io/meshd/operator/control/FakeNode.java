@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Imitates a node that returns fixed values, for tests of everything that uses {@link NodeControl}. */
 public final class FakeNode implements NodeControl {
+    /** The peer_id of every newcomer that it admits. */
+    public static final String ADMITTED = "a".repeat(52);
     /** The time in all reports. */
     public static final Instant THEN = Instant.parse("2026-11-21T01:02:03.456789Z");
 
@@ -423,7 +425,7 @@ public final class FakeNode implements NodeControl {
 
     private AdmitReport admit(String answer) throws ControlException {
         note("admit " + answer);
-        return new AdmitReport("beta", "b".repeat(52));
+        return new AdmitReport("beta", ADMITTED);
     }
 
     private Map<String, Object> startNetwork(String name) throws ControlException {
@@ -439,7 +441,7 @@ public final class FakeNode implements NodeControl {
     private void note(String request) throws ControlException {
         asked.add(request);
         if (late.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
-            throw new ControlException(ControlException.Code.TIMEOUT, "the node did not answer in time: try again");
+            throw new ControlException(ControlException.Code.TIMEOUT, "the daemon did not answer in time: try again");
         }
         ControlException wanted = failure;
         if (wanted != null) {

@@ -154,7 +154,7 @@ final class DifferenceTest {
 
         assertThat(Difference.between(running, next, NOW).changes()).containsExactly(
                 new ReloadReport.Change("identity", SELF.fingerprint(), key(9).fingerprint(), true,
-                        "the running node uses the old one"));
+                        "the running daemon uses the old one"));
     }
 
     @Test
