@@ -42,7 +42,8 @@ public final class Mails {
         forms.put("quote of quoted-printable", quoted(quotedPrintable(letter)));
         forms.put("cut off in the subject", "Subject: " + line.substring(0, 60) + "\u2026\n\n" + letter);
         forms.put("twice", letter + quoted(wrapped(letter, 72)));
-        forms.put("scheme mentioned", "The line begins with " + line.substring(0, colon + 1) + "// as you see\n" + line);
+        forms.put("scheme mentioned",
+                "The line begins with " + line.substring(0, colon + 1) + "// as you see\n" + line);
         return forms;
     }
 

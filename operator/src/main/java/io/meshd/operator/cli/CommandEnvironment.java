@@ -20,7 +20,8 @@ import java.util.Map;
  * @param clock            the time of day
  */
 public record CommandEnvironment(InputStream in, PrintStream out, PrintStream err, Map<String, String> variables,
-        Path workingDirectory, boolean isTerminal, boolean isInteractive, boolean isErrorTerminal, InstantSource clock) {
+        Path workingDirectory, boolean isTerminal, boolean isInteractive, boolean isErrorTerminal,
+        InstantSource clock) {
     public CommandEnvironment {
         variables = Map.copyOf(variables);
     }

@@ -29,7 +29,8 @@ final class ConfigInitCommand implements Command {
                 .saying("Here --network sets the ID that all hosts of the mesh share. In all other commands, it",
                         "selects a further network by its name on this host.")
                 .with(CommandSpec.value(NAME, "N", "name of this host in the mesh; default: its hostname"),
-                        CommandSpec.value(NETWORK, "ID", "ID of the mesh, written to node.network_id; default: \"default\""),
+                        CommandSpec.value(NETWORK, "ID",
+                                "ID of the mesh, written to node.network_id; default: \"default\""),
                         CommandSpec.value(ADDRESS, "IP", "address in the mesh; default: derived from the key"),
                         CommandSpec.value(PREFIX_LEN, "N", "prefix length of that address; default: 24, for IPv6 64"),
                         CommandSpec.flag(FORCE, "replace an existing file"))

@@ -16,7 +16,8 @@ final class ForeignWords {
             new Advice("logout, deregister", "`meshd leave` leaves the mesh, and `meshd down` only disconnects"),
             new Advice("ip, ip4, ip6, whois",
                     "`meshd status` shows the addresses of this host, and `meshd peers` those of the others"),
-            new Advice("show, info, listnetworks, list", "`meshd status` shows this host, and `meshd peers` the others"),
+            new Advice("show, info, listnetworks, list",
+                    "`meshd status` shows this host, and `meshd peers` the others"),
             new Advice("listpeers, dump", "`meshd peers` lists the other hosts"),
             new Advice("set, setconf, addconf, syncconf",
                     "edit the configuration, which `meshd config show` prints, and run `meshd reload`"),
@@ -31,17 +32,20 @@ final class ForeignWords {
             new Advice("bugreport, debug", "`meshd doctor` looks for faults, and `meshd snapshot` prints all reports"),
             new Advice("switch, profile", "`meshd join TOKEN --network NAME` joins a further network"),
             new Advice("networks", "`meshd routes` lists the networks behind peers"),
-            new Advice("--advertise-routes", "run `meshd claim CIDR` here, then `meshd approve NAME` on an administrator"),
+            new Advice("--advertise-routes",
+                    "run `meshd claim CIDR` here, then `meshd approve NAME` on an administrator"),
             new Advice("--advertise-exit-node", "`meshd claim 0.0.0.0/0 ::/0` makes this host an exit node"),
             new Advice("--accept-routes", "routes that an administrator has approved apply by themselves; "
                     + "`meshd approve NAME` approves those of a host"),
             new Advice("exit-node, --exit-node", "`meshd exit` lists the exit nodes, and `meshd exit NAME` uses one"),
-            new Advice("--hostname", "`meshd join TOKEN --name NAME` names a new host, and `meshd rename NAME NEW` on an "
-                    + "administrator renames one"),
+            new Advice("--hostname",
+                    "`meshd join TOKEN --name NAME` names a new host, and `meshd rename NAME NEW` on an "
+                            + "administrator renames one"),
             new Advice("--shields-up, --block-inbound", "`meshd service default deny` refuses connections from peers"),
             new Advice("--accept-dns, --disable-dns",
                     "set names.enabled in the configuration, which `meshd config show` prints"),
-            new Advice("ssh, --ssh, --allow-server-ssh", "OpenSSH works over the mesh, at the addresses in `meshd peers`"),
+            new Advice("ssh, --ssh, --allow-server-ssh",
+                    "OpenSSH works over the mesh, at the addresses in `meshd peers`"),
             new Advice("--test", "`meshd config validate` checks the configuration"));
 
     private ForeignWords() {}

@@ -31,6 +31,10 @@ final class InviteCancelCommand implements Command {
         boolean asJson = invocation.isJson();
         // A token is case-sensitive, an id is in lower case.
         String text = Objects.requireNonNull(invocation.argument(0));
+        if (invocation.peer().isEmpty()) {
+            // It would match an invitation without a name.
+            throw invocation.usage("the ID is empty: use one that `meshd invite list` shows");
+        }
         InvitationsReport report = invocation.daemon().ask(
                 new ControlRequest.CancelInvitation(target(text, invocation.peer())), InvitationsReport.class);
         if (asJson) {

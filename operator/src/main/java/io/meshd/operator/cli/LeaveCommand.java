@@ -55,8 +55,8 @@ final class LeaveCommand implements Command {
     @Override
     public CommandSpec spec() {
         return CommandSpec.of("leave", "Leave the mesh, so that this host can join another one.")
-                .saying("The command tells the peers that this host is gone, stops the daemon, and removes the trust in",
-                        "all hosts, the settings that `meshd join` writes, and what the daemon remembers of the mesh.",
+                .saying("The command tells the peers that this host is gone, stops the daemon, and removes the",
+                        "trust in all hosts, the settings that `meshd join` writes, and what the daemon remembers of the mesh.",
                         "Open invitations of this host end.",
                         "",
                         "The key of this host, its name, WireGuard devices and further networks stay; the daemon starts",

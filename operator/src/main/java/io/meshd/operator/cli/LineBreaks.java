@@ -13,9 +13,9 @@ import java.util.stream.Stream;
  */
 final class LineBreaks {
     /** The programs whose commands stand in messages without backquotes. */
-    private static final String PROGRAM = "(?:sudo|apt|chgrp|chmod|chown|cp|echo|firewall-cmd|getent|ip|ip6?tables\\S*"
-            + "|kill|ls|mkdir|modprobe|mv|nft|resolvectl|rm|ss|ssh|sysctl|systemctl|timedatectl|ufw"
-            + "|meshd(?! (?:is|was|has|does|did|can|cannot|could|joins|measures|needs|runs|uses) )) ";
+    private static final String PROGRAM = "(?:sudo|apt|chgrp|chmod|chown|cp|df|echo|findmnt|firewall-cmd|getent|ip"
+            + "|ip6?tables\\S*|kill|ls|mkdir|modprobe|mv|nft|resolvectl|rm|ss|ssh|sysctl|systemctl|timedatectl"
+            + "|tracepath|ufw|meshd(?! (?:is|was|has|does|did|can|cannot|could|joins|measures|needs|runs|uses) )) ";
     /** A command without backquotes begins a line or follows a colon, and ends where the sentence goes on. */
     private static final Pattern COMMAND = Pattern.compile("`[^`]*`|(?:^ *|(?<=: )|(?<=, or )|(?<=then ))" + PROGRAM
             + ".*?(?=[,;] (?:and|or|then|if|unless|which|with|in|on|for|to)\\b|$)");

@@ -47,8 +47,8 @@ final class RenewCommand implements Command {
     @Override
     public CommandSpec spec() {
         return CommandSpec.of("identity renew", "Give this host a new key. Its name, addresses and grants stay.")
-                .saying("Other hosts learn the new key at once; those that are away learn it from others when they return.",
-                        "WireGuard devices of this host need a new configuration.",
+                .saying("Other hosts learn the new key at once; those that are away learn it from others when they",
+                        "return. WireGuard devices of this host need a new configuration.",
                         "",
                         "If somebody has stolen the present key, run `meshd untrust` on an administrator instead: the",
                         "thief could renew the key, too.")

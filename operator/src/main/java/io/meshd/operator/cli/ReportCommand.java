@@ -88,7 +88,8 @@ final class ReportCommand<R> implements Command {
                             spec("status", "Show who is reached, what waits for a decision, and this host."),
                             ControlRequest.Simple.STATUS, StatusReport.class, ReportText::status),
                     new ReportCommand<>(
-                            spec("peers", "Show each trusted peer, its address, and the path to it.").aliased("peer list"),
+                            spec("peers", "Show each trusted peer, its address, and the path to it.")
+                                    .aliased("peer list"),
                             ControlRequest.Simple.PEERS,
                             PeersReport.class, ReportText::peers),
                     new ReportCommand<>(spec("routes", "Show the prefixes of the peers, and which have a route."),

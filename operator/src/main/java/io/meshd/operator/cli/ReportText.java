@@ -124,7 +124,7 @@ final class ReportText {
             TextTable table = new TextTable();
             session.candidates().forEach(candidate -> table.row("  " + candidate.endpoint(), candidate.kind(),
                     candidate.state(), Texts.ms(candidate.rttMs()), Texts.percent(candidate.loss())));
-            text.append(table.text(paint.columns()));
+            text.append(LineBreaks.text(table.text(), paint.columns()));
         }
         return text.toString();
     }

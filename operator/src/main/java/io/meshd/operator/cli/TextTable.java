@@ -13,8 +13,8 @@ import java.util.stream.Stream;
  * Formats rows of text with aligned columns, separated by two blanks.
  *
  * <p>On a terminal, a table that is too wide first loses the columns {@link #leavingOut}, one after the other until the
- * rest fits. If that cannot be enough, the columns {@link #below} move to a second line of each row. Cells of the columns
- * {@link #wrapping} then continue on the next line, and at last the widest cells are cut.
+ * rest fits. If that cannot be enough, the columns {@link #below} move to a second line of each row. Cells of the
+ * columns {@link #wrapping} then continue on the next line, and at last the widest cells are cut.
  */
 final class TextTable {
     private static final String GAP = "  ";
@@ -188,7 +188,8 @@ final class TextTable {
                 StringBuilder line = new StringBuilder();
                 for (int i = 0; i < cells.size(); i++) {
                     String part = at < cells.get(i).size() ? cells.get(i).get(at) : "";
-                    line.append(part).repeat(" ", Math.max(0, columns.get(i).width - LineBreaks.width(part))).append(GAP);
+                    line.append(part).repeat(" ", Math.max(0, columns.get(i).width - LineBreaks.width(part)))
+                            .append(GAP);
                 }
                 text.append(line.toString().stripTrailing()).append('\n');
             }

@@ -36,7 +36,8 @@ public record ComparedSetup(Config config, Trust trust, PublicKey key) {
     /** All prefixes with their owners. */
     Map<Prefix, Owner> owners() {
         Map<Prefix, Owner> owners = new LinkedHashMap<>();
-        trust.ownPrefixes().forEach(prefix -> owners.put(prefix, new Owner(key.tunnelKey(), ReloadReport.Move.THIS_HOST)));
+        trust.ownPrefixes()
+                .forEach(prefix -> owners.put(prefix, new Owner(key.tunnelKey(), ReloadReport.Move.THIS_HOST)));
         for (TrustedPeer peer : inOrder()) {
             peer.prefixes().forEach(prefix -> owners.putIfAbsent(prefix, new Owner(peer.tunnelKey(), peer.name())));
         }

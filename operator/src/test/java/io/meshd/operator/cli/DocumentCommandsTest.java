@@ -81,7 +81,7 @@ final class DocumentCommandsTest {
         }
         if (split.words().getFirst().equals(GlobalOptions.HELP)) {
             List<String> about = split.words().subList(1, split.words().size());
-            return about.isEmpty() || about.equals(List.of("COMMAND")) || known(about)
+            return about.isEmpty() || about.equals(List.of("COMMAND")) || about.equals(List.of("--all")) || known(about)
                     ? null
                     : "no such help";
         }

@@ -118,6 +118,7 @@ final class InviteCommandTest {
         daemon.serve();
         shell.run("invite", "cancel", "abcdefgh").done();
         assertThat(daemon.node.asked().take()).isEqualTo("cancel abcdefgh");
+        assertThat(shell.run("invite", "cancel", "").failed(2)).startsWith("the ID is empty");
         assertThat(shell.run("invite", "cancel", "meshd://AAAA").failed(1)).contains("damaged or incomplete");
         assertThat(shell.run("invite", "cancel").failed(2)).contains("needs ID");
     }

@@ -9,7 +9,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LineBreaksTest {
     @Test
     void breaksBetweenWordsAndKeepsIndentationAndEmptyLines() {
-        assertThat(LineBreaks.text("  one two three four\n\nfive\n", 12)).isEqualTo("  one two\n  three four\n\nfive\n");
+        assertThat(LineBreaks.text("  one two three four\n\nfive\n", 12))
+                .isEqualTo("  one two\n  three four\n\nfive\n");
         assertThat(LineBreaks.text("meshd is not running here", 12)).isEqualTo("meshd is not\nrunning here");
     }
 

@@ -69,7 +69,8 @@ final class NarrowTerminalTest {
         for (int i = 0; i < count; i++) {
             PathClass by = pathClass(i);
             peers.add(new PeersReport.Peer(NAMES.get(i), "b".repeat(52), "SHA256:" + "x".repeat(43), prefixes(i),
-                    List.of("fd99:6d67::1", "10.99.101." + (180 + i)), i == 1 ? MemberState.DEAD : MemberState.ALIVE, NOW.minusSeconds(1000L * i * i * i), true,
+                    List.of("fd99:6d67::1", "10.99.101." + (180 + i)), i == 1 ? MemberState.DEAD : MemberState.ALIVE,
+                    NOW.minusSeconds(1000L * i * i * i), true,
                     new PeersReport.Path(by, by == PathClass.RELAY || by == PathClass.NONE ? null : endpoint(i),
                             by == PathClass.RELAY ? NAMES.getFirst() : null, 123.4 / (i + 1), 0.01 * i, i == 4, false),
                     NOW, 123_456_789L * i, 987_654_321L, 0, PeersReport.Source.TRUST, null, null));
