@@ -56,8 +56,8 @@ final class LeaveCommand implements Command {
     public CommandSpec spec() {
         return CommandSpec.of("leave", "Leave the mesh, so that this host can join another one.")
                 .saying("The command tells the peers that this host is gone, stops the daemon, and removes the",
-                        "trust in all hosts, the settings that `meshd join` writes, and what the daemon remembers of the mesh.",
-                        "Open invitations of this host end.",
+                        "trust in all hosts, the settings that `meshd join` writes, and what the daemon remembers",
+                        "of the mesh. Open invitations of this host end.",
                         "",
                         "The key of this host, its name, WireGuard devices and further networks stay; the daemon starts",
                         "again if there are any. With --network NAME, the command leaves only that network, and removes",

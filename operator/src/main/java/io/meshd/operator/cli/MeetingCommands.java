@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,9 +56,9 @@ final class MeetingCommands {
         for (String pasted = pasted(in); pasted != null; pasted = pasted(in)) {
             // The lines of a wrapped answer can also come one by one.
             String text = MeetingAnswer.isIn(pasted) ? pasted : begun + pasted;
-            MeetingAnswer answer = MeetingAnswer.read(text);
-            begun = answer == null ? text.substring(Math.max(0, text.length() - BEGUN_MAX)) : "";
-            if (answer != null) {
+            List<MeetingAnswer> answers = answers(text);
+            begun = answers.isEmpty() ? text.substring(Math.max(0, text.length() - BEGUN_MAX)) : "";
+            for (MeetingAnswer answer : answers) {
                 try {
                     admit(answer);
                     return;
@@ -65,7 +66,8 @@ final class MeetingCommands {
                     isRefused = true;
                     invocation.complain(e.getMessage() + "; type the right line here:");
                 }
-            } else if (!pasted.isBlank()) {
+            }
+            if (answers.isEmpty() && !pasted.isBlank()) {
                 invocation.note(fault(text) + "; type it here:");
             }
         }
@@ -74,6 +76,14 @@ final class MeetingCommands {
                     .failed("no host has joined: when you have the right line, run `meshd join LINE` here");
         }
         invocation.note("the input has ended: when you have the line, run `meshd join LINE` here");
+    }
+
+    /** The answers to try in turn: that of a mail, or the bare lines that a script has written at once. */
+    private List<MeetingAnswer> answers(String text) {
+        boolean isScript = !invocation.environment().isInteractive()
+                && text.lines().allMatch(line -> line.startsWith(MeetingAnswer.SCHEME));
+        return (isScript ? text.lines() : Stream.of(text)).flatMap(one -> Stream.ofNullable(MeetingAnswer.read(one)))
+                .toList();
     }
 
     /**

@@ -90,6 +90,14 @@ final class MeetingCommandsTest {
     }
 
     @Test
+    void inviteTakesTheLinesOfAScriptInTurn() {
+        shell.typing(answer.substring(0, 100) + "\n" + answer + "\n" + answer(token) + "\n").run("invite", "--meet")
+                .done();
+
+        assertThat(admitted()).containsExactly(answer);
+    }
+
+    @Test
     void damagedOrAmbiguousAnswersAdmitNobody() {
         assertThat(shell.run("join", reply.replace(answer.substring(80, 90), "")).failed(2))
                 .contains("incomplete or damaged");
