@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,7 @@ final class MeetingCommands {
     /** A daemon without other peers tries every five seconds. */
     private static final Duration CALL_MAX = Duration.ofSeconds(30);
     /** The lines of one paste follow each other faster. */
-    private static final Duration PASTE_PAUSE = Duration.ofMillis(100);
+    private static final long PASTE_PAUSE_MILLIS = 100;
     /** How much of an unfinished answer is kept: enough for its quote marks and line ends. */
     private static final int BEGUN_MAX = 4 * MeetingAnswer.LENGTH_MAX;
 
@@ -95,7 +96,7 @@ final class MeetingCommands {
         for (int next = in.read(); next >= 0; next = in.read()) {
             text.write(next);
             if (next == '\n' && in.available() == 0) {
-                Thread.sleep(PASTE_PAUSE);
+                TimeUnit.MILLISECONDS.sleep(PASTE_PAUSE_MILLIS);
             }
             if ((next == '\n' && in.available() == 0) || text.size() == InvitationToken.TEXT_MAX) {
                 break;
