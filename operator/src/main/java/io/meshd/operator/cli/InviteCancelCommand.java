@@ -5,6 +5,7 @@ import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.InvitationsReport;
 import io.meshd.protocol.InvitationToken;
 import java.io.IOException;
+import java.util.List;
 import java.util.Objects;
 
 /** Cancels an invitation. */
@@ -21,10 +22,19 @@ final class InviteCancelCommand implements Command {
     }
 
     @Override
+    public List<String> rewrite(List<String> tokens) {
+        return JoinInput.asOneArgument(tokens);
+    }
+
+    @Override
     public int run(Invocation invocation) throws CommandException, ControlException, IOException {
         boolean asJson = invocation.isJson();
         // A token is case-sensitive, an id is in lower case.
         String text = Objects.requireNonNull(invocation.argument(0));
+        if (invocation.peer().isEmpty()) {
+            // It would match an invitation without a name.
+            throw invocation.usage("the ID is empty: use one that `meshd invite list` shows");
+        }
         InvitationsReport report = invocation.daemon().ask(
                 new ControlRequest.CancelInvitation(target(text, invocation.peer())), InvitationsReport.class);
         if (asJson) {
@@ -42,6 +52,8 @@ final class InviteCancelCommand implements Command {
                 yield token.invitation().guest().peerId();
             }
             case InvitationToken.NoToken _ -> id;
+            case InvitationToken.Several _ -> throw CommandException
+                    .usage("this text contains several different invitations: give only the one to cancel");
             case InvitationToken.Altered _,InvitationToken.OfLaterVersion _ ->
                 throw CommandException
                         .failed("the token is damaged or incomplete: use the ID that `meshd invite list` shows");

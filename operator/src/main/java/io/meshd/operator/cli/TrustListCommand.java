@@ -48,7 +48,7 @@ final class TrustListCommand implements Command {
         } else if (entries.isEmpty()) {
             invocation.line("no trusted peers: add one with `meshd trust` or `meshd invite`");
         } else {
-            invocation.text(text(entries, reading, files.now(), invocation.environment().columns()));
+            invocation.text(text(entries, reading, files.now(), invocation.columns()));
         }
         reading.problems().stream().map(Problem::toString).forEach(invocation::warn);
         reading.notes().forEach(note -> invocation.warn(note.toString()));
@@ -58,7 +58,7 @@ final class TrustListCommand implements Command {
     private static String text(List<TrustEntry> entries, TrustReading reading, Instant now, int columns) {
         TextTable table = new TextTable().row("NAME", "PEER ID", "FINGERPRINT", "PREFIXES", "RELAY", "EXPIRES", "SEED",
                 "SOURCE", "OPTIONS").leavingOut("PEER ID", "FINGERPRINT", "SOURCE", "SEED", "RELAY", "OPTIONS")
-                .wrapping("PREFIXES", "EXPIRES", "OPTIONS");
+                .wrapping("PREFIXES", "EXPIRES", "OPTIONS").below("PREFIXES");
         for (TrustEntry entry : entries) {
             List<String> prefixes = prefixes(entry, reading);
             switch (entry.key()) {
