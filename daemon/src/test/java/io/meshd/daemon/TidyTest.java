@@ -25,6 +25,8 @@ final class TidyTest {
     private static final Pattern UNFINISHED = Pattern.compile("\\b(TO" + "DO|FIX" + "ME|XX" + "X)\\b");
     private static final Pattern DISABLED = Pattern.compile("@Dis" + "abled\\b");
     private static final String SLEEP = "Thread.sl" + "eep";
+    private static final Pattern WAIT_FOR_BOOLEAN = Pattern
+            .compile("LabHost(\\.|::)await\\b|(?<!\\.)\\bawait\\(.*\\.is(True|False)\\(\\)");
     private static final Pattern LINK = Pattern.compile("\\[[^]]*]\\(([^)\\s]+)\\)");
     private static final Path ROOT = root();
 
@@ -52,6 +54,14 @@ final class TidyTest {
         // Benchmarks may sleep, because no build runs them.
         assertThat(violations(line -> DISABLED.matcher(line).find() || line.contains(SLEEP)))
                 .filteredOn(line -> !line.contains("Bench.java:")).isEmpty();
+    }
+
+    @Test
+    void waitsOfTestsSayWhatTheySaw() throws IOException {
+        // The typed stories go on after a wait, and compare what they then see with their model.
+        assertThat(violations(line -> WAIT_FOR_BOOLEAN.matcher(line).find())).as("use Waits.await, and assert a value")
+                .filteredOn(line -> line.contains("/src/test/") && !line.matches(".*/(Waits|TypedHosts?)\\.java:.*"))
+                .isEmpty();
     }
 
     @Test

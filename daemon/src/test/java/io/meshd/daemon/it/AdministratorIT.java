@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -36,9 +37,8 @@ class AdministratorIT {
     }
 
     private static void awaitPeers(MeshdHost host, String... names) {
-        boolean isSo = await(LIMIT, () -> peers(host).equals(Set.of(names)));
-        assertThat(peers(host)).as(host.host().log("state/meshd.log")).containsExactlyInAnyOrder(names);
-        assertThat(isSo).isTrue();
+        await(LIMIT, () -> host.host().log("state/meshd.log"),
+                () -> assertThat(peers(host)).containsExactlyInAnyOrder(names));
     }
 
     private static List<String> administrators(MeshdHost host) {
@@ -58,8 +58,10 @@ class AdministratorIT {
 
         String added = alpha.meshd("admin", "add", "beta").orThrow().out();
         assertThat(added).contains("administrators: ", "beta").containsPattern("([a-z2-7]{5}-){5}[a-z2-7]{5}");
-        assertThat(await(LIMIT, () -> administrators(gamma).size() == 2 && administrators(delta).size() == 2))
-                .as(gamma.host().log("state/meshd.log")).isTrue();
+        await(LIMIT, () -> gamma.host().log("state/meshd.log"), () -> {
+            assertThat(administrators(gamma)).hasSize(2);
+            assertThat(administrators(delta)).hasSize(2);
+        });
         assertThat(alpha.meshd("admin", "add", "beta").orThrow().out()).doesNotContainPattern("[a-z2-7]{5}-");
         alpha.meshd("down").orThrow();
 
@@ -80,14 +82,14 @@ class AdministratorIT {
         MeshdHost beta = joined(alpha, "beta");
         awaitPeers(beta, "alpha");
         alpha.meshd("admin", "add", "beta").orThrow();
-        assertThat(await(LIMIT, () -> administrators(beta).size() == 2)).isTrue();
+        await(LIMIT, () -> assertThat(administrators(beta)).hasSize(2));
 
         MeshdHost gamma = joined(beta, "gamma");
         awaitPeers(alpha, "beta", "gamma");
         alpha.meshd("rename", "gamma", "attic").orThrow();
         awaitPeers(beta, "alpha", "attic");
-        assertThat(await(LIMIT, () -> gamma.json("status").get("name").asText().equals("attic")))
-                .as(gamma.host().log("state/meshd.log")).isTrue();
+        await(LIMIT, () -> gamma.host().log("state/meshd.log"),
+                () -> assertThat(gamma.json("status").get("name").asText()).isEqualTo("attic"));
         alpha.meshd("down").orThrow();
         alpha.up();
         awaitPeers(alpha, "attic", "beta");
@@ -104,11 +106,11 @@ class AdministratorIT {
         awaitPeers(beta, "alpha", "gamma", "delta");
         awaitPeers(delta, "alpha", "beta", "gamma");
         alpha.meshd("admin", "add", "beta").orThrow();
-        assertThat(await(LIMIT, () -> administrators(beta).size() == 2)).isTrue();
+        await(LIMIT, () -> assertThat(administrators(beta)).hasSize(2));
         assertThat(alpha.meshd("admin", "add", "gamma").orThrow().out()).contains("To agree, run on another");
-        assertThat(await(LIMIT, () -> beta.json("admin", "list").get("proposals").size() == 1)).isTrue();
+        await(LIMIT, () -> assertThat(beta.json("admin", "list").get("proposals")).hasSize(1));
         beta.meshd("admin", "add", "gamma").orThrow();
-        assertThat(await(LIMIT, () -> administrators(delta).size() == 3)).isTrue();
+        await(LIMIT, () -> assertThat(administrators(delta)).hasSize(3));
 
         String since = Instant.now().toString();
         MeshdHost zeta = joined(gamma, "zeta");
@@ -119,6 +121,6 @@ class AdministratorIT {
         awaitPeers(alpha, "beta", "delta");
         awaitPeers(beta, "alpha", "delta");
         awaitPeers(delta, "alpha", "beta");
-        assertThat(await(LIMIT, () -> !zeta.pings(beta.overlay(false)))).isTrue();
+        await(LIMIT, () -> assertFails(zeta.ping(beta.overlay(false))));
     }
 }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -51,7 +52,7 @@ class BlockedUdpIT {
         beta.trust(relay, "--relay", "--introducer", "--seed", relay.seed());
         relay.up();
         beta.up();
-        assertThat(await(SOON, () -> beta.pings(relay.overlay(false)))).isTrue();
+        await(SOON, () -> assertSucceeds(beta.ping(relay.overlay(false))));
     }
 
     private MeshdHost join(String... environment) {
@@ -64,8 +65,8 @@ class BlockedUdpIT {
         return alpha;
     }
 
-    private boolean isByTcp(MeshdHost alpha) {
-        return alpha.json("why", "relay").get("verdict").get("text").asText().contains("over TCP");
+    private static String verdict(MeshdHost alpha) {
+        return alpha.json("why", "relay").get("verdict").get("text").asText();
     }
 
     @Test
@@ -75,17 +76,20 @@ class BlockedUdpIT {
 
         MeshdHost alpha = join();
 
-        assertThat(await(SOON, () -> alpha.pings(relay.overlay(false)))).isTrue();
-        assertThat(await(SOON, () -> alpha.pings(beta.overlay(false)))).as("through the relay").isTrue();
-        assertThat(isByTcp(alpha)).isTrue();
+        await(SOON, () -> assertSucceeds(alpha.ping(relay.overlay(false))));
+        await(SOON, "through the relay", () -> assertSucceeds(alpha.ping(beta.overlay(false))));
+        assertThat(verdict(alpha)).contains("over TCP");
         assertThat(alpha.json("status").get("warnings").toString()).contains("UDP is blocked here");
 
         unblock();
-        assertThat(await(SOON, () -> !isByTcp(alpha))).isTrue();
+        await(SOON, () -> assertThat(verdict(alpha)).doesNotContain("over TCP"));
         assertThat(alpha.pings(beta.overlay(false))).isTrue();
 
         block("tcp dport 443 accept; add rule inet office filtered tcp sport 443");
-        assertThat(await(SOON, () -> isByTcp(alpha) && alpha.pings(beta.overlay(false)))).isTrue();
+        await(SOON, () -> {
+            assertThat(verdict(alpha)).contains("over TCP");
+            assertSucceeds(alpha.ping(beta.overlay(false)));
+        });
     }
 
     @Test
@@ -117,8 +121,8 @@ class BlockedUdpIT {
 
         MeshdHost alpha = join();
 
-        assertThat(await(SOON, () -> alpha.pings(beta.overlay(false)))).isTrue();
-        assertThat(isByTcp(alpha)).isTrue();
+        await(SOON, () -> assertSucceeds(alpha.ping(beta.overlay(false))));
+        assertThat(verdict(alpha)).contains("over TCP");
     }
 
     @Test
@@ -145,14 +149,13 @@ class BlockedUdpIT {
         proxy.run("chmod", "-R", "a+rwX", folder.toString()).orThrow();
         proxy.start("squid.log", "squid", "-N", "-f", folder.resolve("squid.conf").toString());
         block("ip daddr " + proxy.address() + " tcp dport 3128 accept; add rule inet office filtered tcp sport 3128");
-        assertThat(await(SOON, () -> inside.run("curl", "-s", "http://" + proxy.address() + ":3128/").status() == 0))
-                .isTrue();
+        await(SOON, () -> assertSucceeds(inside.run("curl", "-s", "http://" + proxy.address() + ":3128/")));
 
         assertThatThrownBy(() -> join("HTTPS_PROXY=http://worker:wrong@" + proxy.address() + ":3128"))
                 .hasMessageContaining("refuses this user or password");
         MeshdHost alpha = join("HTTPS_PROXY=http://worker:secret@" + proxy.address() + ":3128");
 
-        assertThat(await(SOON, () -> alpha.pings(beta.overlay(false)))).isTrue();
-        assertThat(isByTcp(alpha)).isTrue();
+        await(SOON, () -> assertSucceeds(alpha.ping(beta.overlay(false))));
+        assertThat(verdict(alpha)).contains("over TCP");
     }
 }

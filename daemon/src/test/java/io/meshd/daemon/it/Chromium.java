@@ -1,5 +1,9 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatObject;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.operator.lab.LabHost;
@@ -20,9 +24,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-
-import static io.meshd.operator.lab.LabHost.await;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Drives a headless Chromium on a host of the lab by the DevTools protocol. The protocol runs over pipes, because the
@@ -136,18 +137,16 @@ final class Chromium implements AutoCloseable {
         }
 
         Tab awaitText(String selector, String text) {
-            boolean _ = await(SOON, () -> text(selector).contains(text));
-            assertThat(text(selector))
-                    .as("%s, on a page with %s and %s", selector, text("dialog, #problem, #details"), errors())
-                    .contains(text);
+            await(SOON, () -> "%s, on a page with %s and %s".formatted(selector, text("dialog, #problem, #details"),
+                    errors()), () -> assertThat(text(selector)).contains(text));
             return this;
         }
 
         Tab awaitTrue(String expression, String... arguments) {
-            assertThat(await(SOON, () -> evaluate(expression, arguments).asBoolean()))
-                    .as("%s %s, on a page with %s and %s", expression, List.of(arguments),
-                            text("dialog, #problem, #details"), errors())
-                    .isTrue();
+            await(SOON,
+                    () -> "%s %s, on a page with %s and %s".formatted(expression, List.of(arguments),
+                            text("dialog, #problem, #details"), errors()),
+                    () -> assertThatObject(evaluate(expression, arguments)).matches(JsonNode::asBoolean, "true"));
             return this;
         }
 
@@ -168,13 +167,16 @@ final class Chromium implements AutoCloseable {
                       addEventListener('click', guard, { capture: true, once: true });
                       return one.getBoundingClientRect().toJSON();
                     })()""";
-            assertThat(await(SOON, () -> {
-                JsonNode place = evaluate(aim, selector, text);
-                double x = place.path("x").asDouble() + place.path("width").asDouble() / 2;
-                double y = place.path("y").asDouble() + place.path("height").asDouble() / 2;
-                return place.has("x")
-                        && mouse("mousePressed", x, y).mouse("mouseReleased", x, y).evaluate("isHit").asBoolean();
-            })).as("%s in %s, on a page with %s", text, selector, text("dialog, #problem, #details")).isTrue();
+            await(SOON,
+                    () -> "%s in %s, on a page with %s".formatted(text, selector, text("dialog, #problem, #details")),
+                    () -> {
+                        JsonNode place = evaluate(aim, selector, text);
+                        double x = place.path("x").asDouble() + place.path("width").asDouble() / 2;
+                        double y = place.path("y").asDouble() + place.path("height").asDouble() / 2;
+                        assertThatObject(place).matches(box -> box.has("x"), "the place of an element");
+                        assertThatObject(mouse("mousePressed", x, y).mouse("mouseReleased", x, y).evaluate("isHit"))
+                                .as("the click at %s", place).matches(JsonNode::asBoolean, "a hit");
+                    });
             return this;
         }
 

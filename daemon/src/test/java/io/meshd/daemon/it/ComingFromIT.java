@@ -1,6 +1,8 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertEchoes;
+import static io.meshd.daemon.lab.Waits.await;
+import static io.meshd.daemon.lab.Waits.lastFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Identity;
@@ -27,6 +29,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -66,7 +69,7 @@ class ComingFromIT {
         beta.meshd("claim", "0.0.0.0/0").orThrow();
         alpha.up("--seed", beta.seed());
         beta.up("--open");
-        assertThat(await(FORMATION, () -> alpha.echo(beta) != null)).isTrue();
+        await(FORMATION, () -> assertEchoes(alpha, beta));
     }
 
     @Test
@@ -197,9 +200,12 @@ class ComingFromIT {
         } else {
             host.start("up.log", real.toArray(String[]::new));
         }
-        if (!await(FORMATION, () -> Files.exists(home.resolve("run/meshd.sock"))
-                && call(List.of("daemon", "status"), home, "").status() == 0)) {
-            fail(line + ": does not run: " + host.log("up.log"));
+        Optional<AssertionError> failure = lastFailure(FORMATION, () -> {
+            assertThat(home.resolve("run/meshd.sock")).exists();
+            assertThat(call(List.of("daemon", "status"), home, "")).matches(result -> result.status() == 0);
+        });
+        if (failure.isPresent()) {
+            fail(line + ": does not run: " + failure.get().getMessage() + host.log("up.log"));
             return;
         }
         String stop = STOPS.stream().sorted().toList().get((int) (number % STOPS.size()));

@@ -1,6 +1,8 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertRunning;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -71,9 +73,9 @@ class CompilerIT {
             MeshdHost.trustEachOther(List.of(alpha, beta));
             // Other tests run without C2.
             alpha.host().start("daemon.log", Map.of("own_flags", ""), alpha.command("up").toArray(String[]::new));
-            assertThat(await(Duration.ofSeconds(30), alpha::isRunning)).isTrue();
+            await(Duration.ofSeconds(30), () -> assertRunning(alpha));
             beta.up("--seed", alpha.seed());
-            assertThat(await(Duration.ofSeconds(20), () -> alpha.pings(beta.overlay(false)))).isTrue();
+            await(Duration.ofSeconds(20), () -> assertSucceeds(alpha.ping(beta.overlay(false))));
             String pid = alpha.json("status").get("pid").asText();
 
             // Java's own thresholds ask for 2,048 calls and more.

@@ -1,8 +1,8 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.operator.lab.LabHost;
 import io.meshd.operator.lab.SystemCommands;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -84,7 +84,7 @@ class DemoIT {
     void interruptedLeavesNothing() throws Exception {
         Path out = scratch.resolve("out");
         Process demo = start(out);
-        assertThat(LabHost.await(PATIENCE, () -> read(out).contains("relay is ready"))).as(read(out)).isTrue();
+        await(PATIENCE, () -> assertThat(read(out)).contains("relay is ready"));
 
         assertThat(belongings(demo)).isNotEmpty();
         SystemCommands.run(List.of("kill", "-INT", Long.toString(demo.pid()))).orThrow();

@@ -1,6 +1,8 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.lab.StockWireGuard;
@@ -53,12 +55,12 @@ class DestinationsIT {
         gate.up();
         device.peer(gate.json("identity", "show").get("wireguard_public_key").asText(), "0.0.0.0/1,128.0.0.0/1",
                 "endpoint", gate.seed());
-        assertThat(await(SOON, () -> pings(phone, gate.overlay(false)))).isTrue();
+        await(SOON, () -> assertSucceeds(phone.ping(gate.overlay(false))));
         return phone;
     }
 
     private static boolean pings(LabHost from, String address) {
-        return from.run("ping", "-n", "-c", "1", "-W", "1", address).status() == 0;
+        return from.ping(address).status() == 0;
     }
 
     @Test
@@ -78,13 +80,13 @@ class DestinationsIT {
                 .isGreaterThanOrEqualTo(3);
 
         gate.meshd("claim", "0.0.0.0/0").orThrow();
-        assertThat(await(SOON, () -> pings(phone, WEBSITE))).as("an exit node").isTrue();
+        await(SOON, "an exit node", () -> assertSucceeds(phone.ping(WEBSITE)));
         assertThat(pings(phone, PRINTER)).as("the LAN is not the internet").isFalse();
 
         gate.meshd("claim", "192.168.50.0/24").orThrow();
-        assertThat(await(SOON, () -> pings(phone, PRINTER))).isTrue();
+        await(SOON, () -> assertSucceeds(phone.ping(PRINTER)));
         gate.meshd("claim", "--remove", "192.168.50.0/24").orThrow();
-        assertThat(await(SOON, () -> !pings(phone, PRINTER))).isTrue();
+        await(SOON, () -> assertFails(phone.ping(PRINTER)));
 
         // A commercial VPN takes the default route in halves.
         gate.host().run("ip", "route", "del", "default").orThrow();
@@ -103,7 +105,7 @@ class DestinationsIT {
         gate.meshd("join", desk.meshd("invite").orThrow().out().strip(), "--network", "office").orThrow();
         String atOffice = gate.json("status").get("networks").get(0).get("addresses").get(0).asText()
                 .replaceFirst("/.*", "");
-        assertThat(await(SOON, () -> gate.pings(desk.overlay(false)))).isTrue();
+        await(SOON, () -> assertSucceeds(gate.ping(desk.overlay(false))));
         gate.host().run("sh", "-ec", "sysctl -qw net.ipv4.ip_forward=1; nft add table ip out;"
                 + " nft add chain ip out post '{ type nat hook postrouting priority srcnat; }';"
                 + " nft add rule ip out post iifname mesh0 oifname != mesh0 masquerade").orThrow();
@@ -125,7 +127,10 @@ class DestinationsIT {
         gate.up();
         mallory.up("--seed", gate.seed());
         beta.up("--seed", gate.seed());
-        assertThat(await(SOON, () -> gate.pings(mallory.overlay(false)) && gate.pings(beta.overlay(false)))).isTrue();
+        await(SOON, () -> {
+            assertSucceeds(gate.ping(mallory.overlay(false)));
+            assertSucceeds(gate.ping(beta.overlay(false)));
+        });
 
         for (String about : List.of(beta.overlay(false), beta.host().address(), WEBSITE)) {
             for (String from : List.of(gate.overlay(false), gate.host().address())) {
@@ -133,7 +138,8 @@ class DestinationsIT {
             }
             assertThat(gate.host().run("ip", "route", "get", about).out()).as(about).doesNotContain("mtu");
         }
-        assertThat(await(SOON, () -> gate.json("counters").get("drops").get("unrelated_icmp").asLong() >= 6)).isTrue();
+        await(SOON, () -> assertThat(gate.json("counters").get("drops").get("unrelated_icmp").asLong())
+                .isGreaterThanOrEqualTo(6));
     }
 
     /** Says that a ping from one address to another was too large for the path. */

@@ -1,6 +1,8 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertEchoes;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -71,7 +73,7 @@ class DeviceIT {
     }
 
     static boolean pings(LabHost device, String address) {
-        return device.run("ping", "-n", "-c", "1", "-W", "1", address).status() == 0;
+        return device.ping(address).status() == 0;
     }
 
     @Test
@@ -81,10 +83,9 @@ class DeviceIT {
                 .orThrow();
         startWireGuard(phone, added.out());
 
-        assertThat(await(SOON, () -> pings(phone, "10.42.1.1"))).as("the node").isTrue();
+        await(SOON, "the node", () -> assertSucceeds(phone.ping("10.42.1.1")));
         assertThat(pings(phone, node.overlay(true))).as("the node by IPv6").isTrue();
-        assertThat(await(SOON, () -> pings(phone, member.overlay(false)))).as("a member, by the node's own prefix")
-                .isTrue();
+        await(SOON, "a member, by the node's own prefix", () -> assertSucceeds(phone.ping(member.overlay(false))));
         assertThat(member.pings("10.42.1.2")).as("the phone from there").isTrue();
         assertThat(node.json("peers").toString())
                 .contains("{\"name\":\"phone\",\"peer_id\":null,\"fingerprint\":null,\"prefixes\":[\"10.42.1.2/32\"");
@@ -93,7 +94,7 @@ class DeviceIT {
         assertThat(member.pings(v6)).as("its IPv6 address, which the member did not grant to the node").isFalse();
         member.meshd(line(added.err())).orThrow();
 
-        assertThat(await(SOON, () -> member.pings(v6))).as("its IPv6 address after the line that was printed").isTrue();
+        await(SOON, "its IPv6 address after the line that was printed", () -> assertSucceeds(member.ping(v6)));
         assertThat(pings(phone, member.overlay(true))).as("and back").isTrue();
     }
 
@@ -111,7 +112,7 @@ class DeviceIT {
         member.trust(home, "--prefix", "10.43.1.0/24", "--prefix", "10.43.9.9/32");
         home.up();
         other.up("--seed", home.seed());
-        assertThat(await(SOON, () -> home.echo(member) != null)).as("a member that met the home on its link").isTrue();
+        await(SOON, "a member that met the home on its link", () -> assertEchoes(home, member));
 
         Path key = router.home().resolve("key");
         String publicKey = router.run("sh", "-c", "umask 077; wg genkey | tee " + key + " | wg pubkey").orThrow().out()
@@ -125,9 +126,9 @@ class DeviceIT {
                 "10.43.2.1/32").orThrow().out();
         startWireGuard(router, atHome + atOther.substring(atOther.indexOf("[Peer]")));
 
-        assertThat(await(SOON, () -> pings(router, "10.43.1.1"))).as("its home").isTrue();
-        assertThat(await(SOON, () -> pings(router, "10.43.2.1"))).as("the other").isTrue();
-        assertThat(await(SOON, () -> pings(router, member.overlay(false)))).as("a member, through its home").isTrue();
+        await(SOON, "its home", () -> assertSucceeds(router.ping("10.43.1.1")));
+        await(SOON, "the other", () -> assertSucceeds(router.ping("10.43.2.1")));
+        await(SOON, "a member, through its home", () -> assertSucceeds(router.ping(member.overlay(false))));
         assertThat(member.pings("10.43.9.9")).as("from the member").isTrue();
 
         home.kill9();

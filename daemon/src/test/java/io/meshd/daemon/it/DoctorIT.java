@@ -1,6 +1,8 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertEchoes;
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -118,7 +120,7 @@ class DoctorIT {
                 nft 'add chain inet filter input { type filter hook input priority 0; policy accept; }'
                 nft add rule inet filter input udp dport 51821 drop
                 """.formatted(home));
-        assertThat(await(PATIENCE, () -> host.host().run("ss", "-uln").out().contains(":51821"))).isTrue();
+        await(PATIENCE, () -> assertThat(host.host().run("ss", "-uln").out()).contains(":51821"));
 
         List<Finding> sick = doctor(host);
 
@@ -182,8 +184,10 @@ class DoctorIT {
         shell(alpha, "ip link set mesh0 mtu 1300");
         gamma.trust(alpha, "--seed", alpha.seed());
         delta.trust(alpha, "--seed", alpha.seed());
-        assertThat(await(PATIENCE, () -> seen(alpha).seeds().stream().anyMatch(seed -> seed.lastError() != null)
-                && counted(beta).rejectedHandshakes() > 0)).isTrue();
+        await(PATIENCE, () -> {
+            assertThat(seen(alpha).seeds()).anyMatch(seed -> seed.lastError() != null, "has an error");
+            assertThat(counted(beta).rejectedHandshakes()).isPositive();
+        });
 
         List<Finding> sick = doctor(alpha);
 
@@ -199,13 +203,18 @@ class DoctorIT {
         alpha.trust(delta, "--prefix", "10.42.3.0/24");
         gamma.startUp();
         delta.startUp();
-        assertThat(await(PATIENCE, () -> alpha.echo(beta) != null && counted(alpha).rejectedClaims().wrongNetwork() > 0
-                && counted(alpha).rejectedClaims().wrongPrefix() > 0)).isTrue();
+        await(PATIENCE, () -> {
+            assertEchoes(alpha, beta);
+            assertThat(counted(alpha).rejectedClaims().wrongNetwork()).isPositive();
+            assertThat(counted(alpha).rejectedClaims().wrongPrefix()).isPositive();
+        });
         // A network behind a peer to which the local trust grants no such prefix.
         shell(delta, "ip addr add 192.168.77.1/32 dev lo");
         String overlay = alpha.overlay(false);
-        assertThat(await(PATIENCE, () -> delta.host().run("ping", "-c", "1", "-W", "1", "-I", "192.168.77.1", overlay)
-                .status() != 0 && counted(alpha).drops().unauthorizedSource() > 0)).isTrue();
+        await(PATIENCE, () -> {
+            assertFails(delta.host().run("ping", "-c", "1", "-W", "1", "-I", "192.168.77.1", overlay));
+            assertThat(counted(alpha).drops().unauthorizedSource()).isPositive();
+        });
 
         List<Finding> now = doctor(alpha);
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.lab.Walkthrough;
@@ -191,8 +192,7 @@ class DocumentsIT {
 
         String now = typed.type("beta", "meshd identity fingerprint").out().strip();
         assertThat(now).isNotEqualTo(before);
-        assertThat(LabHost.await(PATIENCE, () -> typed.type("alpha", "meshd trust list").out().contains(now)))
-                .isTrue();
+        await(PATIENCE, () -> assertThat(typed.type("alpha", "meshd trust list").out()).contains(now));
         assertThat(typed.type("alpha", "meshd trust list").out()).doesNotContain(before);
         typed.patiently(PATIENCE).type("alpha", "meshd ping -c 1 beta");
     }
@@ -225,8 +225,8 @@ class DocumentsIT {
         // The page ends with `meshd down --open`.
         assertThat(lab.host("alpha").run("ip", "route", "get", world.address()).out()).contains("eth0");
         typed.type("alpha", "meshd up --detach");
-        assertThat(LabHost.await(PATIENCE, () -> lab.host("alpha").run("ip", "route", "get", world.address()).out()
-                .contains("mesh0"))).isTrue();
+        await(PATIENCE,
+                () -> assertThat(lab.host("alpha").run("ip", "route", "get", world.address()).out()).contains("mesh0"));
         typed.patiently(PATIENCE).type("alpha", "ping -c 1 " + world.address());
     }
 

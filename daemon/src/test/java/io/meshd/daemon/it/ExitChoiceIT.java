@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -28,9 +29,9 @@ class ExitChoiceIT {
     private final MeshdHost gate = new MeshdHost(lab.host("gate"), "");
     private final LabHost world = lab.host("world");
 
-    private boolean isThroughGate() {
-        return a.pings(world.address())
-                && a.host().run("ip", "route", "get", world.address()).out().contains("mesh0");
+    private void assertThroughGate() {
+        assertSucceeds(a.ping(world.address()));
+        assertThat(a.host().run("ip", "route", "get", world.address()).out()).contains("mesh0");
     }
 
     private JsonNode exit() {
@@ -43,34 +44,37 @@ class ExitChoiceIT {
         a.trust(gate, "--seed", gate.seed());
         gate.up();
         a.up();
-        assertThat(await(SOON, () -> a.meshd("ping", "-c", "1", "gate").status() == 0)).isTrue();
+        await(SOON, () -> assertSucceeds(a.meshd("ping", "-c", "1", "gate")));
         assertThat(a.meshd("exit", "gate").status()).as("before gate offers the internet").isEqualTo(1);
 
         assertThat(gate.meshd("claim", "0.0.0.0/0").orThrow().err()).isEmpty();
-        assertThat(await(SOON, () -> a.json("exit").get("exits").size() == 1)).isTrue();
+        await(SOON, () -> assertThat(a.json("exit").get("exits")).hasSize(1));
         Path file = a.host().home().resolve("authorized_keys/gate.pub");
         String before = Files.readString(file);
         a.meshd("exit", "gate").orThrow();
 
-        assertThat(await(SOON, this::isThroughGate)).as(a.json("status").get("warnings").toString()).isTrue();
+        await(SOON, () -> a.json("status").get("warnings").toString(), () -> assertThroughGate());
         assertThat(exit().get("used").asBoolean() && exit().get("available").asBoolean()).isTrue();
         assertThat(exit().get("rtt_ms").isNumber()).isTrue();
         assertThat(Files.readString(file)).isEqualTo(before);
         assertThat(a.meshd("doctor").out()).containsPattern("PASS +routes");
 
         a.meshd("trust", gate.publicKeyLine(), "--name", "way", "--add").orThrow();
-        assertThat(await(SOON, () -> exit().get("name").asText().equals("way") && isThroughGate())).isTrue();
+        await(SOON, () -> {
+            assertThat(exit().get("name").asText()).isEqualTo("way");
+            assertThroughGate();
+        });
         a.meshd("down").orThrow();
         assertThat(a.pings(world.address())).as("nothing bypasses gate").isFalse();
         a.up();
-        assertThat(await(SOON, this::isThroughGate)).as("after a restart").isTrue();
+        await(SOON, "after a restart", () -> assertThroughGate());
         a.meshd("untrust", "way").orThrow();
-        assertThat(await(SOON, () -> a.json("status").get("warnings").toString().contains("meshd exit off"))).isTrue();
+        await(SOON, () -> assertThat(a.json("status").get("warnings").toString()).contains("meshd exit off"));
         assertThat(a.pings(world.address())).as("gate is no longer trusted").isFalse();
 
         a.meshd("exit", "off").orThrow();
 
-        assertThat(await(SOON, () -> a.pings(world.address()))).as("by its own connection").isTrue();
+        await(SOON, "by its own connection", () -> assertSucceeds(a.ping(world.address())));
         assertThat(a.host().run("ip", "route", "get", world.address()).out()).doesNotContain("mesh0");
     }
 }

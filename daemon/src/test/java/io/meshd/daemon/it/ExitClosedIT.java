@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -58,7 +59,10 @@ class ExitClosedIT {
         exit.up();
         a.trust(exit, "--prefix", "10.42.0.2/32", "--prefix", "0.0.0.0/0", "--prefix", "::/0", "--seed", exit.seed());
         a.up();
-        assertThat(await(SOON, () -> a.pings(world.address()) && a.pings(WORLD6))).as(warnings()).isTrue();
+        await(SOON, this::warnings, () -> {
+            assertSucceeds(a.ping(world.address()));
+            assertSucceeds(a.ping(WORLD6));
+        });
         assertThat(beside()).as("from the first start on").isZero();
     }
 
@@ -89,9 +93,8 @@ class ExitClosedIT {
     private void terminate() {
         String pid = a.json("status").get("pid").asText();
         a.host().run("kill", pid).orThrow();
-        assertThat(await(SOON, () -> !Files.exists(Path.of("/proc", pid)) || a.look("status", Object.class) == null))
-                .isTrue();
-        assertThat(await(SOON, () -> !Files.exists(a.host().home().resolve("run/meshd.pid")))).isTrue();
+        await(SOON, () -> assertThat(a.look("status", Object.class)).isNull());
+        await(SOON, () -> assertThat(a.host().home().resolve("run/meshd.pid")).doesNotExist());
     }
 
     @Test
@@ -115,7 +118,7 @@ class ExitClosedIT {
             exit.meshd("down").orThrow();
             a.meshd("down").orThrow();
             a.up();
-            assertThat(await(SOON, () -> warnings().contains("no connection to the internet"))).isTrue();
+            await(SOON, () -> assertThat(warnings()).contains("no connection to the internet"));
             assertThat(beside()).as("the exit node is away").isZero();
             exit.up();
 
@@ -130,8 +133,10 @@ class ExitClosedIT {
 
             a.kill9();
             a.up();
-            assertThat(await(SOON, () -> a.pings(world.address()) && a.pings(WORLD6))).as(warnings())
-                    .isTrue();
+            await(SOON, this::warnings, () -> {
+                assertSucceeds(a.ping(world.address()));
+                assertSucceeds(a.ping(WORLD6));
+            });
             assertThat(beside()).as("a crash").isZero();
         }
     }
@@ -142,7 +147,7 @@ class ExitClosedIT {
         assertThat(a.pings(world.address())).isFalse();
         assertThat(a.pings(WORLD6)).isFalse();
         String later = a.host().secondAddress();
-        assertThat(world.run("ping", "-n", "-c", "1", "-W", "1", later).status()).as("an answer").isZero();
+        assertThat(world.ping(later).status()).as("an answer").isZero();
         assertThat(a.meshd("status").err()).contains("down --open`");
 
         Files.writeString(a.host().home().resolve("meshd.toml"), "nonsense");
@@ -155,11 +160,14 @@ class ExitClosedIT {
 
         a.configure("");
         a.up();
-        assertThat(await(SOON, () -> a.pings(world.address()))).isTrue();
+        await(SOON, () -> assertSucceeds(a.ping(world.address())));
         a.meshd("down").orThrow();
         a.meshd("untrust", "exit").orThrow();
         a.up();
-        assertThat(await(SOON, () -> a.pings(world.address()) && a.pings(WORLD6))).as(warnings()).isTrue();
+        await(SOON, this::warnings, () -> {
+            assertSucceeds(a.ping(world.address()));
+            assertSucceeds(a.ping(WORLD6));
+        });
         assertThat(beside()).isPositive();
     }
 }

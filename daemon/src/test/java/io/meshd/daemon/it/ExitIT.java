@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -74,7 +75,7 @@ class ExitIT {
         assertThat(reaches(world.address())).as("before it has an exit node").isTrue();
         assertThat(reaches(world.address6())).as("before it has an exit node").isTrue();
         a.trust(exit, "--prefix", "10.42.0.2/32", "--prefix", way, "--seed", seed(exit, v6));
-        assertThat(await(SOON, () -> way(v6).contains("mesh0"))).as(way(v6)).isTrue();
+        await(SOON, () -> assertThat(way(v6)).contains("mesh0"));
     }
 
     private static void offer(MeshdHost host, String address, String way) {
@@ -106,7 +107,7 @@ class ExitIT {
     }
 
     private boolean isReached(String address) {
-        return world.run("ping", "-n", "-c", "1", "-W", "1", address).status() == 0;
+        return world.ping(address).status() == 0;
     }
 
     private void filter(int mode) {
@@ -121,19 +122,19 @@ class ExitIT {
         filter(reversePathFilter);
         start("0.0.0.0/0", false);
         String other = peer.overlay(false);
-        assertThat(await(SOON, () -> reaches(other))).as("with the exit node").isTrue();
-        assertThat(await(SOON, () -> reaches(world.address()))).as("through the exit node").isTrue();
+        await(SOON, "with the exit node", () -> assertSucceeds(a.ping(other)));
+        await(SOON, "through the exit node", () -> assertSucceeds(a.ping(world.address())));
 
         exit.meshd("down").orThrow();
 
-        assertThat(await(SOON, () -> warnings().contains("no connection to the internet"))).as(warnings()).isTrue();
+        await(SOON, () -> assertThat(warnings()).contains("no connection to the internet"));
         assertThat(reaches(other)).as("without it").isTrue();
         assertThat(reaches(world.address())).as("nothing leaves beside it").isFalse();
 
         exit.up();
 
-        assertThat(await(SOON, () -> reaches(world.address()))).as("when it is back").isTrue();
-        assertThat(await(SOON, () -> !warnings().contains("no connection to the internet"))).isTrue();
+        await(SOON, "when it is back", () -> assertSucceeds(a.ping(world.address())));
+        await(SOON, () -> assertThat(warnings()).doesNotContain("no connection to the internet"));
     }
 
     @Test
@@ -146,7 +147,10 @@ class ExitIT {
         start("0.0.0.0/0", false);
         a.trust(spare, "--prefix", "10.42.0.3/32", "--prefix", "0.0.0.0/0", "--metric", "10", "--seed",
                 seed(spare, false));
-        assertThat(await(SOON, () -> a.pings("10.42.0.3") && reaches(world.address()))).isTrue();
+        await(SOON, () -> {
+            assertSucceeds(a.ping("10.42.0.3"));
+            assertSucceeds(a.ping(world.address()));
+        });
         world.run("nft", "add table ip seen; add chain ip seen in { type filter hook input priority 0; };"
                 + " add rule ip seen in ip saddr " + exit.host().address() + " counter comment first;"
                 + " add rule ip seen in ip saddr " + a.host().address() + " counter comment beside").orThrow();
@@ -155,7 +159,7 @@ class ExitIT {
 
         exit.kill9();
 
-        assertThat(await(SOON, () -> reaches(world.address()))).as("through the next one").isTrue();
+        await(SOON, "through the next one", () -> assertSucceeds(a.ping(world.address())));
         assertThat(a.json("routes").toString()).contains("spare");
         assertThat(seen("beside")).isZero();
     }
@@ -178,8 +182,8 @@ class ExitIT {
                 + " add rule inet fw pre meta nfproto ipv6 fib saddr . mark . iif oif missing drop").orThrow();
         start("::/0", true);
 
-        assertThat(await(SOON, () -> reaches(peer.overlay(true)))).isTrue();
-        assertThat(await(SOON, () -> a.meshd("ping", "-c", "1", "exit").status() == 0)).isTrue();
+        await(SOON, () -> assertSucceeds(a.ping(peer.overlay(true))));
+        await(SOON, () -> assertSucceeds(a.meshd("ping", "-c", "1", "exit")));
         assertThat(reaches(world.address())).as("IPv4 is not meant").isTrue();
     }
 
@@ -191,9 +195,9 @@ class ExitIT {
         assertThat(isReached(a.host().address6())).as("IPv6").isTrue();
 
         String second = a.host().secondAddress();
-        assertThat(await(SOON, () -> isReached(second))).as("an address that came later").isTrue();
+        await(SOON, "an address that came later", () -> assertSucceeds(world.ping(second)));
         a.host().run("ip", "addr", "del", second + "/24", "dev", "eth0").orThrow();
-        assertThat(await(SOON, () -> !rules(a).contains(second))).as(rules(a)).isTrue();
+        await(SOON, () -> assertThat(rules(a)).doesNotContain(second));
 
         a.meshd("down", "--open").orThrow();
 
@@ -221,11 +225,10 @@ class ExitIT {
 
         start("0.0.0.0/0", false);
 
-        assertThat(await(SOON, () -> isReached(host.address()))).isTrue();
-        assertThat(await(SOON, () -> container.run("ping", "-n", "-c", "1", "-W", "1", world.address()).status() == 0))
-                .as("what it asks itself").isTrue();
+        await(SOON, () -> assertSucceeds(world.ping(host.address())));
+        await(SOON, "what it asks itself", () -> assertSucceeds(container.ping(world.address())));
         exit.meshd("down").orThrow();
-        assertThat(container.run("ping", "-n", "-c", "1", "-W", "1", world.address()).status())
+        assertThat(container.ping(world.address()).status())
                 .as("goes through the exit node only").isNotZero();
         assertThat(isReached(host.address())).isTrue();
         a.meshd("down").orThrow();
@@ -245,7 +248,7 @@ class ExitIT {
 
         assertThat(reaches(world.address6())).as("IPv6 beside the exit node").isFalse();
         assertThat(reaches(home.range6().replace("/64", "1"))).as("the local network").isTrue();
-        assertThat(await(SOON, () -> warnings().contains("IPv6 to the internet is blocked"))).as(warnings()).isTrue();
+        await(SOON, () -> assertThat(warnings()).contains("IPv6 to the internet is blocked"));
 
         a.kill9();
 
@@ -257,7 +260,7 @@ class ExitIT {
         a.up();
 
         assertThat(reaches(world.address6())).as("IPv6 after the next start").isFalse();
-        assertThat(await(SOON, () -> reaches(world.address()))).as("IPv4 after the next start").isTrue();
+        await(SOON, "IPv4 after the next start", () -> assertSucceeds(a.ping(world.address())));
 
         a.kill9();
         assertThat(a.meshd("doctor").out()).contains("packets to the internet are blocked", " down --open");

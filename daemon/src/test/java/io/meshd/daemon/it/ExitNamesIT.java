@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.Waits.assertStays;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -48,7 +49,7 @@ class ExitNamesIT {
         exit.trust(a);
         exit.up();
         a.up();
-        assertThat(await(SOON, () -> finds(BY_ROUTER))).as("before there is an exit node").isTrue();
+        await(SOON, "before there is an exit node", () -> assertThat(dig("bank.example")).isEqualTo(BY_ROUTER));
     }
 
     @AfterEach
@@ -80,8 +81,7 @@ class ExitNamesIT {
 
     private void useExit() {
         a.trust(exit, "--prefix", "10.42.0.2/32", "--prefix", "0.0.0.0/0", "--seed", exit.seed());
-        assertThat(await(SOON, () -> a.host().run("ip", "route", "get", world.address()).out().contains("mesh0")))
-                .isTrue();
+        await(SOON, () -> assertThat(a.host().run("ip", "route", "get", world.address()).out()).contains("mesh0"));
     }
 
     private String dig(String... question) {
@@ -103,7 +103,7 @@ class ExitNamesIT {
     @Test
     void queriesGoThroughTheExitNodeOnly() {
         useExit();
-        assertThat(await(SOON, () -> finds(BY_EXIT))).as(() -> warnings() + a.meshd("log").out()).isTrue();
+        await(SOON, () -> warnings() + a.meshd("log").out(), () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
         long before = askedRouter();
 
         assertThat(dig("+tcp", "bank.example")).isEqualTo(BY_EXIT);
@@ -115,7 +115,7 @@ class ExitNamesIT {
         assertThat(askedRouter()).isEqualTo(before);
 
         a.host().run("nft", "flush", "ruleset").orThrow();
-        assertThat(await(SOON, () -> finds(BY_EXIT))).as("after others have removed all rules").isTrue();
+        await(SOON, "after others have removed all rules", () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
         long beforeItIsAway = askedRouter();
         exit.kill9();
         assertThat(finds(BY_ROUTER)).as("beside an exit node that is away").isFalse();
@@ -123,7 +123,7 @@ class ExitNamesIT {
 
         a.trust(exit, "--prefix", "10.42.0.2/32", "--seed", exit.seed());
 
-        assertThat(await(SOON, () -> finds(BY_ROUTER))).as("after the end of the grant").isTrue();
+        await(SOON, "after the end of the grant", () -> assertThat(dig("bank.example")).isEqualTo(BY_ROUTER));
         assertThat(a.host().run("nft", "list", "tables").out()).doesNotContain("meshd");
     }
 
@@ -134,23 +134,26 @@ class ExitNamesIT {
         useExit();
 
         String beside = "DNS queries to " + router + " leave beside the exit node exit";
-        assertThat(await(SOON, () -> warnings().contains(beside))).as(this::warnings).isTrue();
+        await(SOON, () -> assertThat(warnings()).contains(beside));
         assertThat(finds(BY_ROUTER)).isTrue();
 
         ask(a, exit.host().address());
-        assertThat(await(SOON, () -> warnings().contains("names are not found"))).as(this::warnings).isTrue();
+        await(SOON, () -> assertThat(warnings()).contains("names are not found"));
 
         ask(a, router);
         Files.writeString(a.host().home().resolve("meshd.toml"), "[names]\nthrough_exit = false\n");
         a.meshd("reload").orThrow();
-        assertThat(await(SOON, () -> !warnings().contains("exit node exit"))).as(this::warnings).isTrue();
+        await(SOON, () -> assertThat(warnings()).doesNotContain("exit node exit"));
     }
 
     @Test
     void queriesStayAwayFromTheRouterFromTheBootOn() throws IOException {
         useExit();
         Path marker = a.host().home().resolve("state/exit_dns");
-        assertThat(await(SOON, () -> finds(BY_EXIT) && Files.exists(marker))).as(this::warnings).isTrue();
+        await(SOON, this::warnings, () -> {
+            assertThat(dig("bank.example")).isEqualTo(BY_EXIT);
+            assertThat(marker).exists();
+        });
         exit.meshd("down").orThrow();
         // As after a boot, there are no interfaces, rules and routes of meshd.
         a.meshd("down", "--open").orThrow();
@@ -160,15 +163,16 @@ class ExitNamesIT {
         closeAsAtBoot();
         assertThat(finds(BY_ROUTER)).as("before the daemon runs").isFalse();
         a.up();
-        assertThat(await(Duration.ofSeconds(3), () -> finds(BY_ROUTER))).as("while the exit node is away").isFalse();
+        assertStays(Duration.ofSeconds(3),
+                () -> assertThat(dig("bank.example")).as("while the exit node is away").isNotEqualTo(BY_ROUTER));
         exit.up();
-        assertThat(await(SOON, () -> finds(BY_EXIT))).as(this::warnings).isTrue();
+        await(SOON, this::warnings, () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
         a.meshd("down").orThrow();
         assertThat(finds(BY_ROUTER)).as("while the daemon is stopped").isFalse();
         a.up();
         Path trust = a.host().home().resolve("authorized_keys/exit.pub");
         Files.writeString(trust, "expires=\"2020-01-01\"," + Files.readString(trust));
-        assertThat(await(SOON, () -> warnings().contains("no longer trusted"))).as(this::warnings).isTrue();
+        await(SOON, () -> assertThat(warnings()).contains("no longer trusted"));
         assertThat(finds(BY_ROUTER)).as("after the grant has expired").isFalse();
         assertThat(askedRouter()).isEqualTo(before);
 
@@ -176,7 +180,7 @@ class ExitNamesIT {
         Files.writeString(a.host().home().resolve("meshd.toml"), "[names]\nthrough_exit = false\n");
         closeAsAtBoot();
         a.up();
-        assertThat(await(SOON, () -> finds(BY_ROUTER))).as("queries that shall not go through it").isTrue();
+        await(SOON, "queries that shall not go through it", () -> assertThat(dig("bank.example")).isEqualTo(BY_ROUTER));
         assertThat(marker).doesNotExist();
     }
 

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -46,7 +47,6 @@ class FiveHostsIT {
     @Order(1)
     void everyPairPingsBothFamiliesSoonAfterTheLastStart() {
         long started = System.nanoTime();
-        List<String> unanswered = new ArrayList<>();
         List<Pair> pairs = new ArrayList<>();
         for (MeshdHost to : hosts) {
             for (boolean v6 : new boolean[]{false, true}) {
@@ -56,13 +56,8 @@ class FiveHostsIT {
         }
         for (Pair pair : pairs) {
             Duration left = Duration.ofSeconds(5).minusNanos(System.nanoTime() - started);
-            boolean answered = await(left.isNegative() ? Duration.ZERO : left, () -> pair.from.pings(pair.address));
-            if (!answered) {
-                unanswered.add(pair.from.name() + " -> " + pair.address);
-            }
+            await(left.isNegative() ? Duration.ZERO : left, () -> assertSucceeds(pair.from.ping(pair.address)));
         }
-
-        assertThat(unanswered).isEmpty();
     }
 
     @Test
@@ -70,20 +65,18 @@ class FiveHostsIT {
     void killedHostIsGoneSoonAndBackAfterItsRestart() {
         MeshdHost victim = hosts.get(4);
         List<MeshdHost> others = hosts.subList(0, 4);
-        assertThat(
-                await(Duration.ofSeconds(10), () -> others.stream().allMatch(o -> o.stateOf(victim).equals("alive"))))
-                .isTrue();
+        await(Duration.ofSeconds(10),
+                () -> assertThat(others).map(other -> other.stateOf(victim)).containsOnly("alive"));
 
         victim.kill9();
 
-        assertThat(
-                await(Duration.ofSeconds(12), () -> others.stream().noneMatch(o -> o.stateOf(victim).equals("alive"))))
-                .as("gone from the others' alive peers").isTrue();
+        await(Duration.ofSeconds(12), "gone from the others' alive peers",
+                () -> assertThat(others).map(other -> other.stateOf(victim)).doesNotContain("alive"));
 
         victim.up("--seed", hosts.getFirst().seed());
 
-        assertThat(await(Duration.ofSeconds(3), () -> others.stream().allMatch(o -> o.stateOf(victim).equals("alive"))))
-                .as("back at the others").isTrue();
+        await(Duration.ofSeconds(3), "back at the others",
+                () -> assertThat(others).map(other -> other.stateOf(victim)).containsOnly("alive"));
     }
 
     @Test
@@ -95,8 +88,7 @@ class FiveHostsIT {
 
         leaver.meshd("down").orThrow();
 
-        assertThat(await(Duration.ofSeconds(2), () -> others.stream().allMatch(o -> o.stateOf(leaver).equals("left"))))
-                .isTrue();
+        await(Duration.ofSeconds(2), () -> assertThat(others).map(other -> other.stateOf(leaver)).containsOnly("left"));
         assertThat(machine.run("ip", "link", "show", "mesh0").status()).isNotZero();
         assertThat(machine.run("ip", "route").out()).doesNotContain("10.99.");
         assertThat(machine.home().resolve("run/meshd.sock")).doesNotExist();

@@ -1,6 +1,6 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -52,10 +52,10 @@ class FloodIT {
         beta.up("--seed", alpha.seed());
         String overlay = beta.overlay(false);
         beta.host().start("iperf3.log", "iperf3", "-s");
-        assertThat(await(PATIENCE, () -> megabits(alpha, overlay) > 0)).isTrue();
+        await(PATIENCE, () -> assertThat(megabits(alpha, overlay)).isPositive());
         Process flood = mallory.host().start(FLOOD_LOG,
                 MemberFlood.command(mallory, beta, DATAGRAMS_PER_SECOND, MemberFlood.REQUESTS_MAX));
-        assertThat(await(PATIENCE, () -> progress(mallory).answers() > 0)).isTrue();
+        await(PATIENCE, () -> assertThat(progress(mallory).answers()).isPositive());
 
         List<Double> calm = new ArrayList<>();
         List<Double> flooded = new ArrayList<>();
@@ -70,21 +70,21 @@ class FloodIT {
         assertThat(median(flooded)).isGreaterThan(0.8 * median(calm));
 
         beta.trust(carol);
-        assertThat(await(EFFECT, () -> knows(beta, carol))).as("carol is known").isTrue();
+        await(EFFECT, "carol is known", () -> assertThat(peers(beta)).contains(carol.name()));
         beta.meshd("untrust", mallory.name()).orThrow();
         long untrustedMillis = System.currentTimeMillis();
-        assertThat(await(EFFECT, () -> !knows(beta, mallory))).as("mallory is forgotten").isTrue();
+        await(EFFECT, "mallory is forgotten", () -> assertThat(peers(beta)).doesNotContain(mallory.name()));
 
         long sent = progress(mallory).sent();
-        assertThat(await(PATIENCE, () -> progress(mallory).sent() > sent + 2 * DATAGRAMS_PER_SECOND)).isTrue();
+        await(PATIENCE, () -> assertThat(progress(mallory).sent()).isGreaterThan(sent + 2 * DATAGRAMS_PER_SECOND));
         long answeredFor = progress(mallory).lastAnswerMillis() - untrustedMillis;
         LOG.log(System.Logger.Level.INFO, "the last answer came {0} ms after the end of trust", answeredFor);
         assertThat(answeredFor).isLessThan(EFFECT.toMillis());
     }
 
-    private static boolean knows(MeshdHost node, MeshdHost peer) {
+    private static List<String> peers(MeshdHost node) {
         PeersReport report = node.look("peers", PeersReport.class);
-        return report != null && report.peers().stream().anyMatch(entry -> entry.name().equals(peer.name()));
+        return report == null ? List.of() : report.peers().stream().map(PeersReport.Peer::name).toList();
     }
 
     private static void signal(Process process, String signal) {

@@ -1,7 +1,10 @@
 package io.meshd.daemon.it;
 
 import static io.meshd.daemon.it.DeviceIT.pings;
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertEchoes;
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -39,7 +42,10 @@ class ForwardedDeviceIT {
         alpha.up();
         beta = joined("beta");
         gamma = joined("gamma");
-        assertThat(await(SOON, () -> beta.echo(gamma) != null && gamma.echo(alpha) != null)).isTrue();
+        await(SOON, () -> {
+            assertEchoes(beta, gamma);
+            assertEchoes(gamma, alpha);
+        });
     }
 
     @AfterEach
@@ -57,14 +63,15 @@ class ForwardedDeviceIT {
     /** Adds the phone on this host, and returns its addresses. */
     private List<String> add(MeshdHost host, SystemCommands.Result added) throws IOException {
         DeviceIT.startWireGuard(phone, added.orThrow().out());
-        assertThat(await(LIMIT, () -> pings(phone, host.overlay(false)))).as("its own node").isTrue();
+        await(LIMIT, "its own node", () -> assertSucceeds(phone.ping(host.overlay(false))));
         String line = added.out().lines().filter(one -> one.startsWith("Address = ")).findFirst().orElseThrow();
         return List.of(line.substring("Address = ".length()).replaceAll("/\\d+", "").split(", ", -1));
     }
 
-    private boolean reach(MeshdHost host, List<String> addresses) {
-        return pings(phone, host.overlay(false)) && pings(phone, host.overlay(true))
-                && addresses.stream().allMatch(host::pings);
+    private void assertReach(MeshdHost host, List<String> addresses) {
+        assertSucceeds(phone.ping(host.overlay(false)));
+        assertSucceeds(phone.ping(host.overlay(true)));
+        addresses.forEach(address -> assertSucceeds(host.ping(address)));
     }
 
     private String why(MeshdHost host) {
@@ -81,9 +88,9 @@ class ForwardedDeviceIT {
         List<String> addresses = add(alpha, added);
 
         assertThat(added.err()).contains("all hosts that follow this administrator accept phone");
-        assertThat(await(LIMIT, () -> reach(beta, addresses))).as(() -> why(beta)).isTrue();
+        await(LIMIT, () -> why(beta), () -> assertReach(beta, addresses));
         gamma.up();
-        assertThat(await(LIMIT, () -> reach(gamma, addresses))).as(() -> why(gamma)).isTrue();
+        await(LIMIT, () -> why(gamma), () -> assertReach(gamma, addresses));
         assertThat(alpha.json("doctor").toString()).doesNotContain("reaches no other host");
 
         for (String other : List.of("tablet", "tv")) {
@@ -93,16 +100,18 @@ class ForwardedDeviceIT {
 
         alpha.kill9();
         alpha.up();
-        assertThat(await(SOON, () -> reach(beta, addresses) && reach(gamma, addresses))).as("after a crash").isTrue();
+        await(SOON, "after a crash", () -> {
+            assertReach(beta, addresses);
+            assertReach(gamma, addresses);
+        });
 
         for (String device : List.of("phone", "tablet", "tv")) {
             alpha.meshd("untrust", device).orThrow();
         }
-        assertThat(await(LIMIT, () -> alpha.host().run("sh", "-c", STATE).out().equals(before))).isTrue();
+        await(LIMIT, () -> assertThat(alpha.host().run("sh", "-c", STATE).out()).isEqualTo(before));
         assertThat(alpha.host().run("sh", "-c", STATE).out()).isEqualTo(before);
         assertThat(pings(phone, beta.overlay(false))).isFalse();
-        assertThat(await(LIMIT, () -> !beta.meshd("routes").out().contains("10.99.0."))).as("its addresses are free")
-                .isTrue();
+        await(LIMIT, "its addresses are free", () -> assertThat(beta.meshd("routes").out()).doesNotContain("10.99.0."));
     }
 
     @Test
@@ -113,16 +122,18 @@ class ForwardedDeviceIT {
 
         alpha.meshd("approve", "beta").orThrow();
 
-        assertThat(await(LIMIT, () -> reach(gamma, addresses) && reach(alpha, addresses))).as(() -> why(gamma))
-                .isTrue();
+        await(LIMIT, () -> why(gamma), () -> {
+            assertReach(gamma, addresses);
+            assertReach(alpha, addresses);
+        });
 
         MeshdHost delta = new MeshdHost(lab.host("delta"), "");
         delta.trust(beta);
         beta.trust(delta);
         delta.up("--seed", beta.seed());
-        assertThat(await(SOON, () -> delta.echo(beta) != null)).isTrue();
+        await(SOON, () -> assertEchoes(delta, beta));
         delta.meshd("approve", "beta").orThrow();
-        assertThat(await(LIMIT, () -> reach(delta, addresses))).as("a host that follows nobody").isTrue();
+        await(LIMIT, "a host that follows nobody", () -> assertReach(delta, addresses));
     }
 
     @Test
@@ -133,9 +144,9 @@ class ForwardedDeviceIT {
 
         alpha.meshd("peer", "add", "phone", "--forward").orThrow();
 
-        assertThat(await(LIMIT, () -> reach(beta, addresses))).as(() -> why(beta)).isTrue();
+        await(LIMIT, () -> why(beta), () -> assertReach(beta, addresses));
         alpha.meshd("service", "deny", "--peer", "phone", "all").orThrow();
-        assertThat(await(LIMIT, () -> !pings(phone, beta.overlay(false)))).as("port rules").isTrue();
+        await(LIMIT, "port rules", () -> assertFails(phone.ping(beta.overlay(false))));
         assertThat(beta.pings(addresses.getFirst())).as("replies pass them").isTrue();
     }
 }

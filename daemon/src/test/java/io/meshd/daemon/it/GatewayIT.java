@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -91,7 +92,7 @@ class GatewayIT {
         alpha.trust(office);
         alpha.up();
         office.up();
-        assertThat(await(SOON, () -> office.pings(alpha.overlay(false)))).isTrue();
+        await(SOON, () -> assertSucceeds(office.ping(alpha.overlay(false))));
     }
 
     private void claim(String... networks) {
@@ -115,13 +116,13 @@ class GatewayIT {
 
         claim(LAN, LAN6);
 
-        assertThat(await(SOON, () -> alpha.pings(PRINTER))).as("IPv4\n" + state()).isTrue();
-        assertThat(await(SOON, () -> alpha.pings(PRINTER6))).as("IPv6\n" + state()).isTrue();
+        await(SOON, () -> "IPv4\n" + state(), () -> assertSucceeds(alpha.ping(PRINTER)));
+        await(SOON, () -> "IPv6\n" + state(), () -> assertSucceeds(alpha.ping(PRINTER6)));
         String during = state();
         assertThat(during).isNotEqualTo(before);
         if (!name.equals("none")) {
             shell(reload).orThrow();
-            assertThat(await(SOON, () -> state().equals(during))).as("after " + reload).isTrue();
+            await(SOON, "after " + reload, () -> assertThat(state()).isEqualTo(during));
             assertThat(alpha.pings(PRINTER)).isTrue();
         }
 
@@ -146,13 +147,13 @@ class GatewayIT {
         alpha.meshd("approve", "office").orThrow();
         String phone = added.out().replaceAll("(?s).*\nAddress = ([0-9.]+)/.*", "$1");
 
-        assertThat(await(SOON, () -> alpha.pings(phone))).as(added.err() + state()).isTrue();
+        await(SOON, () -> added.err() + state(), () -> assertSucceeds(alpha.ping(phone)));
         assertThat(DeviceIT.pings(stranger, alpha.overlay(false))).as("from the phone\n" + state()).isTrue();
         String during = state();
         shell(reload).orThrow();
-        assertThat(await(SOON, () -> state().equals(during))).as("after " + reload).isTrue();
+        await(SOON, "after " + reload, () -> assertThat(state()).isEqualTo(during));
         office.meshd("untrust", "phone").orThrow();
-        assertThat(await(SOON, () -> state().equals(before))).isTrue();
+        await(SOON, () -> assertThat(state()).isEqualTo(before));
         stranger.run("wg-quick", "down", DeviceIT.file(stranger).toString());
     }
 
@@ -170,16 +171,19 @@ class GatewayIT {
 
         claim(LAN, LAN6);
 
-        assertThat(await(SOON, () -> alpha.pings(PRINTER) && alpha.pings(PRINTER6))).isTrue();
+        await(SOON, () -> {
+            assertSucceeds(alpha.ping(PRINTER));
+            assertSucceeds(alpha.ping(PRINTER6));
+        });
         for (String address : List.of(PRINTER, PRINTER6)) {
-            assertThat(stranger.run("ping", "-n", "-c", "1", "-W", "1", address).status()).as(address).isNotZero();
+            assertThat(stranger.ping(address).status()).as(address).isNotZero();
         }
-        assertThat(printer.run("ping", "-n", "-c", "1", "-W", "1", stranger.address()).status()).isNotZero();
+        assertThat(printer.ping(stranger.address()).status()).isNotZero();
         assertThat(shell("ip -6 route show default").out()).contains("fe80::1");
 
         // Docker starts.
         shell("sysctl -qw net.ipv4.ip_forward=1").orThrow();
-        assertThat(await(SOON, () -> stranger.run("ping", "-n", "-c", "1", "-W", "1", PRINTER).status() == 0)).isTrue();
+        await(SOON, () -> assertSucceeds(stranger.ping(PRINTER)));
         assertThat(alpha.pings(PRINTER)).isTrue();
         office.meshd("claim", "--remove", LAN, LAN6).orThrow();
         assertThat(shell("sysctl -n net.ipv4.conf.lan0.forwarding").out()).as("Docker's").startsWith("1");
@@ -196,15 +200,15 @@ class GatewayIT {
         String stopped = state();
         office.up();
         claim(LAN);
-        assertThat(await(SOON, () -> alpha.pings(PRINTER))).isTrue();
+        await(SOON, () -> assertSucceeds(alpha.ping(PRINTER)));
 
         office.kill9();
         office.up();
-        assertThat(await(SOON, () -> alpha.pings(PRINTER))).isTrue();
+        await(SOON, () -> assertSucceeds(alpha.ping(PRINTER)));
         office.meshd("down").orThrow();
 
         assertThat(state()).isEqualTo(stopped);
         office.up();
-        assertThat(await(SOON, () -> alpha.pings(PRINTER))).as("after the next start").isTrue();
+        await(SOON, "after the next start", () -> assertSucceeds(alpha.ping(PRINTER)));
     }
 }

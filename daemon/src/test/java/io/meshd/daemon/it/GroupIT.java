@@ -1,9 +1,9 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
 import io.meshd.operator.lab.MeshdHost;
 import io.meshd.operator.lab.SystemCommands;
 import java.io.IOException;
@@ -139,8 +139,7 @@ class GroupIT {
 
         Process web = node.host().start("../web.log", command.toArray(String[]::new));
 
-        assertThat(LabHost.await(Duration.ofSeconds(20), () -> node.host().log("../web.log").contains("only to look")))
-                .isTrue();
+        await(Duration.ofSeconds(20), () -> assertThat(node.host().log("../web.log")).contains("only to look"));
         web.destroy();
     }
 

@@ -1,6 +1,8 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertPath;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -45,18 +47,20 @@ class HardNatIT {
         relays.getLast().up("--seed", relays.getFirst().seed());
         hard.up("--seed", relays.getFirst().seed());
         easy.up("--seed", relays.getLast().seed());
-        assertThat(await(FORMATION, () -> hard.pings(easy.overlay(false)))).as("through a relay").isTrue();
+        await(FORMATION, "through a relay", () -> assertSucceeds(hard.ping(easy.overlay(false))));
         int before = sockets(hard);
 
         hard.host().start("ping.log", "ping", "-n", "-i", "0.5", easy.overlay(false));
         easy.host().start("ping.log", "ping", "-n", "-i", "0.5", hard.overlay(false));
-        assertThat(await(SEARCH, () -> isPunched(hard, easy) && isPunched(easy, hard)))
-                .as(() -> hard.meshd("why", easy.name()).out() + easy.meshd("why", hard.name()).out()).isTrue();
+        await(SEARCH, () -> hard.meshd("why", easy.name()).out() + easy.meshd("why", hard.name()).out(), () -> {
+            assertPath(hard, easy, PathClass.SIGNALING_THEN_DIRECT);
+            assertPath(easy, hard, PathClass.SIGNALING_THEN_DIRECT);
+        });
 
         assertThat(hard.pings(easy.overlay(false))).as("there").isTrue();
         assertThat(easy.pings(hard.overlay(false))).as("and back").isTrue();
-        assertThat(await(SETTLING, () -> sockets(hard) <= before + SOCKETS_KEPT_MAX))
-                .as("%d sockets, %d before", sockets(hard), before).isTrue();
+        await(SETTLING, () -> "%d sockets, %d before".formatted(sockets(hard), before),
+                () -> assertThat(sockets(hard)).isLessThanOrEqualTo(before + SOCKETS_KEPT_MAX));
         assertThat(isPunched(hard, easy)).as("and it stays").isTrue();
     }
 

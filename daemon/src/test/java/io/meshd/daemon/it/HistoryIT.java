@@ -1,5 +1,10 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.LabAssertions.assertRunning;
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatObject;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.Home;
 import io.meshd.operator.Schemas;
@@ -26,9 +31,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-import static io.meshd.operator.lab.LabHost.await;
-import static org.assertj.core.api.Assertions.assertThat;
-
 /** The history of real daemons stays readable, and names what happened to them. HistoryTest has the longer times. */
 @NeedsLab
 class HistoryIT {
@@ -48,14 +50,14 @@ class HistoryIT {
     /** Asks without starting the program, and not more often than there is news. */
     private static void awaitHistory(MeshdHost host, String peer, Predicate<JsonNode> condition) {
         ControlClient client = new ControlClient(Home.at(host.host().home()).socket());
-        assertThat(await(SOON, () -> {
+        await(SOON, () -> host.meshd("history", peer, "--since", "10m").toString(), () -> {
             LabHost.pause(Duration.ofSeconds(1));
             try {
-                return condition.test(client.report(new HistoryRequest(peer, 600, 0, 10)));
-            } catch (IOException | ControlException _) {
-                return false;
+                assertThatObject(client.report(new HistoryRequest(peer, 600, 0, 10))).matches(condition);
+            } catch (IOException | ControlException e) {
+                throw new AssertionError("no history: " + e, e);
             }
-        })).as(() -> host.meshd("history", peer, "--since", "10m").toString()).isTrue();
+        });
     }
 
     private static boolean has(JsonNode report, String field) {
@@ -105,9 +107,8 @@ class HistoryIT {
         try {
             Path filler = Files.write(state.resolve("filler"), new byte[19 << 20]);
             start(alpha, clock);
-            assertThat(await(SOON,
-                    () -> alpha.json("status").get("warnings").toString().contains("cannot save the history")))
-                    .isTrue();
+            await(SOON, () -> assertThat(alpha.json("status").get("warnings").toString())
+                    .contains("cannot save the history"));
             awaitHistory(alpha, "beta", report -> has(report, "idle_seconds"));
 
             Files.writeString(clock, ahead - 7_200 + "\n");
@@ -121,7 +122,8 @@ class HistoryIT {
             FileTime saved = Files.getLastModifiedTime(state.resolve("history"));
             LabHost.pause(Duration.ofSeconds(3));
             start(alpha, clock);
-            assertThat(await(SOON, () -> state.resolve("history").toFile().lastModified() > saved.toMillis())).isTrue();
+            await(SOON,
+                    () -> assertThat(state.resolve("history").toFile().lastModified()).isGreaterThan(saved.toMillis()));
             alpha.kill9();
             LabHost.pause(Duration.ofSeconds(3));
             start(alpha, clock);
@@ -142,6 +144,6 @@ class HistoryIT {
                 "FAKETIME_FORCE_MONOTONIC_FIX=0"));
         command.addAll(host.command("up"));
         host.host().start("daemon.log", command.toArray(String[]::new));
-        assertThat(await(SOON, host::isRunning)).as(host.host().log("daemon.log")).isTrue();
+        await(SOON, () -> host.host().log("daemon.log"), () -> assertRunning(host));
     }
 }

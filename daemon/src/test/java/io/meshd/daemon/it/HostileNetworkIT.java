@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -76,7 +77,7 @@ class HostileNetworkIT {
     void floodsOfEveryKindStopNoTrafficAndLeaveNoException() throws IOException {
         MeshdHost friend = peer("friend", "");
         String overlay = target.overlay(false);
-        assertThat(await(Duration.ofSeconds(5), () -> friend.pings(overlay))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(friend.ping(overlay)));
         LabHost stranger = lab.host("attacker");
         long malformed = count("drops", "malformed");
         attack(stranger, target, "garbage", 100_000);
@@ -108,8 +109,8 @@ class HostileNetworkIT {
 
         stranger.peer(key, "10.99.0.0/16", "endpoint", target.seed(), "persistent-keepalive", "1");
 
-        assertThat(await(Duration.ofSeconds(5),
-                () -> target.json("counters").get("rejected_handshakes").asLong() > before)).isTrue();
+        await(Duration.ofSeconds(5),
+                () -> assertThat(target.json("counters").get("rejected_handshakes").asLong()).isGreaterThan(before));
         assertThat(stranger.show("latest-handshakes")).isEqualTo("0");
         assertThat(stranger.show("transfer")).startsWith("0\t");
     }
@@ -118,7 +119,7 @@ class HostileNetworkIT {
     void addressThatThePeerDoesNotOwnIsDroppedAndCounted() {
         MeshdHost liar = peer("liar", "");
         String overlay = target.overlay(false);
-        assertThat(await(Duration.ofSeconds(5), () -> liar.pings(overlay))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(liar.ping(overlay)));
         long before = count("drops", "unauthorized_source");
         liar.host().run("ip", "addr", "add", "10.99.250.250/32", "dev", "mesh0").orThrow();
 
@@ -134,7 +135,7 @@ class HostileNetworkIT {
         long before = count("rejected_claims", "wrong_prefix");
         peer("claimant", "prefixes = [\"10.42.9.0/24\"]\n");
 
-        assertThat(await(Duration.ofSeconds(5), () -> count("rejected_claims", "wrong_prefix") > before)).isTrue();
+        await(Duration.ofSeconds(5), () -> assertThat(count("rejected_claims", "wrong_prefix")).isGreaterThan(before));
         for (JsonNode route : target.json("routes").get("routes")) {
             assertThat(route.get("prefix").asText()).isNotEqualTo("10.42.9.0/24");
         }
@@ -146,7 +147,7 @@ class HostileNetworkIT {
         long before = count("rejected_claims", "wrong_network");
         MeshdHost foreigner = peer("foreigner", "network_id = \"elsewhere\"\n");
 
-        assertThat(await(Duration.ofSeconds(5), () -> count("rejected_claims", "wrong_network") > before)).isTrue();
+        await(Duration.ofSeconds(5), () -> assertThat(count("rejected_claims", "wrong_network")).isGreaterThan(before));
         JsonNode identity = foreigner.json("identity", "show");
         assertThat(target.pings(identity.get("addresses").get(0).asText())).isFalse();
     }

@@ -1,6 +1,8 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -56,11 +58,10 @@ class JoinIT {
         String overlay = inviter.overlay(false);
         long begun = System.nanoTime();
         String joined = newcomer.meshd("join", token, "--json").orThrow().out();
-        boolean answered = await(LIMIT, () -> newcomer.pings(overlay));
+        await(LIMIT, () -> log(newcomer), () -> assertSucceeds(newcomer.ping(overlay)));
         long tookMillis = Duration.ofNanos(System.nanoTime() - begun).toMillis();
 
         Schemas.requireValid("join", joined);
-        assertThat(answered).as(log(newcomer)).isTrue();
         LOG.log(System.Logger.Level.INFO, "from `join` to the first pong: {0} ms", tookMillis);
     }
 
@@ -99,7 +100,7 @@ class JoinIT {
         assertThat(refused(gamma, cancelled)).contains("cancelled");
         assertThat(refused(alpha, invite(alpha))).contains("this host created the invitation itself");
         // An expired invitation: the inviter's list shows it, and the newcomer refuses it before it contacts anybody.
-        assertThat(await(Duration.ofSeconds(15), () -> states(alpha).contains("expired"))).isTrue();
+        await(Duration.ofSeconds(15), () -> assertThat(states(alpha)).contains("expired"));
         assertThat(refused(gamma, brief)).contains("this invitation expired at");
     }
 
@@ -167,9 +168,8 @@ class JoinIT {
         assertThat(joined.out()).contains("joined default as alpha-2");
         assertThat(joined.err()).contains(", not alpha, so that is its name in the mesh");
         assertThat(clone.json("status").get("name").asText()).isEqualTo("alpha-2");
-        assertThat(await(LIMIT, () -> List.of(names(beta), names(guest)).equals(
-                List.of(List.of("alpha", "alpha-2", "wiki"), List.of("alpha", "alpha-2", "beta")))))
-                .as(names(beta) + " " + names(guest)).isTrue();
+        await(LIMIT, () -> names(beta) + " " + names(guest), () -> assertThat(List.of(names(beta), names(guest)))
+                .isEqualTo(List.of(List.of("alpha", "alpha-2", "wiki"), List.of("alpha", "alpha-2", "beta"))));
         assertThat(names(clone)).containsExactly("alpha", "beta", "wiki");
     }
 
@@ -206,7 +206,7 @@ class JoinIT {
         String token = invite(laptop);
         joinAndPing(beta, laptop, token);
 
-        assertThat(await(LIMIT, () -> beta.pings(relay.overlay(false)))).as(log(beta)).isTrue();
+        await(LIMIT, () -> log(beta), () -> assertSucceeds(beta.ping(relay.overlay(false))));
         assertThat(text(beta.host().home().resolve("authorized_keys/laptop.pub"))).doesNotContain("seed");
         assertThat(text(beta.host().home().resolve("authorized_keys/relay.pub"))).contains(relay.seed());
         MeshdHost gamma = new MeshdHost(lab.host("gamma"), "");
@@ -263,13 +263,13 @@ class JoinIT {
         joinAndPing(beta, alpha, invite(alpha, "--name", "beta"));
 
         String overlay = beta.overlay(false);
-        assertThat(await(Duration.ofSeconds(10), () -> gamma.pings(overlay))).as(log(gamma) + log(beta)).isTrue();
+        await(Duration.ofSeconds(10), () -> log(gamma) + log(beta), () -> assertSucceeds(gamma.ping(overlay)));
         assertThat(text(gamma.host().home().resolve("authorized_keys/beta.pub"))).contains("# introduced by alpha, ");
         assertThat(beta.pings(gamma.overlay(false))).isTrue();
 
         alpha.meshd("untrust", "beta").orThrow();
 
-        assertThat(await(Duration.ofSeconds(5), () -> !gamma.pings(overlay))).as(log(gamma)).isTrue();
+        await(Duration.ofSeconds(5), () -> log(gamma), () -> assertFails(gamma.ping(overlay)));
         assertThat(gamma.json("trust", "list").get("trust")).hasSize(1);
         assertThat(List.of(alpha.stateOf(gamma), gamma.stateOf(alpha))).containsOnly("alive");
     }

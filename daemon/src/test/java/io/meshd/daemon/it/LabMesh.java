@@ -3,8 +3,8 @@ package io.meshd.daemon.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.lab.Waits;
 import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
 import io.meshd.operator.lab.MeshdHost;
 import io.meshd.operator.lab.SystemCommands;
 import java.io.IOException;
@@ -24,7 +24,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -252,15 +251,7 @@ final class LabMesh implements AutoCloseable {
 
     /** Waits until what {@code look} sees is right. */
     <T> void await(String goal, Duration limit, Supplier<T> look, Predicate<T> isRight) {
-        AtomicReference<T> seen = new AtomicReference<>();
-        boolean isReached = LabHost.await(limit, () -> {
-            T now = look.get();
-            seen.set(now);
-            return isRight.test(now);
-        });
-        if (!isReached) {
-            throw new AssertionError("Waited in vain until: " + goal + "\nSaw: " + seen.get() + describe());
-        }
+        Waits.await(limit, this::describe, () -> assertThat(look.get()).matches(isRight, goal));
     }
 
     private String describe() {

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -45,7 +46,7 @@ class LanIT {
 
     /** Fails unless a ping is answered within the time limit. */
     private static void assertMeets(MeshdHost from, String overlay) {
-        assertThat(await(GOAL, () -> from.pings(overlay))).as("%s pings %s", from.name(), overlay).isTrue();
+        await(GOAL, () -> "%s pings %s".formatted(from.name(), overlay), () -> assertSucceeds(from.ping(overlay)));
     }
 
     private static JsonNode lan(MeshdHost host) {

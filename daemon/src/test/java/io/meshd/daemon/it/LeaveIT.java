@@ -1,6 +1,6 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -35,8 +35,8 @@ class LeaveIT {
         newcomer.meshd(words).orThrow();
     }
 
-    private static boolean knows(MeshdHost host, MeshdHost peer) {
-        return await(LIMIT, () -> host.stateOf(peer).equals("alive"));
+    private static void awaitAlive(MeshdHost host, MeshdHost peer) {
+        await(LIMIT, () -> assertThat(host.stateOf(peer)).as("%s on %s", peer.name(), host.name()).isEqualTo("alive"));
     }
 
     @Test
@@ -49,7 +49,7 @@ class LeaveIT {
         delta.up();
         join(beta, alpha);
         join(gamma, alpha);
-        assertThat(knows(beta, gamma)).isTrue();
+        awaitAlive(beta, gamma);
         String key = beta.publicKeyLine();
 
         String left = beta.meshd("leave", "--yes", "--json").orThrow().out();
@@ -57,19 +57,19 @@ class LeaveIT {
         Schemas.requireValid("leave", left);
         assertThat(left).contains("alpha", "gamma");
         assertThat(beta.meshd("daemon", "status").status()).isEqualTo(1);
-        assertThat(await(LIMIT, () -> alpha.json("status").get("warnings").toString()
-                .contains("beta does not trust this host any more"))).isTrue();
+        await(LIMIT, () -> assertThat(alpha.json("status").get("warnings").toString())
+                .contains("beta does not trust this host any more"));
         assertThat(beta.meshd("leave").orThrow().out()).isEqualTo("this host is in no mesh\n");
 
         join(beta, delta);
-        assertThat(knows(beta, delta)).isTrue();
+        awaitAlive(beta, delta);
         assertThat(beta.json("peers").get("peers")).hasSize(1);
         assertThat(beta.publicKeyLine()).isEqualTo(key);
 
         // The introduced gamma is not revoked by the end of trust.
         beta.meshd("leave", "--yes").orThrow();
         join(beta, alpha);
-        assertThat(knows(beta, gamma)).isTrue();
+        awaitAlive(beta, gamma);
         assertThat(beta.stateOf(delta)).isEqualTo("absent");
     }
 
@@ -91,7 +91,7 @@ class LeaveIT {
         assertThat(office.resolve("meshd.toml")).doesNotExist();
         assertThat(Files.exists(office.resolve("identity"))).isTrue();
         assertThat(beta.json("status").get("networks")).isEmpty();
-        assertThat(knows(beta, alpha)).isTrue();
+        awaitAlive(beta, alpha);
 
         join(beta, delta, "--network", "office");
         JsonNode networks = beta.json("status").get("networks");

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.lab.Coturn;
@@ -47,13 +48,9 @@ class MeetIT {
 
     /** Waits until a program has printed such a line to a file of its host. */
     private static String line(MeshdHost host, String file, String beginning) {
-        List<String> found = new ArrayList<>();
-        assertThat(await(PATIENCE, () -> {
-            found.clear();
-            host.host().log(file).lines().filter(line -> line.startsWith(beginning)).forEach(found::add);
-            return !found.isEmpty();
-        })).as(host.host().log(file)).isTrue();
-        return found.getFirst();
+        await(PATIENCE, () -> assertThat(host.host().log(file).lines()).anyMatch(line -> line.startsWith(beginning),
+                "begins with " + beginning));
+        return host.host().log(file).lines().filter(line -> line.startsWith(beginning)).findFirst().orElseThrow();
     }
 
     private static void start(MeshdHost host, String log, String... arguments) {
@@ -87,8 +84,8 @@ class MeetIT {
             String answer = line(beta, "join.log", MeetingAnswer.SCHEME);
             keyboard.write(withOtherAddress(answer) + "\n" + answer + "\n");
             keyboard.flush();
-            assertThat(await(PATIENCE, () -> alpha.pings(beta.overlay(false)))).as(alpha.host().log("invite.log")
-                    + beta.host().log("join.log")).isTrue();
+            await(PATIENCE, () -> alpha.host().log("invite.log")
+                    + beta.host().log("join.log"), () -> assertSucceeds(alpha.ping(beta.overlay(false))));
             LOG.log(System.Logger.Level.INFO, "from `join` to the first pong: {0} ms",
                     Duration.ofNanos(System.nanoTime() - begun).toMillis());
         } catch (IOException e) {

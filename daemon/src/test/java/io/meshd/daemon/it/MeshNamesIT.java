@@ -1,7 +1,10 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.netio.dns.DnsServer;
@@ -73,9 +76,11 @@ class MeshNamesIT {
                 "mount -t tmpfs tmpfs /run; mount --bind " + resolvConf + " /etc/resolv.conf\n"
                         + "echo 127.0.0.1 localhost >/run/hosts; mount --bind /run/hosts /etc/hosts\n" + prepare
                         + "\ntouch /run/ready; while :; do sleep 1000 & wait; done");
-        assertThat(await(EFFECT, () -> process.toHandle().children().findFirst()
-                .filter(child -> Files.exists(Path.of("/proc", Long.toString(child.pid()), "root/run/ready")))
-                .map(child -> holder = child.pid()).isPresent())).as(alpha.host().log("holder.log")).isTrue();
+        await(EFFECT, () -> alpha.host().log("holder.log"), () -> {
+            holder = process.toHandle().children().findFirst().orElseThrow(() -> new AssertionError("no child process"))
+                    .pid();
+            assertThat(Path.of("/proc", Long.toString(holder), "root/run/ready")).exists();
+        });
     }
 
     private SystemCommands.Result run(String... command) {
@@ -106,7 +111,7 @@ class MeshNamesIT {
 
     private void kill9() {
         run("kill", "-9", alpha.json("status").get("pid").asText()).orThrow();
-        assertThat(await(EFFECT, () -> run("ip", "link", "show", "mesh0").status() != 0)).isTrue();
+        await(EFFECT, () -> assertFails(run("ip", "link", "show", "mesh0")));
     }
 
     /** The first address that programs get for a name. */
@@ -114,8 +119,8 @@ class MeshNamesIT {
         return run("getent", "ahostsv4", name).out().lines().findFirst().orElse("").replaceFirst(" .*", "");
     }
 
-    private boolean finds(String name, String address) {
-        return await(EFFECT, () -> getent(name).equals(address));
+    private void awaitFound(String name, String address) {
+        await(EFFECT, () -> assertThat(getent(name)).as(name).isEqualTo(address));
     }
 
     private String betaAddress() {
@@ -133,7 +138,7 @@ class MeshNamesIT {
         separate(world.address(), "true");
         up();
         String address = betaAddress();
-        assertThat(await(EFFECT, () -> dig("+short", "beta.mesh").strip().equals(address))).isTrue();
+        await(EFFECT, () -> assertThat(dig("+short", "beta.mesh").strip()).isEqualTo(address));
 
         assertThat(dig("+short", "+tcp", "www.beta.mesh")).isEqualToIgnoringNewLines(address);
         assertThat(dig("+short", "beta.mesh", "AAAA")).contains("fd99:6d67:");
@@ -143,7 +148,7 @@ class MeshNamesIT {
         assertThat(dig(OTHER)).contains("status: REFUSED");
 
         alpha.meshd("untrust", "beta").orThrow();
-        assertThat(await(Duration.ofSeconds(2), () -> dig("beta.mesh").contains("status: NXDOMAIN"))).isTrue();
+        await(Duration.ofSeconds(2), () -> assertThat(dig("beta.mesh")).contains("status: NXDOMAIN"));
     }
 
     @Test
@@ -152,7 +157,7 @@ class MeshNamesIT {
         beta.trust(alpha, "--seed", alpha.seed());
         up();
         beta.up();
-        assertThat(await(Duration.ofSeconds(20), () -> beta.pings(alpha.overlay(false)))).isTrue();
+        await(Duration.ofSeconds(20), () -> assertSucceeds(beta.ping(alpha.overlay(false))));
 
         assertThat(beta.host().run("dig", "+time=1", "+tries=1", "@" + alpha.overlay(false), "beta.mesh").out())
                 .contains("no servers could be reached");
@@ -164,35 +169,35 @@ class MeshNamesIT {
     void systemdResolvedAsksForNamesOfTheMeshOnly() throws Exception {
         separate("127.0.0.53", "true");
         startResolved();
-        assertThat(finds(OTHER, OTHER_ADDRESS)).isTrue();
+        awaitFound(OTHER, OTHER_ADDRESS);
         String before = run("resolvectl", "status").orThrow().out();
 
         up();
         String address = betaAddress();
         // Before the daemon has registered, lookups go to the server for all other names.
-        assertThat(await(EFFECT, () -> run("resolvectl", "dns").out().contains("mesh0): 1"))).isTrue();
-        assertThat(finds("beta.mesh", address)).as(() -> alpha.meshd("log").out()).isTrue();
+        await(EFFECT, () -> assertThat(run("resolvectl", "dns").out()).contains("mesh0): 1"));
+        awaitFound("beta.mesh", address);
         assertThat(run("resolvectl", "query", "beta.mesh").orThrow().out()).contains(address, "mesh0");
         assertThat(run("getent", "hosts", address).out()).contains("beta.mesh");
         assertThat(getent("gamma.mesh")).isEmpty();
-        assertThat(finds(OTHER, OTHER_ADDRESS)).isTrue();
+        awaitFound(OTHER, OTHER_ADDRESS);
         assertThat(run(alpha.command("doctor").toArray(String[]::new)).out())
                 .containsPattern("PASS +mesh-names +this host finds names such as alpha.mesh");
         assertThat(server.questions).noneMatch(question -> question.endsWith("mesh"));
 
         kill9();
-        assertThat(await(EFFECT, () -> run("resolvectl", "status").out().equals(before))).isTrue();
+        await(EFFECT, () -> assertThat(run("resolvectl", "status").out()).isEqualTo(before));
         up();
-        assertThat(finds("beta.mesh", address)).isTrue();
+        awaitFound("beta.mesh", address);
 
         Files.writeString(alpha.host().home().resolve("meshd.toml"), "[names]\ndomain = \"lab.example\"\n");
         alpha.meshd("reload").orThrow();
-        assertThat(finds("beta.lab.example", address)).isTrue();
+        awaitFound("beta.lab.example", address);
         assertThat(getent("beta.mesh")).isEmpty();
 
         down();
-        assertThat(await(EFFECT, () -> run("resolvectl", "status").out().equals(before))).isTrue();
-        assertThat(finds(OTHER, OTHER_ADDRESS)).isTrue();
+        await(EFFECT, () -> assertThat(run("resolvectl", "status").out()).isEqualTo(before));
+        awaitFound(OTHER, OTHER_ADDRESS);
     }
 
     /**
@@ -212,23 +217,23 @@ class MeshNamesIT {
                 """.formatted(PROGRAMS));
         startResolved();
         run("sh", "-c", POLKIT + " --no-debug >/run/polkit.log 2>&1 &").orThrow();
-        assertThat(registersAsService()).as("without the rule").isFalse();
+        assertThatThrownBy(this::assertRegistersAsService, "without the rule").hasMessageContaining("exit status 0");
 
         run("install", "-m", "644", ROOT.resolve("packaging/polkit.rules").toString(),
                 "/etc/polkit-1/rules.d/meshd.rules").orThrow();
 
-        assertThat(await(EFFECT, this::registersAsService)).isTrue();
+        await(EFFECT, () -> assertRegistersAsService());
         assertThat(run("resolvectl", "domain", "eth0").out()).contains("~mesh");
     }
 
-    private boolean registersAsService() {
-        return Stream.of("domain eth0 ~mesh", "default-route eth0 no", "dnssec eth0 no", "dnsovertls eth0 no",
-                "dns eth0 " + world.address(), "revert eth0", "domain eth0 ~mesh").allMatch(arguments -> {
+    private void assertRegistersAsService() {
+        Stream.of("domain eth0 ~mesh", "default-route eth0 no", "dnssec eth0 no", "dnsovertls eth0 no",
+                "dns eth0 " + world.address(), "revert eth0", "domain eth0 ~mesh").forEach(arguments -> {
                     List<String> words = new ArrayList<>(List.of("setpriv", "--reuid", "meshd", "--regid", "nogroup",
                             "--clear-groups", "--bounding-set", "-all,+net_admin", "--inh-caps", "-all,+net_admin",
                             "--ambient-caps", "-all,+net_admin", "--no-new-privs", "resolvectl"));
                     words.addAll(List.of(arguments.split(" ", -1)));
-                    return run(words.toArray(String[]::new)).status() == 0;
+                    assertSucceeds(run(words.toArray(String[]::new)));
                 });
     }
 
@@ -297,13 +302,13 @@ class MeshNamesIT {
                 """.formatted(PROGRAMS, kind.preparation.startsWith(RECORDS) ? name : "unbound", world.address())
                 + kind.preparation.formatted(PROGRAMS, name, world.address(), alpha.host().home(),
                         ROOT.resolve("build/resolved.sh")));
-        assertThat(finds(OTHER, OTHER_ADDRESS)).as(alpha.host().log("holder.log")).isTrue();
+        awaitFound(OTHER, OTHER_ADDRESS);
         String before = run("cat", "/etc/resolv.conf", "/etc/hosts").orThrow().out();
         String containers = run("cat", "/etc/resolv.conf").out();
 
         up();
         String address = betaAddress();
-        assertThat(finds("beta.mesh", address)).as(() -> alpha.meshd("log").out()).isTrue();
+        awaitFound("beta.mesh", address);
         assertThat(run("getent", "hosts", address).out()).contains("beta.mesh");
         assertOthersAreFoundAtOnce();
         assertThat(run("cat", "/etc/resolv.conf").out()).isEqualTo(containers);
@@ -314,7 +319,7 @@ class MeshNamesIT {
 
         run("sh", "-c", "cat /etc/resolv.conf >/run/lease && cat /run/lease >/etc/resolv.conf").orThrow();
         up();
-        assertThat(finds("beta.mesh", address)).isTrue();
+        awaitFound("beta.mesh", address);
         down();
         assertThat(run("cat", "/etc/resolv.conf", "/etc/hosts").out()).isEqualTo(before);
     }
@@ -344,9 +349,9 @@ class MeshNamesIT {
         run(Stream.concat(Stream.of("env", "PATH=/run/bin:" + System.getenv("PATH")),
                 alpha.command("up", "--detach").stream()).toArray(String[]::new)).orThrow();
 
-        assertThat(finds("beta.mesh", betaAddress())).isTrue();
+        awaitFound("beta.mesh", betaAddress());
         assertOthersAreFoundAtOnce();
-        assertThat(await(EFFECT, () -> run("ls", "/run/resolvconf/interface").out().isEmpty())).isTrue();
+        await(EFFECT, () -> assertThat(run("ls", "/run/resolvconf/interface").out()).isEmpty());
 
         kill9();
         assertOthersAreFoundAtOnce();
@@ -358,7 +363,7 @@ class MeshNamesIT {
         separate(world.address(), "true");
         up();
         String address = betaAddress();
-        assertThat(await(EFFECT, () -> dig("+short", "beta.mesh").strip().equals(address))).isTrue();
+        await(EFFECT, () -> assertThat(dig("+short", "beta.mesh").strip()).isEqualTo(address));
 
         run("dnsmasq", "--no-resolv", "--no-hosts", "--address=/house.example/192.0.2.7", "--pid-file=/run/house.pid",
                 "--user=root").orThrow();

@@ -1,10 +1,14 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertPath;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatObject;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Walkthrough;
+import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.docs.NotTyped;
 import io.meshd.operator.docs.Page;
 import io.meshd.operator.lab.Flow;
@@ -52,18 +56,17 @@ class MultiHostIT {
         network.up(_ -> {});
     }
 
-    private static boolean isStraight(MeshdHost from, MeshdHost to) {
-        PathClass now = from.pathTo(to).pathClass();
-        return now == PathClass.DIRECT || now == PathClass.SIGNALING_THEN_DIRECT;
+    private static void assertPaths(MeshdHost one, MeshdHost other, PathClass pathClass) {
+        assertPath(one, other, pathClass);
+        assertPath(other, one, pathClass);
     }
 
-    private static boolean are(MeshdHost one, MeshdHost other, PathClass pathClass) {
-        return one.pathTo(other).pathClass() == pathClass && other.pathTo(one).pathClass() == pathClass;
-    }
-
-    /** Whether a pair gets a path of this class while it sends packets. Idle pairs may take longer. */
-    private static boolean settles(MeshdHost one, MeshdHost other, PathClass pathClass) {
-        return await(SETTLED_WITHIN, () -> one.pings(MultiHost.address(other)) && are(one, other, pathClass));
+    /** Waits until a pair has a path of this class while it sends packets. Idle pairs may take longer. */
+    private static void awaitPaths(MeshdHost one, MeshdHost other, PathClass pathClass) {
+        await(SETTLED_WITHIN, () -> {
+            assertSucceeds(one.ping(MultiHost.address(other)));
+            assertPaths(one, other, pathClass);
+        });
     }
 
     private Set<String> routes() {
@@ -80,18 +83,21 @@ class MultiHostIT {
     @Test
     @Order(1)
     void everyPairHasTheBestPathThatItsRoutersAllow() {
-        assertThat(settles(alpha, beta, PathClass.DIRECT)).as("alpha and beta").isTrue();
+        awaitPaths(alpha, beta, PathClass.DIRECT);
         // If a host receives the other one's packet before the signal that caused it, it may report a direct path
         // without signalling.
-        assertThat(await(SETTLED_WITHIN, () -> gamma.pings(MultiHost.address(beta))
-                && isStraight(gamma, beta) && isStraight(beta, gamma)
-                && (gamma.pathTo(beta).pathClass() == PathClass.SIGNALING_THEN_DIRECT
-                        || beta.pathTo(gamma).pathClass() == PathClass.SIGNALING_THEN_DIRECT)))
-                .as("gamma and beta").isTrue();
-        assertThat(settles(gamma, alpha, PathClass.RELAY)).as("gamma and alpha").isTrue();
+        await(SETTLED_WITHIN, "gamma and beta", () -> {
+            assertSucceeds(gamma.ping(MultiHost.address(beta)));
+            assertPath(gamma, beta, PathClass.DIRECT, PathClass.SIGNALING_THEN_DIRECT);
+            assertPath(beta, gamma, PathClass.DIRECT, PathClass.SIGNALING_THEN_DIRECT);
+            assertThat(List.of(gamma.pathTo(beta), beta.pathTo(gamma))).map(PeersReport.Path::pathClass)
+                    .contains(PathClass.SIGNALING_THEN_DIRECT);
+        });
+        awaitPaths(gamma, alpha, PathClass.RELAY);
         assertThat(alpha.pathTo(gamma).relay()).isEqualTo("relay");
-        assertThat(await(SETTLED_WITHIN, () -> alpha.json("status").get("nat").get("port_mapped").asBoolean()))
-                .as("a peer has tried the mapped port").isTrue();
+        await(SETTLED_WITHIN, "a peer has tried the mapped port",
+                () -> assertThatObject(alpha.json("status").get("nat"))
+                        .matches(json -> json.get("port_mapped").asBoolean(), "port_mapped"));
         assertThat(alpha.json("status").get("public_endpoints").toString()).contains(network.mappedEndpoint());
         for (MeshdHost from : network.hosts()) {
             for (MeshdHost to : network.hosts()) {
@@ -116,19 +122,18 @@ class MultiHostIT {
         Set<String> before = routes();
         JsonNode counted = alpha.json("counters");
         try (Flow flow = Flow.start(alpha.host(), MultiHost.address(alpha), beta.host(), MultiHost.address(beta))) {
-            assertThat(await(SETTLED_WITHIN, () -> flow.mark() > 3 * Flow.PER_SECOND)).as("flows").isTrue();
+            await(SETTLED_WITHIN, "flows", () -> assertThat(flow.mark()).isGreaterThan(3 * Flow.PER_SECOND));
 
             int cut = flow.mark();
             network.cutDirectPath();
-            assertThat(await(SETTLED_WITHIN, () -> are(alpha, beta, PathClass.RELAY))).as("by relay").isTrue();
+            await(SETTLED_WITHIN, "by relay", () -> assertPaths(alpha, beta, PathClass.RELAY));
             LabHost.pause(Duration.ofSeconds(2));
             assertThat(flow.since(cut).longestGapMs()).as(() -> flow.since(cut).toString()).isLessThan(GAP_MS_MAX);
             assertThat(routes()).isEqualTo(before);
 
             int restored = flow.mark();
             network.restoreDirectPath();
-            assertThat(await(SETTLED_WITHIN, () -> are(alpha, beta, PathClass.DIRECT))).as("direct again")
-                    .isTrue();
+            await(SETTLED_WITHIN, "direct again", () -> assertPaths(alpha, beta, PathClass.DIRECT));
             LabHost.pause(Duration.ofSeconds(1));
             assertThat(flow.since(restored).longestGapMs()).as(() -> flow.since(restored).toString())
                     .isLessThan(GAP_MS_MAX);

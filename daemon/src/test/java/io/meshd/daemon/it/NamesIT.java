@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.netio.dns.DnsServer;
@@ -60,14 +61,6 @@ class NamesIT {
         records.put("A exit.example", InetAddress.ofLiteral(address).getAddress());
     }
 
-    private boolean reachesExit() {
-        return a.pings("10.42.0.2");
-    }
-
-    private boolean leavesByExit() {
-        return a.host().run("ip", "route", "get", world.address()).out().contains("mesh0");
-    }
-
     @Test
     void findsASeedByANameServerThatComesLateAndWhereItMovedWhileItIsTheWayOut() throws Exception {
         exit.trust(a);
@@ -84,8 +77,9 @@ class NamesIT {
 
             ask(world.address());
 
-            assertThat(await(Duration.ofSeconds(20), this::reachesExit)).as("by the server that came late").isTrue();
-            assertThat(await(Duration.ofSeconds(10), this::leavesByExit)).as("the default route").isTrue();
+            await(Duration.ofSeconds(20), "by the server that came late", () -> assertSucceeds(a.ping("10.42.0.2")));
+            await(Duration.ofSeconds(10), "the default route",
+                    () -> assertThat(a.host().run("ip", "route", "get", world.address()).out()).contains("mesh0"));
 
             exit.kill9();
             exit.host().run("rm", "-r", exit.host().home().resolve("state").toString()).orThrow();
@@ -94,7 +88,7 @@ class NamesIT {
             server.questions.clear();
             exit.up();
 
-            assertThat(await(Duration.ofSeconds(60), this::reachesExit)).as("asked: " + server.questions).isTrue();
+            await(Duration.ofSeconds(60), "asked: " + server.questions, () -> assertSucceeds(a.ping("10.42.0.2")));
         }
     }
 }

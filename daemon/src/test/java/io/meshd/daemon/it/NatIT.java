@@ -1,6 +1,9 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.assertStays;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -50,7 +53,7 @@ class NatIT {
         MeshdHost beta = pair.beta();
         String overlay = beta.overlay(false);
 
-        assertThat(await(FORMATION, () -> alpha.pings(overlay))).as("ping").isTrue();
+        await(FORMATION, "ping", () -> assertSucceeds(alpha.ping(overlay)));
         assertThat(beta.pings(alpha.overlay(false))).as("and back").isTrue();
 
         assertThat(alpha.pathTo(beta).pathClass()).isEqualTo(PathClass.SIGNALING_THEN_DIRECT);
@@ -64,7 +67,7 @@ class NatIT {
         MeshdHost beta = pair.beta();
         String overlay = beta.overlay(false);
 
-        assertThat(await(FORMATION, () -> alpha.pings(overlay))).as("ping").isTrue();
+        await(FORMATION, "ping", () -> assertSucceeds(alpha.ping(overlay)));
 
         assertThat(alpha.pathTo(beta).pathClass()).isEqualTo(PathClass.RELAY);
     }
@@ -82,10 +85,10 @@ class NatIT {
         alpha.up();
         beta.up("--seed", alpha.seed());
         String overlay = alpha.overlay(false);
-        assertThat(await(Duration.ofSeconds(2), () -> beta.pings(overlay))).isFalse();
+        assertStays(Duration.ofSeconds(2), () -> assertFails(beta.ping(overlay)));
 
         home.nat(NatKind.PORT_RESTRICTED);
-        assertThat(await(Duration.ofSeconds(10), () -> beta.pings(overlay))).as("ping").isTrue();
+        await(Duration.ofSeconds(10), "ping", () -> assertSucceeds(beta.ping(overlay)));
     }
 
     @Test
@@ -99,9 +102,9 @@ class NatIT {
         beta.up();
         alpha.up("--seed", beta.seed());
         String overlay = beta.overlay(false);
-        assertThat(await(FORMATION, () -> alpha.pings(overlay))).isTrue();
+        await(FORMATION, () -> assertSucceeds(alpha.ping(overlay)));
         beta.host().start("iperf3.log", "iperf3", "-s");
-        assertThat(await(Duration.ofSeconds(5), () -> beta.host().run("ss", "-tln").out().contains(":5201"))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertThat(beta.host().run("ss", "-tln").out()).contains(":5201"));
 
         for (List<String> direction : List.of(List.<String>of(), List.of("-R"))) {
             List<String> words = new ArrayList<>(List.of("iperf3", "-c", overlay, "-n", "8M"));

@@ -1,6 +1,6 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -107,15 +107,13 @@ class NatMatrixIT {
             String overlay = from.overlay(false);
             hosts.stream().filter(other -> other != from).forEach(other -> silent.add(new Pair(other, from, overlay)));
         }
-        boolean all = await(FORMATION, () -> {
+        await(FORMATION, () -> {
             silent.removeIf(pair -> pair.from.pings(pair.address));
-            return silent.isEmpty();
+            assertThat(silent).as("pairs without an answer").isEmpty();
         });
-        assertThat(all).as("no answer between " + silent).isTrue();
 
-        List<String> indirect = new ArrayList<>();
-        boolean best = await(IMPROVEMENT, () -> {
-            indirect.clear();
+        await(IMPROVEMENT, () -> {
+            List<String> indirect = new ArrayList<>();
             for (MeshdHost from : hosts) {
                 for (JsonNode peer : from.json("peers").get("peers")) {
                     String name = peer.get("name").asText();
@@ -125,9 +123,8 @@ class NatMatrixIT {
                     }
                 }
             }
-            return indirect.isEmpty();
+            assertThat(indirect).as("paths that are not direct").isEmpty();
         });
-        assertThat(best).as("not direct: " + indirect).isTrue();
     }
 
     private record Pair(MeshdHost from, MeshdHost to, String address) {

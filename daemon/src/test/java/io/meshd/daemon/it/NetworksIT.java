@@ -1,6 +1,8 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -56,7 +58,10 @@ class NetworksIT {
         assertThat(office.get("pid")).isEqualTo(status.get("pid"));
         assertThat(office.get("peer_id")).isNotEqualTo(status.get("peer_id"));
         assertThat(alpha.meshd("status").orThrow().out()).contains("NETWORK office");
-        assertThat(await(SOON, () -> alpha.pings(inNas) && alpha.pings(inDesk))).as(log(alpha)).isTrue();
+        await(SOON, () -> log(alpha), () -> {
+            assertSucceeds(alpha.ping(inNas));
+            assertSucceeds(alpha.ping(inDesk));
+        });
         assertThat(desk.pings(office.get("addresses").get(0).asText().replaceFirst("/.*", ""))).isTrue();
         assertThat(nas.pings(inDesk)).as("alpha is no router").isFalse();
 
@@ -64,24 +69,26 @@ class NetworksIT {
         Process pings = alpha.host().start("pings.log", "ping", "-n", "-i", "0.2", "-W", "1", inNas);
         assertThat(alpha.meshd("peers", OFFICE).orThrow().out()).contains("desk").doesNotContain("nas");
         assertThat(alpha.meshd("untrust", "desk", OFFICE).orThrow().out()).isNotEmpty();
-        assertThat(await(SOON, () -> !alpha.pings(inDesk))).isTrue();
+        await(SOON, () -> assertFails(alpha.ping(inDesk)));
         alpha.meshd("trust", desk.publicKeyLine(), "--name", "desk", "--seed", desk.seed(), OFFICE).orThrow();
-        assertThat(await(SOON, () -> alpha.pings(inDesk))).as(log(alpha)).isTrue();
+        await(SOON, () -> log(alpha), () -> assertSucceeds(alpha.ping(inDesk)));
         assertThat(alpha.meshd("reload", OFFICE).orThrow().out()).isNotEmpty();
         assertThat(alpha.meshd("down", OFFICE).orThrow().out()).contains("stopped");
         assertThat(alpha.json("status").get("networks")).isEmpty();
         assertThat(alpha.host().run("ip", "link", "show", "mesh-office").status()).isNotZero();
         assertThat(desk.json("peers").get("peers").get(0).get("state").asText()).isEqualTo("left");
         assertThat(alpha.meshd("up", OFFICE).orThrow().out()).contains("mesh-office");
-        assertThat(await(SOON, () -> alpha.pings(inDesk))).as(log(alpha)).isTrue();
+        await(SOON, () -> log(alpha), () -> assertSucceeds(alpha.ping(inDesk)));
         alpha.host().run("kill", "-INT", Long.toString(pings.pid())).orThrow();
-        assertThat(await(SOON, () -> alpha.host().log("pings.log").contains(" 0% packet loss")))
-                .as(alpha.host().log("pings.log")).isTrue();
+        await(SOON, () -> assertThat(alpha.host().log("pings.log")).contains(" 0% packet loss"));
 
         // Both networks start again with the daemon.
         alpha.kill9();
         alpha.up();
-        assertThat(await(SOON, () -> alpha.pings(inNas) && alpha.pings(inDesk))).as(log(alpha)).isTrue();
+        await(SOON, () -> log(alpha), () -> {
+            assertSucceeds(alpha.ping(inNas));
+            assertSucceeds(alpha.ping(inDesk));
+        });
         alpha.meshd("down").orThrow();
         assertThat(alpha.host().run("ip", "-o", "link").out()).doesNotContain("mesh");
     }
@@ -94,8 +101,8 @@ class NetworksIT {
 
         alpha.up();
 
-        assertThat(await(SOON, () -> alpha.json("status").get("warnings").toString().contains("network lab does not")))
-                .as(log(alpha)).isTrue();
+        await(SOON, () -> log(alpha),
+                () -> assertThat(alpha.json("status").get("warnings").toString()).contains("network lab does not"));
         SystemCommands.Result refused = alpha.meshd("up", "--network", "lab");
         assertThat(refused.status()).isEqualTo(2);
         assertThat(refused.err()).contains("tun.mtu").contains("meshd.toml:2");
@@ -117,7 +124,7 @@ class NetworksIT {
         Files.writeString(config, "[tun]\nmtu = 7\n");
         alpha.host().run("kill", "-HUP", alpha.json("status").get("pid").asText()).orThrow();
 
-        assertThat(await(SOON, () -> log(alpha).contains("lab: not reloaded: "))).as(log(alpha)).isTrue();
+        await(SOON, () -> assertThat(log(alpha)).contains("lab: not reloaded: "));
     }
 
     private static String log(MeshdHost host) {

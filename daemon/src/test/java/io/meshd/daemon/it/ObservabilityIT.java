@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertEchoes;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -37,7 +38,7 @@ class ObservabilityIT {
         MeshdHost.trustEachOther(List.of(alpha, beta));
         daemon = alpha.startUp();
         beta.up("--seed", alpha.seed());
-        assertThat(await(PATIENCE, () -> alpha.echo(beta) != null)).isTrue();
+        await(PATIENCE, () -> assertEchoes(alpha, beta));
     }
 
     @AfterAll
@@ -50,7 +51,7 @@ class ObservabilityIT {
     void aFloodOfSignalsCostsOneDumpASecondAndNothingElse() {
         alpha.host().run("sh", "-c", "for i in $(seq 2000); do kill -USR1 " + daemon.pid() + "; done").orThrow();
 
-        assertThat(await(PATIENCE, () -> alpha.host().log("daemon.log").contains("diagnostics: counters"))).isTrue();
+        await(PATIENCE, () -> assertThat(alpha.host().log("daemon.log")).contains("diagnostics: counters"));
         assertThat(alpha.host().log("daemon.log").lines().filter(line -> line.contains("diagnostics: status")).count())
                 .isBetween(1L, 10L);
         assertThat(daemon.isAlive()).isTrue();
@@ -79,18 +80,24 @@ class ObservabilityIT {
         String top = String.join(" ", alpha.command("top"));
         tmux("-f", "/dev/null", "new-session", "-d", "-x", "110", "-y", "15", "env LC_ALL=C.UTF-8 bash --norc");
         tmux("send-keys", top, "Enter");
-        assertThat(await(PATIENCE, () -> screen().contains("> beta") && screen().contains("q quit"))).isTrue();
+        await(PATIENCE, () -> {
+            assertThat(screen()).contains("> beta");
+            assertThat(screen()).contains("q quit");
+        });
 
         tmux("send-keys", "Enter");
-        assertThat(await(PATIENCE, () -> screen().contains("beta is reached directly"))).isTrue();
+        await(PATIENCE, () -> assertThat(screen()).contains("beta is reached directly"));
         tmux("send-keys", "q");
         tmux("resize-window", "-x", "60", "-y", "12");
-        assertThat(await(PATIENCE, () -> screen().contains("> beta") && !screen().contains("HANDSHAKE"))).isTrue();
+        await(PATIENCE, () -> {
+            assertThat(screen()).contains("> beta");
+            assertThat(screen()).doesNotContain("HANDSHAKE");
+        });
 
         tmux("send-keys", "C-c");
-        assertThat(await(PATIENCE, () -> !screen().contains("q quit"))).isTrue();
+        await(PATIENCE, () -> assertThat(screen()).doesNotContain("q quit"));
         tmux("send-keys", "stty -a | grep -o -- ' echo '; echo status $?", "Enter");
-        assertThat(await(PATIENCE, () -> screen().contains("status 0"))).isTrue();
+        await(PATIENCE, () -> assertThat(screen()).contains("status 0"));
     }
 
     @Test

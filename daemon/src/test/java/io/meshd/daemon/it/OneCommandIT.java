@@ -1,9 +1,11 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.lab.Waits;
 import io.meshd.operator.lab.Lab;
 import io.meshd.operator.lab.LabHost;
 import io.meshd.operator.lab.MeshdHost;
@@ -12,8 +14,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
@@ -52,12 +52,11 @@ class OneCommandIT {
         lab.close();
     }
 
-    private void shows(String what, BooleanSupplier effect) {
+    private void shows(String what, Waits.Check effect) {
         long begun = System.nanoTime();
-        boolean isThere = await(LIMIT, effect);
+        await(LIMIT, () -> what + "\n" + alpha.host().log("state/meshd.log") + away.host().log("state/meshd.log"),
+                effect);
         times.put("%02d %s".formatted(times.size(), what), (System.nanoTime() - begun) / 1_000_000 + " ms");
-        assertThat(isThere).as(() -> what + "\n" + alpha.host().log("state/meshd.log")
-                + away.host().log("state/meshd.log")).isTrue();
     }
 
     /** The peer_id of a peer; empty if there is no such peer. */
@@ -70,12 +69,8 @@ class OneCommandIT {
         return "";
     }
 
-    private static boolean knows(MeshdHost host, String name) {
-        return host.json("peers").get("peers").findValuesAsText("name").contains(name);
-    }
-
-    private static boolean all(List<MeshdHost> hosts, Predicate<MeshdHost> effect) {
-        return hosts.stream().allMatch(effect);
+    private static List<String> peers(MeshdHost host) {
+        return host.json("peers").get("peers").findValuesAsText("name");
     }
 
     private void connectPrinter() {
@@ -95,67 +90,81 @@ class OneCommandIT {
             host.meshd("join", alpha.meshd("invite").orThrow().out().strip()).orThrow();
         }
         String ofNas = nas.overlay(false);
-        assertThat(await(Duration.ofSeconds(30), () -> all(others, host -> host.pings(ofNas)))).isTrue();
+        await(Duration.ofSeconds(30), () -> others.forEach(host -> assertSucceeds(host.ping(ofNas))));
         away.meshd("down").orThrow();
 
         String configuration = alpha.meshd("peer", "add", "phone").orThrow().out();
         DeviceIT.startWireGuard(phone, configuration);
         String ofPhone = configuration.lines().filter(line -> line.startsWith("Address = ")).findFirst().orElseThrow()
                 .replaceAll("^Address = |[/,].*", "");
-        shows("peer add phone", () -> all(others, host -> host.pings(ofPhone)
-                && DeviceIT.pings(phone, host.overlay(false))));
+        shows("peer add phone", () -> others.forEach(host -> {
+            assertSucceeds(host.ping(ofPhone));
+            assertSucceeds(phone.ping(host.overlay(false)));
+        }));
 
         office.meshd("claim", "192.168.50.0/24").orThrow();
         alpha.meshd("approve", "office").orThrow();
-        shows("claim and approve", () -> all(List.of(alpha, beta, gate, raspberry, laptop, nas),
-                host -> host.pings(PRINTER)));
+        shows("claim and approve", () -> List.of(alpha, beta, gate, raspberry, laptop, nas)
+                .forEach(host -> assertSucceeds(host.ping(PRINTER))));
 
         gate.meshd("claim", "0.0.0.0/0").orThrow();
         alpha.meshd("approve", "gate").orThrow();
-        shows("offer an exit", () -> laptop.json("exit").get("exits").findValuesAsText("name").contains("gate"));
+        shows("offer an exit",
+                () -> assertThat(laptop.json("exit").get("exits").findValuesAsText("name")).contains("gate"));
         laptop.meshd("exit", "gate").orThrow();
-        shows("exit gate", () -> isThroughMesh(laptop));
+        shows("exit gate", () -> assertWay(laptop, "mesh0"));
         gate.meshd("identity", "renew").orThrow();
-        shows("identity renew on an exit", () -> isThroughMesh(laptop));
+        shows("identity renew on an exit", () -> assertWay(laptop, "mesh0"));
         laptop.meshd("exit", "off").orThrow();
-        shows("exit off", () -> !isThroughMesh(laptop) && laptop.pings(world.address()));
+        shows("exit off", () -> assertWay(laptop, "eth0"));
 
         alpha.meshd("admin", "add", "beta").orThrow();
-        shows("admin add beta", () -> all(others, host -> isAdministrator(host, "beta")));
+        shows("admin add beta", () -> others.forEach(host -> assertThat(administrators(host)).contains("beta")));
 
         beta.meshd("rename", "raspberrypi", "attic").orThrow();
-        shows("rename raspberrypi attic", () -> all(List.of(alpha, beta, office, gate, laptop, nas),
-                host -> knows(host, "attic")));
+        shows("rename raspberrypi attic", () -> List.of(alpha, beta, office, gate, laptop, nas)
+                .forEach(host -> assertThat(peers(host)).contains("attic")));
 
         String key = nas.json("identity", "renew").get("peer_id").asText();
-        shows("identity renew", () -> all(List.of(alpha, beta, office, gate, raspberry, laptop),
-                host -> key(host, "nas").equals(key) && host.pings(ofNas)));
+        shows("identity renew", () -> List.of(alpha, beta, office, gate, raspberry, laptop).forEach(host -> {
+            assertThat(key(host, "nas")).isEqualTo(key);
+            assertSucceeds(host.ping(ofNas));
+        }));
 
         away.up();
-        shows("all of that, on a host that was off", () -> isAdministrator(away, "beta") && knows(away, "attic")
-                && away.pings(ofPhone) && away.pings(PRINTER)
-                && away.json("exit").get("exits").findValuesAsText("name").contains("gate")
-                && key(away, "nas").equals(key) && away.pings(ofNas));
+        shows("all of that, on a host that was off", () -> {
+            assertThat(administrators(away)).contains("beta");
+            assertThat(peers(away)).contains("attic");
+            assertSucceeds(away.ping(ofPhone));
+            assertSucceeds(away.ping(PRINTER));
+            assertThat(away.json("exit").get("exits").findValuesAsText("name")).contains("gate");
+            assertThat(key(away, "nas")).isEqualTo(key);
+            assertSucceeds(away.ping(ofNas));
+        });
 
         away.meshd("down").orThrow();
         alpha.kill9();
         beta.meshd("untrust", "nas").orThrow();
-        shows("untrust nas, without the first host", () -> all(List.of(beta, office, gate, raspberry, laptop),
-                host -> !knows(host, "nas")));
+        shows("untrust nas, without the first host", () -> List.of(beta, office, gate, raspberry, laptop)
+                .forEach(host -> assertThat(peers(host)).doesNotContain("nas")));
         away.up();
-        shows("the same on a host that was off", () -> !knows(away, "nas") && away.pings(beta.overlay(false)));
+        shows("the same on a host that was off", () -> {
+            assertThat(peers(away)).doesNotContain("nas");
+            assertSucceeds(away.ping(beta.overlay(false)));
+        });
 
         raspberry.meshd("leave", "--yes").orThrow();
-        shows("leave", () -> raspberry.json("trust", "list").get("trust").isEmpty());
+        shows("leave", () -> assertThat(raspberry.json("trust", "list").get("trust")).isEmpty());
         reporter.publishEntry(times);
     }
 
-    private static boolean isAdministrator(MeshdHost host, String name) {
-        return host.json("admin", "list").get("administrators").findValuesAsText("name").contains(name);
+    private static List<String> administrators(MeshdHost host) {
+        return host.json("admin", "list").get("administrators").findValuesAsText("name");
     }
 
-    private boolean isThroughMesh(MeshdHost host) {
-        return host.pings(world.address())
-                && host.host().run("ip", "route", "get", world.address()).out().contains("mesh0");
+    /** Asserts that a host reaches the internet through this interface. */
+    private void assertWay(MeshdHost host, String device) {
+        assertSucceeds(host.ping(world.address()));
+        assertThat(host.host().run("ip", "route", "get", world.address()).out()).contains(device);
     }
 }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -42,8 +43,11 @@ class OpenIT {
         host.up("--open", "--seed", peerId(open) + "@" + open.seed());
     }
 
-    private boolean pingEachOther(MeshdHost one, MeshdHost other) {
-        return await(SOON, () -> one.pings(overlay(other)) && other.pings(overlay(one)));
+    private void awaitPings(MeshdHost one, MeshdHost other) {
+        await(SOON, () -> {
+            assertSucceeds(one.ping(overlay(other)));
+            assertSucceeds(other.ping(overlay(one)));
+        });
     }
 
     private Path known() {
@@ -56,7 +60,7 @@ class OpenIT {
         assertThat(status(open)).contains("--open: this node is open: any host that reaches its UDP port");
         join(beta);
 
-        assertThat(pingEachOther(open, beta)).isTrue();
+        awaitPings(open, beta);
         JsonNode peer = open.json("peers").get("peers").get(0);
         assertThat(peer.get("name").asText()).isEqualTo("beta");
         assertThat(peer.get("source").asText()).isEqualTo("open");
@@ -69,7 +73,7 @@ class OpenIT {
         beta.meshd("down").orThrow();
         open.up("--open");
         beta.up("--open");
-        assertThat(pingEachOther(open, beta)).isTrue();
+        awaitPings(open, beta);
 
         // Without --open, the node ignores the newcomers that it remembers.
         open.meshd("down").orThrow();
@@ -83,12 +87,12 @@ class OpenIT {
     void anotherKeyUnderTheNameIsRefusedUntilTheNameIsGivenUp() {
         open.up("--open");
         join(beta);
-        assertThat(pingEachOther(open, beta)).isTrue();
+        awaitPings(open, beta);
         MeshdHost impostor = new MeshdHost(lab.host("other"), "");
         rename(impostor, "beta");
         join(impostor);
 
-        assertThat(await(SOON, () -> status(open).contains("a newcomer with the name beta is refused"))).isTrue();
+        await(SOON, () -> assertThat(status(open)).contains("a newcomer with the name beta is refused"));
         assertThat(status(open)).contains(" untrust beta`");
         assertThat(impostor.pings(overlay(open))).isFalse();
         assertThat(open.json("peers").get("peers")).hasSize(1);
@@ -97,7 +101,7 @@ class OpenIT {
         beta.meshd("down").orThrow();
         open.meshd("untrust", "beta").orThrow();
 
-        assertThat(await(Duration.ofSeconds(15), () -> impostor.pings(overlay(open)))).isTrue();
+        await(Duration.ofSeconds(15), () -> assertSucceeds(impostor.ping(overlay(open))));
         assertThat(status(open)).doesNotContain("is refused");
     }
 
@@ -111,7 +115,7 @@ class OpenIT {
         open.configure("[policy]\nstrict_allowlist = false");
         open.meshd("reload").orThrow();
 
-        assertThat(await(Duration.ofSeconds(10), () -> beta.pings(overlay(open)))).isTrue();
+        await(Duration.ofSeconds(10), () -> assertSucceeds(beta.ping(overlay(open))));
         assertThat(open.json("status").get("warnings").toString()).contains("this node is open");
 
         open.configure("");

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -40,7 +41,7 @@ class OtherTunnelIT {
         alpha.up();
         beta.up("--seed", alpha.seed());
         String overlay = alpha.overlay(false);
-        assertThat(await(Duration.ofSeconds(10), () -> beta.pings(overlay))).isTrue();
+        await(Duration.ofSeconds(10), () -> assertSucceeds(beta.ping(overlay)));
 
         String router = beta.host().run("ip", "route", "show", "default").out().split(" ", -1)[2];
         beta.host().run("ip", "route", "add", provider.address(), "via", router).orThrow();
@@ -61,13 +62,13 @@ class OtherTunnelIT {
         StockWireGuard here = new StockWireGuard(beta.host(), List.of(INSIDE + "2/24"), 4_500);
         there.peer(here.publicKey(), INSIDE + "2/32", "endpoint", beta.host().address() + ":4500");
         here.peer(there.publicKey(), INSIDE + "1/32", "endpoint", alpha.host().address() + ":4500");
-        assertThat(await(Duration.ofSeconds(5), () -> alpha.pings(INSIDE + "2"))).as("the other tunnel").isTrue();
+        await(Duration.ofSeconds(5), "the other tunnel", () -> assertSucceeds(alpha.ping(INSIDE + "2")));
         MeshdHost.trustEachOther(List.of(alpha, beta));
 
         alpha.up();
         beta.up("--seed", alpha.seed());
 
-        assertThat(await(Duration.ofSeconds(10), () -> alpha.pings(beta.overlay(false)))).isTrue();
+        await(Duration.ofSeconds(10), () -> assertSucceeds(alpha.ping(beta.overlay(false))));
         for (MeshdHost host : List.of(alpha, beta)) {
             JsonNode session = host.json("sessions").get("sessions").get(0);
             assertThat(session.get("endpoint").asText()).doesNotStartWith(INSIDE);

@@ -1,6 +1,6 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -31,22 +31,22 @@ class OverviewIT {
         MeshdHost.trustEachOther(List.of(alpha, beta, gamma));
         alpha.up();
         beta.up("--seed", alpha.seed());
-        assertThat(await(LIMIT, () -> overview(alpha).get("reached").toString().equals("[\"beta\"]"))).isTrue();
+        await(LIMIT, () -> assertThat(overview(alpha).get("reached").toString()).isEqualTo("[\"beta\"]"));
         assertThat(overview(alpha).at("/not_reached/0/name").asText()).isEqualTo("gamma");
 
         beta.meshd("claim", "192.168.50.0/24", "0.0.0.0/0").orThrow();
-        assertThat(await(LIMIT, () -> overview(alpha).at("/offers/0/prefixes/0").asText().equals("192.168.50.0/24")))
-                .isTrue();
+        await(LIMIT,
+                () -> assertThat(overview(alpha).at("/offers/0/prefixes/0").asText()).isEqualTo("192.168.50.0/24"));
         assertThat(alpha.meshd("status").orThrow().out().lines()).startsWith("reached      beta",
                 "not reached  gamma (never seen)", "offered      192.168.50.0/24 by beta");
 
         alpha.meshd("trust", "beta", "--prefix", "192.168.50.0/24,0.0.0.0/0", "--add").orThrow();
-        assertThat(await(LIMIT, () -> overview(alpha).at("/exit_node/available").asBoolean())).isTrue();
+        await(LIMIT, () -> assertThat(overview(alpha).path("exit_node").toString()).contains("\"available\":true"));
         assertThat(overview(alpha).at("/exit_node/name").asText()).isEqualTo("beta");
         assertThat(overview(alpha).get("offers")).isEmpty();
 
         alpha.meshd("untrust", "gamma").orThrow();
-        assertThat(await(LIMIT, () -> overview(alpha).at("/removed/0/name").asText().equals("gamma"))).isTrue();
+        await(LIMIT, () -> assertThat(overview(alpha).at("/removed/0/name").asText()).isEqualTo("gamma"));
         assertThat(overview(alpha).get("not_reached")).isEmpty();
     }
 }

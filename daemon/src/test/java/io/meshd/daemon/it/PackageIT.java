@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -89,12 +90,12 @@ class PackageIT {
             return host.start("daemon.log", tree.enter(words.toArray(String[]::new)));
         }
 
-        private boolean isReady() {
-            return host.log("daemon.log").contains("meshd is ready");
+        private void assertReady() {
+            assertThat(host.log("daemon.log")).contains("meshd is ready");
         }
 
-        private boolean pings(String address) {
-            return host.run("ping", "-n", "-c", "1", "-W", "1", address).status() == 0;
+        private SystemCommands.Result ping(String address) {
+            return host.ping(address);
         }
     }
 
@@ -216,13 +217,13 @@ class PackageIT {
         assertThat(ready).as(service().host.log("daemon.log")).startsWith("READY=1\nSTATUS=meshd is ready: ");
         assertThat(manager().next(5)).startsWith("WATCHDOG=1\nSTATUS=");
         assertThat(service().shell("stat -c %U /proc/" + daemon().pid()).out()).isEqualTo("meshd\n");
-        assertThat(await(Duration.ofSeconds(20), container()::isReady)).isTrue();
+        await(Duration.ofSeconds(20), () -> container().assertReady());
         String overlay = overlay(service());
-        assertThat(await(Duration.ofSeconds(15), () -> container().pings(overlay))).isTrue();
-        assertThat(service().pings(overlay(container()))).isTrue();
+        await(Duration.ofSeconds(15), () -> assertSucceeds(container().ping(overlay)));
+        assertSucceeds(service().ping(overlay(container())));
         // A client that runs as root reaches a daemon that does not.
-        assertThat(await(Duration.ofSeconds(20),
-                () -> service().run("meshd", "status").orThrow().out().contains("1 alive"))).isTrue();
+        await(Duration.ofSeconds(20),
+                () -> assertThat(service().run("meshd", "status").orThrow().out()).contains("1 alive"));
     }
 
     @Test

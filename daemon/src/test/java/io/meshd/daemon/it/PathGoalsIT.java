@@ -1,10 +1,13 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertPath;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Transfer;
+import io.meshd.daemon.lab.Waits;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.lab.Flow;
 import io.meshd.operator.lab.Lab;
@@ -19,7 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -79,23 +81,19 @@ class PathGoalsIT {
         return Flow.start(alpha.host(), addressA, beta.host(), addressB);
     }
 
-    private static boolean isStraight(MeshdHost from, MeshdHost to) {
-        PathClass now = from.pathTo(to).pathClass();
-        return now == PathClass.DIRECT || now == PathClass.SIGNALING_THEN_DIRECT;
+    private void assertStraight() {
+        assertPath(alpha, beta, PathClass.DIRECT, PathClass.SIGNALING_THEN_DIRECT);
+        assertPath(beta, alpha, PathClass.DIRECT, PathClass.SIGNALING_THEN_DIRECT);
     }
 
-    private boolean isStraight() {
-        return isStraight(alpha, beta) && isStraight(beta, alpha);
-    }
-
-    private boolean isRelayed() {
-        return alpha.pathTo(beta).pathClass() == PathClass.RELAY
-                && beta.pathTo(alpha).pathClass() == PathClass.RELAY;
+    private void assertRelayed() {
+        assertPath(alpha, beta, PathClass.RELAY);
+        assertPath(beta, alpha, PathClass.RELAY);
     }
 
     /** Waits for the state in which a test begins, and a little longer until it is stable. */
-    private void ready(String what, BooleanSupplier isSo) {
-        assertThat(await(PATIENCE, isSo)).as(() -> what + ", but " + alpha.json("sessions")).isTrue();
+    private void ready(String what, Waits.Check path) {
+        await(PATIENCE, () -> what + ", but " + alpha.json("sessions"), path);
         idle(2_500);
     }
 
@@ -121,15 +119,15 @@ class PathGoalsIT {
             // Begin without history: after each failure of a path, a node waits longer before it uses the path again.
             estrange();
             try (Flow flow = flow()) {
-                ready("straight", this::isStraight);
+                ready("straight", this::assertStraight);
                 int cut = flow.mark();
                 routerA.impairment().blockUdp(routerB.address());
-                assertThat(await(PATIENCE, this::isRelayed)).as("by relay").isTrue();
+                await(PATIENCE, "by relay", () -> assertRelayed());
                 idle(2_000);
                 gaps.add(flow.since(cut).longestGapMs() / 1e3);
                 long restored = System.nanoTime();
                 routerA.impairment().end();
-                assertThat(await(PATIENCE, this::isStraight)).as("straight again").isTrue();
+                await(PATIENCE, "straight again", () -> assertStraight());
                 returns.add((System.nanoTime() - restored) / 1e9);
             }
         }
@@ -145,7 +143,7 @@ class PathGoalsIT {
         List<Double> gaps = new ArrayList<>();
         try (Flow flow = flow()) {
             for (int round = 0; round < ROUNDS; round++) {
-                ready("straight", this::isStraight);
+                ready("straight", this::assertStraight);
                 int changed = flow.mark();
                 alpha.host().renumber();
                 idle(4_000);
@@ -163,14 +161,14 @@ class PathGoalsIT {
         List<Double> returns = new ArrayList<>();
         try (Flow flow = flow()) {
             for (int round = 0; round < ROUNDS; round++) {
-                ready("straight", this::isStraight);
+                ready("straight", this::assertStraight);
                 int changed = flow.mark();
                 long rebound = System.nanoTime();
                 // The router now uses other ports and has forgotten its mappings.
                 routerA.nat(round % 2 == 0 ? NatKind.MASQUERADE : NatKind.PORT_RESTRICTED);
                 routerA.restart();
                 idle(1_500);
-                assertThat(await(PATIENCE, this::isStraight)).as("straight again").isTrue();
+                await(PATIENCE, "straight again", () -> assertStraight());
                 returns.add((System.nanoTime() - rebound) / 1e9);
                 idle(2_000);
                 gaps.add(flow.since(changed).longestGapMs() / 1e3);
@@ -191,18 +189,18 @@ class PathGoalsIT {
         for (int round = 0; round < ROUNDS; round++) {
             estrange();
             try (Flow flow = flow()) {
-                ready("straight", this::isStraight);
+                ready("straight", this::assertStraight);
                 long before = changes();
                 long lossy = System.nanoTime();
                 routerA.impairment().lose(20, routerB.address());
-                assertThat(await(PATIENCE, this::isRelayed)).as("by relay").isTrue();
+                await(PATIENCE, "by relay", () -> assertRelayed());
                 moves.add((System.nanoTime() - lossy) / 1e9);
                 idle(ROUNDS > 1 && round == 0 ? 60_000 : 10_000);
                 changes.add((double) (changes() - before));
-                assertThat(isRelayed()).isTrue();
+                assertRelayed();
                 long clean = System.nanoTime();
                 routerA.impairment().end();
-                assertThat(await(Duration.ofMinutes(2), this::isStraight)).as("straight again").isTrue();
+                await(Duration.ofMinutes(2), "straight again", () -> assertStraight());
                 returns.add((System.nanoTime() - clean) / 1e9);
                 assertThat(flow.silentMs()).isLessThan(1_000 * BUSY);
             }
@@ -235,9 +233,9 @@ class PathGoalsIT {
             estrange();
             long begun = System.nanoTime();
             try (Flow flow = flow()) {
-                assertThat(await(PATIENCE, () -> flow.mark() > 0)).as("contact").isTrue();
+                await(PATIENCE, "contact", () -> assertThat(flow.mark()).isPositive());
                 firsts.add(flow.since(0).longestGapMs() / 1e3);
-                assertThat(await(PATIENCE, this::isStraight)).as("straight").isTrue();
+                await(PATIENCE, "straight", () -> assertStraight());
                 times.add(Math.max(0, (System.nanoTime() - begun) / 1e9 - firsts.getLast()));
             }
         }
@@ -262,12 +260,8 @@ class PathGoalsIT {
         routerB.restart();
         beta.meshd("trust", keyA, "--name", "alpha").orThrow();
         alpha.meshd("trust", keyB, "--name", "beta").orThrow();
-        assertThat(await(PATIENCE, this::alphaKnowsAll)).isTrue();
-    }
-
-    private boolean alphaKnowsAll() {
-        PeersReport report = alpha.look("peers", PeersReport.class);
-        return report != null && report.peers().size() == 3;
+        await(PATIENCE, () -> assertThat(alpha.look("peers", PeersReport.class)).isNotNull()
+                .satisfies(report -> assertThat(report.peers()).hasSize(3)));
     }
 
     @Test
@@ -281,8 +275,14 @@ class PathGoalsIT {
                 if (relayed) {
                     routerB.impairment().blockUdp(routerA.address());
                 }
-                assertThat(await(PATIENCE, () -> alpha.pings(addressB) && (relayed ? isRelayed() : isStraight())))
-                        .as("path at " + mtu).isTrue();
+                await(PATIENCE, "path at " + mtu, () -> {
+                    assertSucceeds(alpha.ping(addressB));
+                    if (relayed) {
+                        assertRelayed();
+                    } else {
+                        assertStraight();
+                    }
+                });
                 Transfer there = Transfer.run(alpha.host(), beta.host(), addressB, 8_000_000);
                 Transfer back = Transfer.run(beta.host(), alpha.host(), addressA, 8_000_000);
                 stalls.add(there.longestStallMs() / 1e3);
@@ -302,12 +302,15 @@ class PathGoalsIT {
     void endOfTheRelayInUseCostsASecondAndThroughputIsTold(TestReporter reporter) {
         List<Double> gaps = new ArrayList<>();
         beta.host().start("iperf3.log", "iperf3", "-s");
-        List<Double> straight = throughput(this::isStraight);
+        List<Double> straight = throughput(this::assertStraight);
         routerA.impairment().blockUdp(routerB.address());
-        List<Double> byRelay = throughput(this::isRelayed);
+        List<Double> byRelay = throughput(this::assertRelayed);
         try (Flow flow = flow()) {
             for (int round = 0; round < ROUNDS; round++) {
-                ready("by relay, with another one at hand", () -> isRelayed() && relayCandidates() == 2);
+                ready("by relay, with another one at hand", () -> {
+                    assertRelayed();
+                    assertThat(relayCandidates()).isEqualTo(2);
+                });
                 String name = alpha.pathTo(beta).relay();
                 MeshdHost victim = relays.stream().filter(relay -> relay.name().equals(name)).findFirst().orElseThrow();
                 int killed = flow.mark();
@@ -333,10 +336,13 @@ class PathGoalsIT {
                 .count();
     }
 
-    private List<Double> throughput(BooleanSupplier isSo) {
+    private List<Double> throughput(Waits.Check path) {
         List<Double> rates = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
-            assertThat(await(PATIENCE, () -> alpha.pings(addressB) && isSo.getAsBoolean())).isTrue();
+            await(PATIENCE, () -> {
+                assertSucceeds(alpha.ping(addressB));
+                path.run();
+            });
             SystemCommands.Result result = alpha.host().run("iperf3", "-f", "m", "-c", addressB, "-O", "1", "-t", "3");
             Matcher rate = BITRATE.matcher(result.orThrow().out());
             assertThat(rate.find()).as(result.toString()).isTrue();

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -61,11 +62,11 @@ class PortMappingIT {
         router.start();
         node.up();
 
-        assertThat(router.awaitForwards(PORT, true, SOON)).as(router.host().log("miniupnpd.log")).isTrue();
-        assertThat(await(SOON, () -> node.host().log("state/meshd.log").contains("by " + protocol))).isTrue();
+        router.awaitForwards(PORT, true, SOON);
+        await(SOON, () -> assertThat(node.host().log("state/meshd.log")).contains("by " + protocol));
         long before = malformed(node);
         stranger.run("bash", "-c", "echo hello > /dev/udp/" + router.address() + "/" + PORT).orThrow();
-        assertThat(await(SOON, () -> malformed(node) > before)).isTrue();
+        await(SOON, () -> assertThat(malformed(node)).isGreaterThan(before));
         assertThat(isPortMapped(node)).as("no peer has confirmed it").isFalse();
 
         node.meshd("down").orThrow();
@@ -80,13 +81,14 @@ class PortMappingIT {
         MeshdHost.trustEachOther(List.of(node, peer));
         router.start();
         node.up();
-        assertThat(router.awaitForwards(PORT, true, SOON)).isTrue();
+        router.awaitForwards(PORT, true, SOON);
 
         peer.up("--seed", router.address() + ":" + PORT);
 
         String overlay = node.overlay(false);
-        assertThat(await(SOON, () -> peer.pings(overlay))).isTrue();
-        assertThat(await(SOON, () -> isPortMapped(node))).as(node.host().log("state/meshd.log")).isTrue();
+        await(SOON, () -> assertSucceeds(peer.ping(overlay)));
+        await(SOON, () -> node.host().log("state/meshd.log"),
+                () -> assertThat(node.json("status").get("nat").toString()).contains("\"port_mapped\":true"));
         assertThat(texts(node.json("status").get("public_endpoints"))).contains(router.address() + ":" + PORT);
         JsonNode path = peer.json("peers").get("peers").get(0).get("path");
         assertThat(path.get("endpoint").asText()).isEqualTo(router.address() + ":" + PORT);
@@ -100,13 +102,13 @@ class PortMappingIT {
         router.start();
         node.up();
         peer.up();
-        assertThat(router.awaitForwards(PORT, true, SOON)).isTrue();
+        router.awaitForwards(PORT, true, SOON);
 
         node.meshd("join", peer.meshd("invite").orThrow().out().strip(), "--network=office").orThrow();
 
-        assertThat(await(Duration.ofSeconds(20),
-                () -> node.json("status").at("/networks/0/nat/port_mapped").asBoolean()))
-                .as(node.host().log("state/meshd.log")).isTrue();
+        await(Duration.ofSeconds(20), () -> node.host().log("state/meshd.log"),
+                () -> assertThat(node.json("status").at("/networks/0/nat").toString())
+                        .contains("\"port_mapped\":true"));
     }
 
     private static List<String> texts(JsonNode array) {
@@ -126,15 +128,16 @@ class PortMappingIT {
         peer.up();
         node.up("--seed", "11.22.33.9:" + PORT);
         String overlay = node.overlay(false);
-        assertThat(await(SOON, () -> peer.pings(overlay))).as("the hole that the node punched").isTrue();
-        assertThat(router.awaitForwards(PORT, true, SOON)).as("the router's word").isTrue();
+        await(SOON, "the hole that the node punched", () -> assertSucceeds(peer.ping(overlay)));
+        router.awaitForwards(PORT, true, SOON);
 
-        assertThat(await(Duration.ofSeconds(20),
-                () -> node.host().log("state/meshd.log").contains("no peer can reach"))).isTrue();
+        await(Duration.ofSeconds(20),
+                () -> assertThat(node.host().log("state/meshd.log")).contains("no peer can reach"));
         assertThat(isPortMapped(node)).isFalse();
 
         router.mendMappings();
-        assertThat(await(Duration.ofSeconds(90), () -> isPortMapped(node))).isTrue();
+        await(Duration.ofSeconds(90),
+                () -> assertThat(node.json("status").get("nat").toString()).contains("\"port_mapped\":true"));
     }
 
     @Test
@@ -143,7 +146,7 @@ class PortMappingIT {
         MeshdHost node = behind(router, "");
         router.start();
         node.up();
-        assertThat(router.awaitForwards(PORT, true, SOON)).isTrue();
+        router.awaitForwards(PORT, true, SOON);
         // Directly after the router's start, its epoch does not show whether it has restarted.
         LabHost.pause(Duration.ofSeconds(6));
 
@@ -151,7 +154,7 @@ class PortMappingIT {
         assertThat(router.forwards(PORT)).isFalse();
         router.start();
 
-        assertThat(router.awaitForwards(PORT, true, SOON)).as(router.host().log("miniupnpd.log")).isTrue();
+        router.awaitForwards(PORT, true, SOON);
     }
 
     @Test
@@ -160,13 +163,13 @@ class PortMappingIT {
         MeshdHost node = behind(router, "");
         router.start();
         node.up();
-        assertThat(router.awaitForwards(PORT, true, SOON)).isTrue();
+        router.awaitForwards(PORT, true, SOON);
 
         node.configure("[nat]\nport_mapping = false\n");
         node.meshd("reload").orThrow();
-        assertThat(router.awaitForwards(PORT, false, SOON)).as(router.host().log("miniupnpd.log")).isTrue();
+        router.awaitForwards(PORT, false, SOON);
         node.configure("[nat]\nport_mapping = true\n");
         node.meshd("reload").orThrow();
-        assertThat(router.awaitForwards(PORT, true, SOON)).isTrue();
+        router.awaitForwards(PORT, true, SOON);
     }
 }

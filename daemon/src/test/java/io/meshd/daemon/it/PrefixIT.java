@@ -1,6 +1,8 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -50,7 +52,7 @@ class PrefixIT {
         a.untrustAll();
         a.trust(b);
         String derived = b.overlay(false);
-        assertThat(await(Duration.ofSeconds(5), () -> a.pings(derived))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(a.ping(derived)));
     }
 
     private void grantPrefix() {
@@ -79,7 +81,7 @@ class PrefixIT {
 
         grantPrefix();
 
-        assertThat(await(Duration.ofSeconds(5), () -> a.pings(ADDRESS))).as("after").isTrue();
+        await(Duration.ofSeconds(5), "after", () -> assertSucceeds(a.ping(ADDRESS)));
         assertThat(route(PREFIX).get("installed").asBoolean()).isTrue();
     }
 
@@ -92,12 +94,12 @@ class PrefixIT {
         b.up("--seed", a.seed());
 
         assertThat(b.json("status").get("peer_id").asText()).isEqualTo(peerId);
-        assertThat(await(Duration.ofSeconds(5), () -> a.stateOf(b).equals("alive"))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertThat(a.stateOf(b)).isEqualTo("alive"));
         assertThat(a.pings(ADDRESS)).as("before trust says so").isFalse();
 
         grantPrefix();
 
-        assertThat(await(Duration.ofSeconds(5), () -> a.pings(ADDRESS))).as("after").isTrue();
+        await(Duration.ofSeconds(5), "after", () -> assertSucceeds(a.ping(ADDRESS)));
     }
 
     @Test
@@ -107,21 +109,21 @@ class PrefixIT {
         b.configure(TUN);
         b.meshd("reload").orThrow();
         grantPrefix();
-        assertThat(await(Duration.ofSeconds(5), () -> a.pings(ADDRESS))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(a.ping(ADDRESS)));
 
         b.meshd("down").orThrow();
 
-        assertThat(await(Duration.ofSeconds(2), () -> a.stateOf(b).equals("left"))).isTrue();
-        assertThat(await(Duration.ofSeconds(1),
-                () -> a.host().run("ip", "route", "get", ADDRESS).err().contains("No route to host"))).isTrue();
-        SystemCommands.Result ping = a.host().run("ping", "-n", "-c", "1", "-W", "1", ADDRESS);
+        await(Duration.ofSeconds(2), () -> assertThat(a.stateOf(b)).isEqualTo("left"));
+        await(Duration.ofSeconds(1),
+                () -> assertThat(a.host().run("ip", "route", "get", ADDRESS).err()).contains("No route to host"));
+        SystemCommands.Result ping = a.host().ping(ADDRESS);
         assertThat(ping.status()).isNotZero();
         assertThat(route(PREFIX).get("installed").asBoolean()).isFalse();
         assertThat(route(PREFIX).get("reason").asText()).isNotEmpty();
 
         b.up("--seed", a.seed());
 
-        assertThat(await(Duration.ofSeconds(5), () -> a.pings(ADDRESS))).as("it returns with the owner").isTrue();
+        await(Duration.ofSeconds(5), "it returns with the owner", () -> assertSucceeds(a.ping(ADDRESS)));
         a.host().run("ip", "route", "del", "default").orThrow();
     }
 
@@ -131,7 +133,7 @@ class PrefixIT {
 
         a.meshd("untrust", "b").orThrow();
 
-        assertThat(await(Duration.ofSeconds(1), () -> !a.pings(address))).isTrue();
+        await(Duration.ofSeconds(1), () -> assertFails(a.ping(address)));
         assertThat(a.stateOf(b)).isEqualTo("absent");
         assertThat(a.json("sessions").get("sessions")).isEmpty();
     }
@@ -141,10 +143,10 @@ class PrefixIT {
         String address = b.overlay(false);
         a.host().run("ip", "addr", "flush", "dev", "mesh0").orThrow();
 
-        assertThat(await(Duration.ofSeconds(8), () -> a.pings(address))).as("after the addresses went").isTrue();
+        await(Duration.ofSeconds(8), "after the addresses went", () -> assertSucceeds(a.ping(address)));
 
         a.host().run("ip", "link", "del", "mesh0").orThrow();
 
-        assertThat(await(Duration.ofSeconds(8), () -> a.pings(address))).as("after the interface went").isTrue();
+        await(Duration.ofSeconds(8), "after the interface went", () -> assertSucceeds(a.ping(address)));
     }
 }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.control.PeersReport;
@@ -71,7 +72,7 @@ class RelayIT {
     @Test
     @Order(1)
     void hostsTalkThroughARelayAtOnceAndSayWhich() {
-        assertThat(await(Duration.ofSeconds(5), () -> alpha.pings(gamma.overlay(false)))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(alpha.ping(gamma.overlay(false))));
         assertThat(gamma.pings(alpha.overlay(true))).isTrue();
         PeersReport.Path path = alpha.pathTo(gamma);
         assertThat(path.pathClass()).isEqualTo(PathClass.RELAY);
@@ -91,25 +92,24 @@ class RelayIT {
         }
         alpha.host().start("capture.log", "tcpdump", "-U", "-i", "mesh0", "-w",
                 alpha.host().home().resolve("capture.pcap").toString());
-        await(Duration.ofSeconds(3), () -> Files.exists(alpha.host().home().resolve("capture.pcap")));
+        await(Duration.ofSeconds(3), () -> assertThat(alpha.host().log("capture.log")).contains("listening on"));
         StringBuilder hex = new StringBuilder();
         SECRET.chars().forEach(character -> hex.append(Integer.toHexString(character)));
         assertThat(alpha.host().run("ping", "-n", "-c", "20", "-i", "0.1", "-p", hex.toString(), gamma.overlay(false))
                 .out()).contains(" 0% packet loss");
-        await(Duration.ofSeconds(2), () -> sees(alpha));
-        assertThat(sees(alpha)).as("the capture inside shows it").isTrue();
+        await(Duration.ofSeconds(2), () -> assertThat(capture(alpha)).as("the capture inside").contains(SECRET));
         long carried = 0;
         for (MeshdHost relay : relays) {
-            assertThat(sees(relay)).isFalse();
+            assertThat(capture(relay)).doesNotContain(SECRET);
             carried += relay.json("counters").get("relayed_for_others_packets").asLong();
         }
         assertThat(carried).isPositive();
     }
 
-    private static boolean sees(MeshdHost host) {
+    private static String capture(MeshdHost host) {
         try {
             Path capture = host.host().home().resolve("capture.pcap");
-            return new String(Files.readAllBytes(capture), StandardCharsets.ISO_8859_1).contains(SECRET);
+            return new String(Files.readAllBytes(capture), StandardCharsets.ISO_8859_1);
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
         }
@@ -121,8 +121,8 @@ class RelayIT {
         gamma.host().start("iperf3.log", "iperf3", "-s");
         for (boolean v6 : new boolean[]{false, true}) {
             String address = gamma.overlay(v6);
-            assertThat(await(Duration.ofSeconds(5),
-                    () -> alpha.host().run(TRANSFER, "iperf3", "-c", address, "-n", "30M").status() == 0)).isTrue();
+            await(Duration.ofSeconds(5),
+                    () -> assertSucceeds(alpha.host().run(TRANSFER, "iperf3", "-c", address, "-n", "30M")));
             String back = alpha.host().run(TRANSFER, "iperf3", "-c", address, "-n", "30M", "-R").orThrow().out();
             assertThat(back).contains("receiver");
         }
@@ -138,10 +138,9 @@ class RelayIT {
         String used = alpha.pathTo(gamma).relay();
         MeshdHost victim = relays.stream().filter(relay -> relay.name().equals(used)).findFirst().orElseThrow();
         alpha.host().start("flow.log", "ping", "-n", "-i", "0.01", "-c", "900", gamma.overlay(false));
-        assertThat(await(Duration.ofSeconds(5), () -> sequence(alpha.host().log("flow.log")) > 300)).isTrue();
+        await(Duration.ofSeconds(5), () -> assertThat(sequence(alpha.host().log("flow.log"))).isGreaterThan(300));
         victim.kill9();
-        assertThat(await(Duration.ofSeconds(15), () -> alpha.host().log("flow.log").contains("packets transmitted")))
-                .isTrue();
+        await(Duration.ofSeconds(15), () -> assertThat(alpha.host().log("flow.log")).contains("packets transmitted"));
         String log = alpha.host().log("flow.log");
         assertThat(longestGap(log)).as("packets in a row that were lost, of 100 a second\n%s", tail(log))
                 .isLessThanOrEqualTo(500);

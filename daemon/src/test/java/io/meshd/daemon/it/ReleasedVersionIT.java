@@ -1,6 +1,8 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -35,11 +37,14 @@ class ReleasedVersionIT {
     private static void assertReachEachOther(MeshdHost one, MeshdHost other) {
         String toOther = other.overlay(false);
         String toOne = one.overlay(true);
-        assertThat(await(PATIENCE, () -> one.pings(toOther) && other.pings(toOne))).as("ping both ways").isTrue();
+        await(PATIENCE, "ping both ways", () -> {
+            assertSucceeds(one.ping(toOther));
+            assertSucceeds(other.ping(toOne));
+        });
     }
 
-    private static boolean hasSession(MeshdHost of, MeshdHost with) {
-        return of.json("sessions").toString().contains('"' + with.name() + '"');
+    private static void assertNoSession(MeshdHost of, MeshdHost with) {
+        assertThat(of.json("sessions").toString()).doesNotContain('"' + with.name() + '"');
     }
 
     @Test
@@ -70,11 +75,17 @@ class ReleasedVersionIT {
 
         String overlay = present.overlay(false);
         present.meshd("untrust", "released").orThrow();
-        assertThat(await(PATIENCE, () -> !hasSession(present, other) && !other.pings(overlay))).isTrue();
+        await(PATIENCE, () -> {
+            assertNoSession(present, other);
+            assertFails(other.ping(overlay));
+        });
         present.meshd("trust", line, "--name", "released").orThrow();
         assertReachEachOther(present, other);
         released.meshd("untrust", "present");
-        assertThat(await(PATIENCE, () -> !hasSession(other, present) && !other.pings(overlay))).isTrue();
+        await(PATIENCE, () -> {
+            assertNoSession(other, present);
+            assertFails(other.ping(overlay));
+        });
     }
 
     @Test

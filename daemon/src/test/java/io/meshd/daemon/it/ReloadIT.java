@@ -1,7 +1,10 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertEchoes;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatObject;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
@@ -10,6 +13,7 @@ import io.meshd.config.KeySpecs;
 import io.meshd.config.files.Home;
 import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.daemon.lab.StoppedThread;
+import io.meshd.daemon.lab.Waits;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.PublicKey;
@@ -72,12 +76,7 @@ class ReloadIT {
     private StockWireGuard phone;
 
     /** A changed key on a host: the whole configuration, and a check of the effect. */
-    private record Change(MeshdHost host, String config, Effect effect) {}
-
-    /** Checks whether a change has taken effect. */
-    private interface Effect {
-        boolean shows() throws IOException, ControlException;
-    }
+    private record Change(MeshdHost host, String config, Waits.Check effect) {}
 
     @BeforeAll
     void start() {
@@ -94,12 +93,12 @@ class ReloadIT {
         beta.host().impairment().cut(NetworkImpairment.Way.BOTH, gamma.host().address());
         beta.host().impairment().cut(NetworkImpairment.Way.BOTH, gamma.host().address6());
         alpha.startUp();
-        assertThat(await(START, () -> alpha.look("status", JsonNode.class) != null)).isTrue();
+        await(START, () -> assertThat(alpha.look("status", JsonNode.class)).isNotNull());
         beta.startUp("--seed", alpha.seed());
         gamma.up("--seed", alpha.seed());
         phone.peer(alpha.json("identity", "show").get("wireguard_public_key").asText(), alpha.overlay(false) + "/32",
                 "endpoint", alpha.seed());
-        assertThat(await(START, () -> beta.echo(gamma) != null)).isTrue();
+        await(START, () -> assertEchoes(beta, gamma));
     }
 
     /** Resets the configurations after the previous test, even if that failed. */
@@ -135,22 +134,12 @@ class ReloadIT {
         return control(host).ask(ControlRequest.Simple.RELOAD, ReloadReport.class);
     }
 
-    private static boolean holds(Effect effect) {
-        return await(EFFECT, () -> {
-            try {
-                return effect.shows();
-            } catch (IOException | ControlException e) {
-                throw new IllegalStateException(e);
-            }
-        });
-    }
-
     private static JsonNode status(MeshdHost host) throws IOException, ControlException {
         return control(host).report("status");
     }
 
-    private static boolean lists(MeshdHost host, String array, String value) throws IOException, ControlException {
-        return status(host).get(array).toString().contains(value);
+    private static String list(MeshdHost host, String array) throws IOException, ControlException {
+        return status(host).get(array).toString();
     }
 
     private static JsonNode peer(MeshdHost host, String name) throws IOException, ControlException {
@@ -162,8 +151,8 @@ class ReloadIT {
         return MissingNode.getInstance();
     }
 
-    private static boolean logs(MeshdHost host, String text) {
-        return host.host().log("daemon.log").contains(text);
+    private static String log(MeshdHost host) {
+        return host.host().log("daemon.log");
     }
 
     private Map<String, Change> changes() throws IOException, ControlException {
@@ -173,108 +162,138 @@ class ReloadIT {
         String named = stranger + "name = \"delta\"\n";
         Map<String, Change> all = new HashMap<>();
         all.put("node.name", new Change(beta, "[node]\nname = \"bet\"\n",
-                () -> status(beta).get("name").asText().equals("bet")));
+                () -> assertThat(status(beta).get("name").asText()).isEqualTo("bet")));
         all.put("node.fingerprint", new Change(beta, node + "fingerprint = \"" + fingerprint + "\"\n",
-                () -> beta.meshd("config", "show").out().contains(fingerprint)));
+                () -> assertThat(beta.meshd("config", "show").out()).contains(fingerprint)));
         all.put("node.listen_port", new Change(beta, node + "listen_port = 51899\n",
-                () -> status(beta).get("listen_port").asInt() == 51_899 && beta.echo(alpha) != null
-                        && peer(alpha, "beta").get("path").get("endpoint").asText().endsWith(":51899")));
-        all.put("node.prefixes", new Change(beta, node + "prefixes = [\"10.42.5.0/24\"]\n", () -> control(alpha)
-                .report("routes").toString().contains("\"prefix\":\"10.42.5.0/24\",\"peer\":\"beta\"")
-                && routeOf("10.42.5.0/24").get("installed").asBoolean()));
+                () -> {
+                    assertThat(status(beta).get("listen_port").asInt()).isEqualTo(51_899);
+                    assertEchoes(beta, alpha);
+                    assertThat(peer(alpha, "beta").get("path").get("endpoint").asText()).endsWith(":51899");
+                }));
+        all.put("node.prefixes", new Change(beta, node + "prefixes = [\"10.42.5.0/24\"]\n", () -> {
+            assertThat(control(alpha).report("routes").toString())
+                    .contains("\"prefix\":\"10.42.5.0/24\",\"peer\":\"beta\"");
+            assertThatObject(routeOf("10.42.5.0/24")).matches(json -> json.get("installed").asBoolean(), "installed");
+        }));
         all.put("tun.address", new Change(beta, node + "[tun]\naddress = \"10.42.5.1\"\n",
-                () -> lists(beta, "addresses", "10.42.5.1/24") && alpha.pings("10.42.5.1")));
+                () -> {
+                    assertThat(list(beta, "addresses")).contains("10.42.5.1/24");
+                    assertSucceeds(alpha.ping("10.42.5.1"));
+                }));
         all.put("tun.prefix_len", new Change(beta, node + "[tun]\naddress = \"10.42.5.1\"\nprefix_len = 25\n",
-                () -> lists(beta, "addresses", "10.42.5.1/25")));
+                () -> assertThat(list(beta, "addresses")).contains("10.42.5.1/25")));
         all.put("tun.addresses", new Change(beta, node + "[tun]\naddresses = [\"10.42.5.2/24\"]\n",
-                () -> lists(beta, "addresses", "10.42.5.2/24") && alpha.pings("10.42.5.2")));
+                () -> {
+                    assertThat(list(beta, "addresses")).contains("10.42.5.2/24");
+                    assertSucceeds(alpha.ping("10.42.5.2"));
+                }));
         all.put("tun.mtu", new Change(beta, node + "[tun]\nmtu = 1380\n",
-                () -> beta.host().run("ip", "link", "show", "mesh0").out().contains("mtu 1380")));
+                () -> assertThat(beta.host().run("ip", "link", "show", "mesh0").out()).contains("mtu 1380")));
         String forwards = node + "prefixes = [\"10.42.5.0/24\", \"192.168.77.0/24\"]\n"
                 + "[gateway]\nforward = [\"192.168.77.0/24\"]\n";
-        all.put("gateway.forward", new Change(beta, forwards, () -> ruleset(beta).contains("192.168.77.0/24")));
+        all.put("gateway.forward",
+                new Change(beta, forwards, () -> assertThat(ruleset(beta)).contains("192.168.77.0/24")));
         all.put("gateway.masquerade", new Change(beta, forwards + "masquerade = [\"192.168.77.0/24\"]\n",
-                () -> ruleset(beta).contains("192.168.77.0/24 masquerade")));
+                () -> assertThat(ruleset(beta)).contains("192.168.77.0/24 masquerade")));
         all.put("gateway.exit", new Change(beta,
                 node + "[gateway]\nexit = \"" + gamma.json("identity", "show").get("peer_id").asText() + "\"\n",
-                () -> status(beta).get("overview").get("exit_node").toString().contains("gamma")));
+                () -> assertThat(status(beta).get("overview").get("exit_node").toString()).contains("gamma")));
         all.put("bootstrap_peers.address", new Change(beta,
                 node + "[[bootstrap_peers]]\naddress = \"udp://198.18.0.77:7\"\n",
-                () -> lists(beta, "seeds", "198.18.0.77:7")));
+                () -> assertThat(list(beta, "seeds")).contains("198.18.0.77:7")));
         all.put("bootstrap_peers.peer_id", new Change(beta,
                 node + "[[bootstrap_peers]]\naddress = \"udp://198.18.0.78:7\"\npeer_id = \"gamma\"\n",
-                () -> lists(beta, "seeds", "\"address\":\"198.18.0.78:7\",\"peer\":\"gamma\"")));
+                () -> assertThat(list(beta, "seeds")).contains("\"address\":\"198.18.0.78:7\",\"peer\":\"gamma\"")));
         all.put("allowed_peers.peer_id", new Change(beta, stranger,
-                () -> !peer(beta, STRANGER.substring(0, 8)).isMissingNode()));
-        all.put("allowed_peers.name", new Change(beta, named, () -> !peer(beta, "delta").isMissingNode()));
+                () -> assertThat(peer(beta, STRANGER.substring(0, 8))).isNotEmpty()));
+        all.put("allowed_peers.name", new Change(beta, named, () -> assertThat(peer(beta, "delta")).isNotEmpty()));
         all.put("allowed_peers.prefix", new Change(beta, named + "prefix = \"10.42.8.0/24\"\n",
-                () -> peer(beta, "delta").get("prefixes").toString().contains("10.42.8.0/24")));
+                () -> assertThat(peer(beta, "delta").get("prefixes").toString()).contains("10.42.8.0/24")));
         all.put("allowed_peers.prefixes", new Change(beta, named + "prefixes = [\"10.42.9.0/24\"]\n",
-                () -> peer(beta, "delta").get("prefixes").toString().contains("10.42.9.0/24")));
+                () -> assertThat(peer(beta, "delta").get("prefixes").toString()).contains("10.42.9.0/24")));
         all.put("allowed_peers.as", new Change(beta, named + "prefix = \"10.42.9.0/24\"\nas = \"10.50.9.0/24\"\n",
-                () -> peer(beta, "delta").get("prefixes").toString().contains("10.50.9.0/24")));
+                () -> assertThat(peer(beta, "delta").get("prefixes").toString()).contains("10.50.9.0/24")));
         String shared = "prefix = \"10.42.9.0/24\"\n";
         all.put("allowed_peers.metric", new Change(beta, named + shared + "[[allowed_peers]]\nname = \"epsilon\"\n"
                 + "peer_id = \"" + stranger(8) + "\"\n" + shared + "metric = 5\n",
-                () -> !peer(beta, "epsilon").isMissingNode()));
+                () -> assertThat(peer(beta, "epsilon")).isNotEmpty()));
         all.put("allowed_peers.accept", new Change(beta, named + "accept = \"tcp/22\"\n",
-                () -> accepts("delta").equals("tcp/22")));
+                () -> assertThat(accepts("delta")).isEqualTo("tcp/22")));
         all.put("allowed_peers.relay_capable", new Change(beta, named + "relay_capable = true\n",
-                () -> peer(beta, "delta").get("relay_capable").asBoolean()));
+                () -> assertThatObject(peer(beta, "delta")).matches(json -> json.get("relay_capable").asBoolean(),
+                        "relay_capable")));
         all.put("allowed_peers.seed", new Change(beta, named + "seed = \"198.18.0.79:7\"\n",
-                () -> lists(beta, "seeds", "198.18.0.79:7")));
+                () -> assertThat(list(beta, "seeds")).contains("198.18.0.79:7")));
         all.put("allowed_peers.expires", new Change(beta, named + "expires = \"2020-01-01\"\n",
-                () -> peer(beta, "delta").isMissingNode()));
+                () -> assertThat(peer(beta, "delta")).isEmpty()));
         all.put("policy.strict_allowlist", new Change(beta, node + "[policy]\nstrict_allowlist = false\n",
-                () -> lists(beta, "warnings", "this node is open")));
+                () -> assertThat(list(beta, "warnings")).contains("this node is open")));
         all.put("policy.allow_relay", new Change(beta, node + "[policy]\nallow_relay = false\n",
-                () -> beta.echo(gamma) == null
-                        && peer(beta, "gamma").get("path").get("class").asText().equals("none")));
+                () -> {
+                    assertThat(beta.echo(gamma)).as("the round trip time").isNull();
+                    assertThat(peer(beta, "gamma").get("path").get("class").asText()).isEqualTo("none");
+                }));
         all.put("policy.allow_signaling_upgrade", new Change(beta, node + "[policy]\nallow_signaling_upgrade = false\n",
-                () -> beta.echo(gamma) != null && says("policy.allow_signaling_upgrade is false here")));
+                () -> {
+                    assertEchoes(beta, gamma);
+                    assertThat(verdict()).contains("policy.allow_signaling_upgrade is false here");
+                }));
         all.put("policy.accept", new Change(beta, node + "[policy]\naccept = \"icmp\"\n",
-                () -> accepts("gamma").equals("icmp")));
+                () -> assertThat(accepts("gamma")).isEqualTo("icmp")));
         all.put("relay.serve", new Change(alpha, base(alpha) + "[relay]\nserve = false\n",
-                () -> beta.echo(gamma) == null));
+                () -> assertThat(beta.echo(gamma)).as("the round trip time").isNull()));
         all.put("relay.max_bytes_per_second", new Change(alpha, base(alpha) + "[relay]\nmax_bytes_per_second = 1\n",
-                () -> beta.echo(gamma) == null));
+                () -> assertThat(beta.echo(gamma)).as("the round trip time").isNull()));
         all.put("relay.listen_tcp", new Change(beta, node + "[relay]\nlisten_tcp = \"127.0.0.1:8443\"\n",
-                () -> beta.host().run("ss", "-Hltn").out().replace("]", "").contains("127.0.0.1:8443")));
+                () -> assertThat(beta.host().run("ss", "-Hltn").out().replace("]", "")).contains("127.0.0.1:8443")));
         all.put("relay.tcp_address", new Change(beta,
                 node + "[relay]\nlisten_tcp = \"127.0.0.1:8443\"\ntcp_address = \"198.18.0.81\"\n",
-                () -> control(beta)
-                        .ask(new InviteRequest(null, List.of(), false, 60, List.of()), InviteReport.class).endpoints()
+                () -> assertThat(control(beta)
+                        .ask(new InviteRequest(null, List.of(), false, 60, List.of()), InviteReport.class).endpoints())
                         .contains("198.18.0.81:443")));
         String tls = node + "[relay]\nlisten_tcp = \"127.0.0.1:8443\"\ntls_certificate = \"/nowhere/web.crt\"\n"
                 + "tls_key = \"/nowhere/web.key\"\n";
         for (String key : List.of("relay.tls_certificate", "relay.tls_key")) {
-            all.put(key, new Change(beta, tls, () -> lists(beta, "warnings", "/nowhere/web")));
+            all.put(key, new Change(beta, tls, () -> assertThat(list(beta, "warnings")).contains("/nowhere/web")));
         }
         all.put("nat.stun_servers", new Change(beta, node + "[nat]\nstun_servers = [\"198.18.0.80:7\"]\n",
-                () -> control(beta).report("netcheck").get("stun_servers").toString().contains("198.18.0.80:7")));
+                () -> assertThat(control(beta).report("netcheck").get("stun_servers").toString())
+                        .contains("198.18.0.80:7")));
         all.put("nat.port_mapping", new Change(beta, node + "[nat]\nport_mapping = false\n",
-                () -> !control(beta).report("netcheck").get("port_mapping").get("enabled").asBoolean()));
+                () -> assertThatObject(control(beta).report("netcheck").get("port_mapping"))
+                        .matches(json -> !json.get("enabled").asBoolean(), "not enabled")));
         all.put("nat.lan_discovery", new Change(beta, node + "[nat]\nlan_discovery = false\n",
-                () -> !beta.host().run("ss", "-Huln").out().contains(":21821")));
+                () -> assertThat(beta.host().run("ss", "-Huln").out()).doesNotContain(":21821")));
         all.put("nat.proxy", new Change(beta, node + "[nat]\nproxy = \"http://a:secret@198.18.0.82:3128\"\n",
-                () -> logs(beta, "nat.proxy: ") && !logs(beta, "a:secret")));
+                () -> {
+                    assertThat(log(beta)).contains("nat.proxy: ");
+                    assertThat(log(beta)).doesNotContain("a:secret");
+                }));
         all.put("tunnel.cipher", new Change(beta, node + "[tunnel]\ncipher = \"chacha20\"\n",
-                () -> status(beta).get("ciphers").findValuesAsText("name").equals(List.of("chacha20-poly1305"))));
+                () -> assertThat(status(beta).get("ciphers").findValuesAsText("name"))
+                        .isEqualTo(List.of("chacha20-poly1305"))));
         all.put("tunnel.repeat", new Change(beta, node + "[tunnel]\nrepeat = false\n",
-                () -> logs(beta, "tunnel.repeat: true -> false")));
+                () -> assertThat(log(beta)).contains("tunnel.repeat: true -> false")));
         all.put("names.enabled", new Change(beta, node + "[names]\nenabled = false\n",
-                () -> !beta.host().run("ss", "-Huln").out().contains(":53 ") && status(beta).get("domain").isNull()));
+                () -> {
+                    assertThat(beta.host().run("ss", "-Huln").out()).doesNotContain(":53 ");
+                    assertThatObject(status(beta).get("domain")).matches(JsonNode::isNull, "null");
+                }));
         all.put("names.domain", new Change(beta, node + "[names]\ndomain = \"Example.Net\"\n",
-                () -> status(beta).get("domain").asText().equals("example.net")));
+                () -> assertThat(status(beta).get("domain").asText()).isEqualTo("example.net")));
         all.put("names.through_exit", new Change(beta, node + "[names]\nthrough_exit = false\n",
-                () -> logs(beta, "names.through_exit: true -> false")));
+                () -> assertThat(log(beta)).contains("names.through_exit: true -> false")));
         all.put("log.level", new Change(beta, node + "[log]\nlevel = \"error\"\n",
-                () -> reload(beta, node).applied() && logs(beta, "log.level: error -> info")
-                        && !logs(beta, "log.level: info -> error")));
+                () -> {
+                    assertThat(reload(beta, node)).matches(ReloadReport::applied, "applied");
+                    assertThat(log(beta)).contains("log.level: error -> info");
+                    assertThat(log(beta)).doesNotContain("log.level: info -> error");
+                }));
         all.put("log.format", new Change(beta, node + "[log]\nformat = \"json\"\n",
-                () -> logs(beta, "\"message\":\"log.format: text -> json\"")));
+                () -> assertThat(log(beta)).contains("\"message\":\"log.format: text -> json\"")));
         all.put("metrics.listen", new Change(beta, node + "[metrics]\nlisten = \"127.0.0.1:9000\"\n",
-                () -> beta.host().run("ss", "-Hltn").out().replace("]", "").contains("127.0.0.1:9000")));
+                () -> assertThat(beta.host().run("ss", "-Hltn").out().replace("]", "")).contains("127.0.0.1:9000")));
         return all;
     }
 
@@ -286,8 +305,8 @@ class ReloadIT {
         return control(beta).report(new ControlRequest.Why(peer)).get("services").get("accept").asText();
     }
 
-    private boolean says(String text) throws IOException, ControlException {
-        return control(beta).report(new ControlRequest.Why("gamma")).get("verdict").get("text").asText().contains(text);
+    private String verdict() throws IOException, ControlException {
+        return control(beta).report(new ControlRequest.Why("gamma")).get("verdict").get("text").asText();
     }
 
     private JsonNode routeOf(String prefix) throws IOException, ControlException {
@@ -332,32 +351,30 @@ class ReloadIT {
                 assertThat(status(beta).get("network_id").asText()).isEqualTo("default");
                 assertThat(reload(beta, base(beta)).changes()).as("nothing of " + key + " was applied").isEmpty();
             } else {
-                assertThat(holds(this::relayWorks)).as("before " + key).isTrue();
+                await(EFFECT, "before " + key, () -> assertEchoes(beta, gamma));
                 ReloadReport report = reload(change.host(), change.config());
                 assertThat(report.applied()).as(key).isTrue();
                 assertThat(report.changes()).as(key).isNotEmpty();
-                assertThat(holds(change.effect())).as(key).isTrue();
+                await(EFFECT, key, change.effect());
                 assertThat(reload(change.host(), base(change.host())).applied()).isTrue();
             }
         }
-        assertThat(holds(() -> relayWorks() && beta.echo(alpha) != null)).isTrue();
-    }
-
-    private boolean relayWorks() {
-        return beta.echo(gamma) != null;
+        await(EFFECT, () -> {
+            assertEchoes(beta, gamma);
+            assertEchoes(beta, alpha);
+        });
     }
 
     @Test
     @Order(2)
     void untouchedSessionsLoseNoPacketWhileEverythingElseChanges() throws Exception {
-        assertThat(holds(() -> phone.host().run("ping", "-c", "1", "-W", "1", alpha.overlay(false)).status() == 0))
-                .isTrue();
+        await(EFFECT, () -> assertSucceeds(phone.host().run("ping", "-c", "1", "-W", "1", alpha.overlay(false))));
         Process device = phone.host().start("ping.log", "ping", "-n", "-q", "-i", "0.05", "-c", "180", "-W", "2",
                 alpha.overlay(false));
         try (Flow straight = Flow.start(alpha.host(), alpha.overlay(true), beta.host(), beta.overlay(true));
                 Flow relayed = Flow.start(gamma.host(), gamma.overlay(true), beta.host(), beta.overlay(true))) {
-            assertThat(await(FLOW, () -> straight.rate() > 50)).as("straight").isTrue();
-            assertThat(await(FLOW, () -> relayed.rate() > 50)).as("relayed").isTrue();
+            await(FLOW, "straight", () -> assertThat(straight.rate()).isGreaterThan(50));
+            await(FLOW, "relayed", () -> assertThat(relayed.rate()).isGreaterThan(50));
             int straightMark = straight.mark();
             int relayedMark = relayed.mark();
 
@@ -476,8 +493,8 @@ class ReloadIT {
 
         alpha.host().run("kill", "-HUP", alpha.json("status").get("pid").asText()).orThrow();
 
-        assertThat(await(EFFECT, () -> logs(alpha, "tun.mtu: 1420 -> 1400"))).isTrue();
-        assertThat(holds(() -> alpha.host().run("ip", "link", "show", "mesh0").out().contains("mtu 1400"))).isTrue();
+        await(EFFECT, () -> assertThat(log(alpha)).contains("tun.mtu: 1420 -> 1400"));
+        await(EFFECT, () -> assertThat(alpha.host().run("ip", "link", "show", "mesh0").out()).contains("mtu 1400"));
     }
 
     @Test
@@ -488,8 +505,8 @@ class ReloadIT {
         words.addAll(other.command("up"));
         other.host().start("daemon.log", words.toArray(String[]::new));
 
-        assertThat(await(START, () -> logs(other, "SIGHUP is ignored"))).isTrue();
-        assertThat(logs(alpha, "SIGHUP is ignored")).isFalse();
+        await(START, () -> assertThat(log(other)).contains("SIGHUP is ignored"));
+        assertThat(log(alpha)).doesNotContain("SIGHUP is ignored");
         other.host().run("kill", "-HUP", other.json("status").get("pid").asText()).orThrow();
         assertThat(other.meshd("reload").orThrow().out()).isEqualTo("nothing changed\n");
     }
@@ -499,14 +516,16 @@ class ReloadIT {
     void relayThatServesFewerRefusesNewPairs() throws Exception {
         // Peers that already use the relay keep it until they leave, so the test first switches the relay off.
         assertThat(reload(alpha, base(alpha) + "[relay]\nserve = false\n").applied()).isTrue();
-        assertThat(holds(() -> !relayWorks())).isTrue();
+        await(EFFECT, () -> assertThat(beta.echo(gamma)).as("the round trip time").isNull());
 
         ReloadReport report = reload(alpha, base(alpha) + "[relay]\nmax_peers = 1\n");
 
         assertThat(report.changes()).map(ReloadReport.Change::key).contains("relay.max_peers");
-        assertThat(holds(() -> !relayWorks()
-                && control(beta).report(new ControlRequest.Why("gamma")).get("relays").toString().contains("quota")))
-                .isTrue();
+        await(EFFECT, () -> {
+            assertThat(beta.echo(gamma)).as("the round trip time").isNull();
+            assertThat(control(beta).report(new ControlRequest.Why("gamma")).get("relays").toString())
+                    .contains("quota");
+        });
     }
 
     @Test
@@ -520,6 +539,6 @@ class ReloadIT {
 
         alpha.meshd("reload").orThrow();
 
-        assertThat(holds(() -> alpha.host().run("ip", "link", "show", "mesh0").out().contains("mtu 1390"))).isTrue();
+        await(EFFECT, () -> assertThat(alpha.host().run("ip", "link", "show", "mesh0").out()).contains("mtu 1390"));
     }
 }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -39,10 +40,10 @@ class RenewIT {
     }
 
     private static void awaitNewKey(MeshdHost host, String name, String peerId, List<String> addresses) {
-        boolean isThere = await(LIMIT, () -> peer(host, name).path("peer_id").asText().equals(peerId)
-                && addresses.stream().allMatch(host::pings));
-        assertThat(peer(host, name).path("peer_id").asText()).as(host.host().log("state/meshd.log")).isEqualTo(peerId);
-        assertThat(isThere).as(host.host().log("state/meshd.log")).isTrue();
+        await(LIMIT, () -> host.host().log("state/meshd.log"), () -> {
+            assertThat(peer(host, name).path("peer_id").asText()).isEqualTo(peerId);
+            addresses.forEach(address -> assertSucceeds(host.ping(address)));
+        });
         assertThat(host.json("peers").get("peers").findValuesAsText("name")).doesNotHaveDuplicates()
                 .noneMatch(other -> other.startsWith(name + "-"));
     }
@@ -58,16 +59,20 @@ class RenewIT {
         MeshdHost beta = joined(alpha, "beta");
         MeshdHost gamma = joined(alpha, "gamma");
         MeshdHost delta = joined(alpha, "delta");
-        assertThat(await(LIMIT, () -> gamma.pings(addresses(beta).getFirst())
-                && delta.pings(addresses(beta).getFirst()))).isTrue();
+        await(LIMIT, () -> {
+            assertSucceeds(gamma.ping(addresses(beta).getFirst()));
+            assertSucceeds(delta.ping(addresses(beta).getFirst()));
+        });
         gamma.meshd("service", "allow", "--peer", "beta", "tcp", "22").orThrow();
         List<String> addresses = addresses(beta);
         List.of(alpha, gamma, delta).forEach(host -> host.meshd("down").orThrow());
         assertThat(beta.meshd("identity", "renew").err()).contains("no other host is connected");
         alpha.up();
         gamma.up();
-        assertThat(await(LIMIT, () -> gamma.pings(addresses.getFirst()) && alpha.pings(addresses.getFirst())))
-                .as("the former key still counts").isTrue();
+        await(LIMIT, "the former key still counts", () -> {
+            assertSucceeds(gamma.ping(addresses.getFirst()));
+            assertSucceeds(alpha.ping(addresses.getFirst()));
+        });
 
         JsonNode renewed = beta.json("identity", "renew");
 
@@ -81,7 +86,7 @@ class RenewIT {
         delta.up();
         awaitNewKey(delta, "beta", peerId, addresses);
         alpha.meshd("untrust", "beta").orThrow();
-        assertThat(await(LIMIT, () -> peer(delta, "beta").path("peer_id").isMissingNode())).isTrue();
+        await(LIMIT, () -> assertThat(peer(delta, "beta")).isEmpty());
     }
 
     @Test
@@ -91,7 +96,7 @@ class RenewIT {
         MeshdHost beta = joined(alpha, "beta");
         MeshdHost gamma = joined(alpha, "gamma");
         List<String> addresses = addresses(alpha);
-        assertThat(await(LIMIT, () -> gamma.pings(addresses(beta).getFirst()))).isTrue();
+        await(LIMIT, () -> assertSucceeds(gamma.ping(addresses(beta).getFirst())));
 
         String peerId = alpha.json("identity", "renew").get("peer_id").asText();
 
@@ -99,10 +104,10 @@ class RenewIT {
         awaitNewKey(gamma, "alpha", peerId, addresses);
         assertThat(gamma.pings(addresses(beta).getFirst())).isTrue();
         MeshdHost delta = joined(alpha, "delta");
-        assertThat(await(LIMIT, () -> beta.pings(addresses(delta).getFirst()))).as(beta.host().log("state/meshd.log"))
-                .isTrue();
+        await(LIMIT, () -> beta.host().log("state/meshd.log"),
+                () -> assertSucceeds(beta.ping(addresses(delta).getFirst())));
         alpha.meshd("rename", "beta", "attic").orThrow();
-        assertThat(await(LIMIT, () -> !peer(gamma, "attic").path("peer_id").isMissingNode())).isTrue();
+        await(LIMIT, () -> assertThat(peer(gamma, "attic")).isNotEmpty());
     }
 
     /** The administrator that invited the host is gone. */
@@ -115,8 +120,11 @@ class RenewIT {
         MeshdHost delta = joined(alpha, "delta");
         List<String> addresses = addresses(gamma);
         alpha.meshd("admin", "add", "beta").orThrow();
-        assertThat(await(LIMIT, () -> delta.json("admin", "list").get("administrators").size() == 2
-                && delta.pings(addresses.getFirst()) && beta.pings(addresses.getFirst()))).isTrue();
+        await(LIMIT, () -> {
+            assertThat(delta.json("admin", "list").get("administrators")).hasSize(2);
+            assertSucceeds(delta.ping(addresses.getFirst()));
+            assertSucceeds(beta.ping(addresses.getFirst()));
+        });
         alpha.kill9();
 
         String peerId = gamma.json("identity", "renew").get("peer_id").asText();
@@ -137,19 +145,19 @@ class RenewIT {
         MeshdHost gamma = joined(alpha, "gamma");
         List<String> addresses = addresses(alpha);
         alpha.meshd("admin", "add", "beta").orThrow();
-        assertThat(await(LIMIT, () -> beta.json("admin", "list").get("administrators").size() == 2)).isTrue();
+        await(LIMIT, () -> assertThat(beta.json("admin", "list").get("administrators")).hasSize(2));
         beta.meshd("admin", "remove", "alpha").orThrow();
-        assertThat(await(LIMIT, () -> alpha.json("admin", "list").get("proposals").size() == 1)).isTrue();
+        await(LIMIT, () -> assertThat(alpha.json("admin", "list").get("proposals")).hasSize(1));
         alpha.meshd("admin", "remove", "alpha").orThrow();
-        assertThat(await(LIMIT, () -> gamma.json("admin", "list").get("administrators").findValuesAsText("name")
-                .equals(List.of("beta")))).isTrue();
+        await(LIMIT, () -> assertThat(gamma.json("admin", "list").get("administrators").findValuesAsText("name"))
+                .isEqualTo(List.of("beta")));
 
         String peerId = alpha.json("identity", "renew").get("peer_id").asText();
 
         awaitNewKey(gamma, "alpha", peerId, addresses);
         MeshdHost delta = joined(beta, "delta");
-        assertThat(await(LIMIT, () -> gamma.pings(addresses(delta).getFirst()))).as(gamma.host().log("state/meshd.log"))
-                .isTrue();
+        await(LIMIT, () -> gamma.host().log("state/meshd.log"),
+                () -> assertSucceeds(gamma.ping(addresses(delta).getFirst())));
         assertThat(gamma.json("admin", "list").get("administrators").findValuesAsText("name")).containsExactly("beta");
     }
 
@@ -164,8 +172,10 @@ class RenewIT {
         all.get(1).up("--seed", all.get(0).seed());
         all.get(2).up("--seed", all.get(0).seed());
         List<String> addresses = addresses(all.get(1));
-        assertThat(await(LIMIT, () -> all.get(0).pings(addresses.getFirst())
-                && all.get(2).pings(addresses.getFirst()))).isTrue();
+        await(LIMIT, () -> {
+            assertSucceeds(all.get(0).ping(addresses.getFirst()));
+            assertSucceeds(all.get(2).ping(addresses.getFirst()));
+        });
         all.get(2).meshd("down").orThrow();
 
         String peerId = all.get(1).json("identity", "renew").get("peer_id").asText();

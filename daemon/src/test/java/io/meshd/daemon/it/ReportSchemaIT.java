@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertEchoes;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.Schemas;
@@ -60,7 +61,10 @@ class ReportSchemaIT {
         relay.up();
         alpha.up();
         beta.up();
-        assertThat(await(FORMATION, () -> alpha.echo(beta) != null && alpha.echo(relay) != null)).isTrue();
+        await(FORMATION, () -> {
+            assertEchoes(alpha, beta);
+            assertEchoes(alpha, relay);
+        });
     }
 
     /** One command line for every schema, in an order in which they can run. */
@@ -123,7 +127,7 @@ class ReportSchemaIT {
         Schemas.requireValid("decisions", printed(relay, "decisions"));
         Schemas.requireValid("leave", printed(newcomer, "leave --yes"));
         beta.meshd("down").orThrow();
-        assertThat(await(FORMATION, () -> alpha.stateOf(beta).equals("left"))).isTrue();
+        await(FORMATION, () -> assertThat(alpha.stateOf(beta)).isEqualTo("left"));
         Schemas.requireValid("snapshot", printed(alpha, "snapshot"));
         Schemas.requireValid("daemon status", printed(beta, "daemon status"));
     }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.lab.NatProbe;
@@ -182,10 +183,8 @@ class RouterIT {
         LabHost host = behind(router);
         ask(host);
 
-        boolean forgotten = LabHost.await(Duration.ofSeconds(10), () -> router.machine()
-                .run("conntrack", "-L", "-p", "udp").orThrow().out().isBlank());
-
-        assertThat(forgotten).isTrue();
+        await(Duration.ofSeconds(10),
+                () -> assertThat(router.machine().run("conntrack", "-L", "-p", "udp").orThrow().out()).isBlank());
     }
 
     @Test
@@ -196,7 +195,7 @@ class RouterIT {
         LabHost outsider = lab.host("h" + ++names);
         Process listener = host.start("heard.log", "timeout", "5", "tcpdump", "-n", "-l", "-c", "1", "-i", "eth0",
                 "udp port 5000");
-        LabHost.await(Duration.ofSeconds(3), () -> host.log("heard.log").contains("listening on"));
+        await(Duration.ofSeconds(3), () -> assertThat(host.log("heard.log")).contains("listening on"));
 
         outsider.run("bash", "-c", "echo hello > /dev/udp/" + router.address() + "/4000").orThrow();
 

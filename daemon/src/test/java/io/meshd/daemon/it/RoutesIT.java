@@ -1,7 +1,9 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatObject;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.operator.lab.Lab;
@@ -14,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -78,8 +79,8 @@ class RoutesIT {
         return result.out() + result.err();
     }
 
-    private boolean goes(String to, String words) {
-        return await(SOON, () -> way(to).contains(words));
+    private void awaitWay(String to, String words) {
+        await(SOON, () -> assertThat(way(to)).contains(words));
     }
 
     private JsonNode route(String prefix) {
@@ -101,14 +102,14 @@ class RoutesIT {
         a.up();
         assertThat(way(ANYWHERE)).as("before its owner was seen").contains("mesh0");
         meet();
-        assertThat(await(SOON, () -> route("0.0.0.0/0").get("reason").isNull())).isTrue();
+        await(SOON, () -> assertThatObject(route("0.0.0.0/0").get("reason")).matches(JsonNode::isNull, "null"));
     }
 
     private void startWithPrefix() {
         trust(PREFIX);
         a.up();
         meet();
-        assertThat(goes(ADDRESS, "mesh0")).isTrue();
+        awaitWay(ADDRESS, "mesh0");
     }
 
     @Test
@@ -118,17 +119,17 @@ class RoutesIT {
 
         b.meshd("down").orThrow();
 
-        assertThat(await(SOON, () -> warnings().contains("no connection to the internet"))).isTrue();
+        await(SOON, () -> assertThat(warnings()).contains("no connection to the internet"));
         assertThat(way(ANYWHERE)).as("the node answers that there is no way").contains("mesh0");
         assertThat(way(b.host().address())).contains("eth0");
 
         b.up();
 
-        assertThat(await(SOON, () -> !warnings().contains("no connection to the internet"))).isTrue();
+        await(SOON, () -> assertThat(warnings()).doesNotContain("no connection to the internet"));
 
         a.meshd("untrust", "b").orThrow();
 
-        assertThat(goes(ANYWHERE, "eth0")).as("the host has its own again").isTrue();
+        awaitWay(ANYWHERE, "eth0");
         assertThat(a.host().run("ip", "rule").out()).doesNotContain("suppress_prefixlength");
     }
 
@@ -139,9 +140,9 @@ class RoutesIT {
 
         a.host().run("ip", "rule", "del", "not", "fwmark", "0x6d", "table", "31790").orThrow();
 
-        assertThat(goes(ANYWHERE, "mesh0")).isTrue();
-        assertThat(await(SOON, () -> kinds(a.host().run("ip", "rule").out()).equals(kinds(rules))))
-                .as(a.host().run("ip", "rule").out()).isTrue();
+        awaitWay(ANYWHERE, "mesh0");
+        await(SOON, () -> a.host().run("ip", "rule").out(),
+                () -> assertThat(kinds(a.host().run("ip", "rule").out())).isEqualTo(kinds(rules)));
     }
 
     /** The rules without the numbers that the kernel chose. */
@@ -192,15 +193,17 @@ class RoutesIT {
 
         a.host().run("ip", "route", "replace", PREFIX, "dev", "eth0").orThrow();
 
-        assertThat(await(SOON, () -> !route(PREFIX).get("installed").asBoolean())).isTrue();
+        await(SOON, () -> assertThatObject(route(PREFIX)).matches(json -> !json.get("installed").asBoolean(),
+                "not installed"));
         assertThat(route(PREFIX).get("reason").asText()).contains(PREFIX);
         assertThat(warnings()).contains(PREFIX);
 
         a.host().run("ip", "route", "del", PREFIX, "dev", "eth0").orThrow();
 
-        assertThat(goes(ADDRESS, "mesh0")).as("it is put back as soon as there is room").isTrue();
-        assertThat(await(SOON, () -> route(PREFIX).get("installed").asBoolean())).isTrue();
-        assertThat(await(SOON, () -> !warnings().contains(PREFIX))).isTrue();
+        awaitWay(ADDRESS, "mesh0");
+        await(SOON,
+                () -> assertThatObject(route(PREFIX)).matches(json -> json.get("installed").asBoolean(), "installed"));
+        await(SOON, () -> assertThat(warnings()).doesNotContain(PREFIX));
     }
 
     @Test
@@ -210,7 +213,7 @@ class RoutesIT {
 
         a.meshd("untrust", "b").orThrow();
 
-        assertThat(goes(ADDRESS, "No route to host")).isTrue();
+        awaitWay(ADDRESS, "No route to host");
         assertThat(a.json("routes").get("routes")).isEmpty();
 
         a.meshd("down").orThrow();
@@ -223,14 +226,14 @@ class RoutesIT {
         a.host().run("ip", "route", "add", "default", "via", lab.host("gateway").address()).orThrow();
         trust(PREFIX);
         a.up();
-        assertThat(goes(ADDRESS, "No route to host")).isTrue();
+        awaitWay(ADDRESS, "No route to host");
         a.kill9();
         a.meshd("untrust", "b").orThrow();
         assertThat(way(ADDRESS)).contains("No route to host");
 
         a.up();
 
-        assertThat(goes(ADDRESS, "eth0")).isTrue();
+        awaitWay(ADDRESS, "eth0");
     }
 
     /** Routes and rules in the form that earlier versions left behind when they were killed. */
@@ -246,19 +249,19 @@ class RoutesIT {
 
         a.up();
 
-        assertThat(await(SOON, () -> a.host().run("ip", "rule").out().lines()
-                .filter(rule -> rule.contains("31790")).toList().equals(List.of(
-                        "31794:\tnot from all fwmark 0x6d lookup 31790"))))
-                .as(a.host().run("ip", "rule").out()).isTrue();
-        assertThat(await(SOON, () -> !Pattern.compile("unreachable default proto 161 *\n")
-                .matcher(a.host().run("ip", "route", "show", "table", "31790").out()).find())).isTrue();
+        await(SOON, () -> a.host().run("ip", "rule").out(),
+                () -> assertThat(
+                        a.host().run("ip", "rule").out().lines().filter(rule -> rule.contains("31790")).toList())
+                        .isEqualTo(List.of("31794:\tnot from all fwmark 0x6d lookup 31790")));
+        await(SOON, () -> assertThat(a.host().run("ip", "route", "show", "table", "31790").out())
+                .doesNotContainPattern("unreachable default proto 161 *\n"));
         assertThat(a.host().run("ip", "route", "show", "table", "31790").out()).contains("default dev mesh0")
                 .contains("unreachable default proto 161 metric 2");
         assertThat(a.host().run("ip", "route").out()).doesNotContain(PREFIX);
 
         a.meshd("untrust", "b").orThrow();
 
-        assertThat(await(SOON, () -> !a.host().run("ip", "rule").out().contains("31790"))).isTrue();
+        await(SOON, () -> assertThat(a.host().run("ip", "rule").out()).doesNotContain("31790"));
     }
 
     @Test
@@ -267,19 +270,19 @@ class RoutesIT {
         a.up();
         meet();
         String address = b.overlay(false);
-        assertThat(await(SOON, () -> a.pings(address))).isTrue();
+        await(SOON, () -> assertSucceeds(a.ping(address)));
 
         a.host().run("ip", "link", "add", "docker1", "type", "bridge").orThrow();
         a.host().run("ip", "addr", "add", beside(address) + "/24", "dev", "docker1").orThrow();
         a.host().run("ip", "link", "set", "docker1", "up").orThrow();
 
-        assertThat(goes(address, "mesh0")).as(way(address)).isTrue();
+        awaitWay(address, "mesh0");
         assertThat(a.pings(address)).isTrue();
         assertThat(route(address + "/32").get("installed").asBoolean()).isTrue();
 
         a.meshd("untrust", "b").orThrow();
 
-        assertThat(goes(address, "docker1")).as("nothing is left behind").isTrue();
+        awaitWay(address, "docker1");
     }
 
     private static String beside(String address) {
@@ -297,14 +300,14 @@ class RoutesIT {
         a.up();
         meet();
 
-        assertThat(await(SOON, () -> warnings().contains(network))).isTrue();
+        await(SOON, () -> assertThat(warnings()).contains(network));
         assertThat(way(gateway)).contains("eth0");
         assertThat(route(network).get("installed").asBoolean()).isFalse();
         assertThat(route(network).get("reason").asText()).contains("eth0");
 
         b.meshd("down").orThrow();
 
-        assertThat(await(SOON, () -> !warnings().contains("is not used"))).isTrue();
+        await(SOON, () -> assertThat(warnings()).doesNotContain("is not used"));
         assertThat(way(gateway)).as("when the peer is gone").contains("eth0");
     }
 
@@ -316,7 +319,7 @@ class RoutesIT {
         a.up();
         meet();
 
-        assertThat(await(SOON, () -> warnings().contains("is not used"))).isTrue();
+        await(SOON, () -> assertThat(warnings()).contains("is not used"));
         assertThat(way(gateway)).contains("eth0");
         assertThat(route(gateway + "/32").get("installed").asBoolean()).isFalse();
     }
@@ -325,11 +328,11 @@ class RoutesIT {
     void prefixOfAFormerPeerDoesNotTakeTheRouterOfANewNetworkAway() {
         startWithPrefix();
         a.meshd("untrust", "b").orThrow();
-        assertThat(goes(ADDRESS, "No route to host")).isTrue();
+        awaitWay(ADDRESS, "No route to host");
 
         a.host().run("ip", "addr", "add", "10.42.200.1/16", "dev", "eth0").orThrow();
 
-        assertThat(goes(ADDRESS, "eth0")).as(way(ADDRESS)).isTrue();
+        awaitWay(ADDRESS, "eth0");
         a.host().run("ip", "route", "add", "default", "via", ADDRESS).orThrow();
     }
 
@@ -337,12 +340,12 @@ class RoutesIT {
     void prefixOfAFormerPeerThatAnotherProgramTookHoldsUpNoOtherRoute() {
         startWithPrefix();
         a.meshd("untrust", "b").orThrow();
-        assertThat(goes(ADDRESS, "No route to host")).isTrue();
+        awaitWay(ADDRESS, "No route to host");
         a.host().run("ip", "route", "replace", PREFIX, "dev", "eth0", "metric", "9000").orThrow();
 
         a.trust(b, "--prefix", "10.43.7.0/24");
 
-        assertThat(goes("10.43.7.1", "No route to host")).isTrue();
+        awaitWay("10.43.7.1", "No route to host");
         assertThat(warnings()).doesNotContain("cannot set the routes");
     }
 
@@ -354,7 +357,7 @@ class RoutesIT {
         a.up();
         meet();
 
-        assertThat(goes(ADDRESS, "mesh0")).isTrue();
+        awaitWay(ADDRESS, "mesh0");
         assertThat(warnings()).contains("no IPv6 address in the mesh").doesNotContain("is not installed");
     }
 
@@ -367,7 +370,7 @@ class RoutesIT {
         a.up();
         b.trust(a, "--seed", "192.0.2.2:51821");
         String address = b.overlay(false);
-        assertThat(await(SOON, () -> a.pings(address))).isTrue();
+        await(SOON, () -> assertSucceeds(a.ping(address)));
 
         a.host().run("ip", "route", "replace", "default", "via", "192.0.2.33", "dev", "up1").orThrow();
 

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertRunning;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.lab.StockWireGuard;
@@ -49,8 +50,7 @@ class StartFailuresIT {
         // Another WireGuard on the host is the most likely program to use an operator's port. It binds the port when
         // its interface is brought up.
         new StockWireGuard(node.host(), List.of(), 51821);
-        assertThat(await(Duration.ofSeconds(10), () -> node.host().run("ss", "-uln").out().contains(":51821")))
-                .isTrue();
+        await(Duration.ofSeconds(10), () -> assertThat(node.host().run("ss", "-uln").out()).contains(":51821"));
 
         refuses(node.meshd("up"), 1, "51821", "used by another process");
         assertThat(node.host().run("ip", "link", "show", "mesh0").status()).isNotZero();
@@ -112,7 +112,7 @@ class StartFailuresIT {
     void endsWithStatusZeroWhenToldToBySignal() throws InterruptedException {
         for (String signal : List.of("TERM", "INT")) {
             Process daemon = node.startUp();
-            assertThat(await(Duration.ofSeconds(20), node::isRunning)).isTrue();
+            await(Duration.ofSeconds(20), () -> assertRunning(node));
             assertThat(node.meshd("daemon", "status").status()).isZero();
 
             node.host().run("kill", "-" + signal, node.json("status").get("pid").asText()).orThrow();

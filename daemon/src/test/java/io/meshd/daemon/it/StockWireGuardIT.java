@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -73,7 +74,7 @@ class StockWireGuardIT {
                 "--prefix", DEVICE_V6 + "/128"};
         node.meshd(Stream.concat(Stream.of(words), Stream.of(more)).toArray(String[]::new)).orThrow();
         // Until then, the node refuses the device's handshake, and the device repeats it only after 5 s.
-        assertThat(await(Duration.ofSeconds(5), () -> !node.json("peers").get("peers").isEmpty())).isTrue();
+        await(Duration.ofSeconds(5), () -> assertThat(node.json("peers").get("peers")).isNotEmpty());
     }
 
     private void deviceKnowsNode(String... more) {
@@ -85,7 +86,7 @@ class StockWireGuardIT {
     }
 
     private boolean devicePings(String address) {
-        return device.host().run("ping", "-n", "-c", "1", "-W", "1", address).status() == 0;
+        return device.host().ping(address).status() == 0;
     }
 
     @Test
@@ -93,7 +94,7 @@ class StockWireGuardIT {
         nodeKnowsDevice();
         deviceKnowsNode("endpoint", node.seed());
 
-        assertThat(await(Duration.ofSeconds(5), () -> devicePings(nodeV4))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(device.host().ping(nodeV4)));
         assertThat(devicePings(nodeV6)).isTrue();
         assertThat(node.pings(DEVICE_V4)).isTrue();
         assertThat(node.pings(DEVICE_V6)).isTrue();
@@ -104,7 +105,7 @@ class StockWireGuardIT {
         deviceKnowsNode();
         nodeKnowsDevice("--endpoint", endpoint());
 
-        assertThat(await(Duration.ofSeconds(5), () -> node.pings(DEVICE_V4))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(node.ping(DEVICE_V4)));
         assertThat(node.pings(DEVICE_V6)).isTrue();
         assertThat(device.show("latest-handshakes")).isNotEqualTo("0");
     }
@@ -113,9 +114,9 @@ class StockWireGuardIT {
     void tcpFlowsInBothDirections() {
         nodeKnowsDevice();
         deviceKnowsNode("endpoint", node.seed());
-        assertThat(await(Duration.ofSeconds(5), () -> devicePings(nodeV4))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(device.host().ping(nodeV4)));
         node.host().start("iperf3.log", "iperf3", "-s");
-        assertThat(await(Duration.ofSeconds(5), () -> node.host().run("ss", "-tln").out().contains(":5201"))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertThat(node.host().run("ss", "-tln").out()).contains(":5201"));
 
         for (String direction : List.of("", "-R")) {
             for (String address : List.of(nodeV4, nodeV6)) {
@@ -143,7 +144,7 @@ class StockWireGuardIT {
     void nodeFollowsADeviceThatRoams() {
         nodeKnowsDevice();
         deviceKnowsNode("endpoint", node.seed());
-        assertThat(await(Duration.ofSeconds(5), () -> devicePings(nodeV4))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(device.host().ping(nodeV4)));
 
         device.host().run("wg", "set", device.device(), "listen-port", "51899").orThrow();
         assertThat(devicePings(nodeV4)).isTrue();
@@ -154,7 +155,7 @@ class StockWireGuardIT {
         device.host().renumber();
         // wireguard-go continues to use a source address that no longer exists until its endpoint is set again.
         deviceKnowsNode("endpoint", node.seed());
-        assertThat(await(Duration.ofSeconds(3), () -> devicePings(nodeV4))).isTrue();
+        await(Duration.ofSeconds(3), () -> assertSucceeds(device.host().ping(nodeV4)));
 
         assertThat(endpointOfDevice()).isEqualTo(device.host().address() + ":51899");
     }
@@ -177,7 +178,7 @@ class StockWireGuardIT {
             device.host().run("wg", "set", device.device(), "peer", nodeKey, "remove").orThrow();
             deviceKnowsNode("endpoint", endpoint);
 
-            assertThat(await(Duration.ofSeconds(12), () -> devicePings(nodeV4))).as(endpoint).isTrue();
+            await(Duration.ofSeconds(12), endpoint, () -> assertSucceeds(device.host().ping(nodeV4)));
             assertThat(devicePings(nodeV6)).isTrue();
             assertThat(node.pings(DEVICE_V4)).isTrue();
             assertThat(device.show("endpoints")).isEqualTo(endpoint);
@@ -189,13 +190,13 @@ class StockWireGuardIT {
     void nothingThatComesOutOfTheTunnelReachesItsPort() {
         nodeKnowsDevice();
         deviceKnowsNode("endpoint", node.seed());
-        assertThat(await(Duration.ofSeconds(5), () -> devicePings(nodeV4))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(device.host().ping(nodeV4)));
         long before = drops("unauthorized_source");
         long othersBefore = drops("malformed") + drops("unauthorized_peer");
 
         device.host().run(Attack.command(node, nodeV4, "initiations", 20)).orThrow();
 
-        assertThat(await(Duration.ofSeconds(5), () -> drops("unauthorized_source") == before + 20)).isTrue();
+        await(Duration.ofSeconds(5), () -> assertThat(drops("unauthorized_source")).isEqualTo(before + 20));
         assertThat(drops("malformed") + drops("unauthorized_peer")).isEqualTo(othersBefore);
         assertThat(devicePings(nodeV4)).isTrue();
     }
@@ -215,7 +216,7 @@ class StockWireGuardIT {
     void bothSidesCountTheSameBytes() {
         nodeKnowsDevice();
         deviceKnowsNode("endpoint", node.seed());
-        assertThat(await(Duration.ofSeconds(5), () -> devicePings(nodeV4))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(device.host().ping(nodeV4)));
 
         for (String[] ping : new String[][]{{nodeV4, DEVICE_V4}, {nodeV6, DEVICE_V6}}) {
             // A busy machine may lose some packets, which neither side counts then.
@@ -223,8 +224,7 @@ class StockWireGuardIT {
             node.host().run("ping", "-q", "-f", "-c", "10", "-W", "1", ping[1]).orThrow();
         }
 
-        boolean _ = await(Duration.ofSeconds(5), () -> transfer().equals(device.show("transfer")));
-        assertThat(transfer()).isEqualTo(device.show("transfer"));
+        await(Duration.ofSeconds(5), () -> assertThat(transfer()).isEqualTo(device.show("transfer")));
         assertThat(received()).isGreaterThanOrEqualTo(92 + 10 * (96 + 32) + 10 * (112 + 32));
     }
 
@@ -233,12 +233,12 @@ class StockWireGuardIT {
     void deviceIgnoresRepeatedPackets() {
         nodeKnowsDevice();
         deviceKnowsNode("endpoint", node.seed());
-        assertThat(await(Duration.ofSeconds(5), () -> devicePings(nodeV4))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(device.host().ping(nodeV4)));
         device.host().impairment().lose(20);
-        assertThat(await(Duration.ofSeconds(20), () -> {
+        await(Duration.ofSeconds(20), () -> {
             device.host().run("ping", "-q", "-c", "20", "-i", "0.05", "-W", "1", nodeV4);
-            return repeated() > 0;
-        })).isTrue();
+            assertThat(repeated()).as("repeated packets").isPositive();
+        });
         device.host().impairment().end();
         long uncounted = sent() - received();
         long before = repeated();
@@ -246,7 +246,7 @@ class StockWireGuardIT {
         SystemCommands.Result pings = device.host().run("ping", "-q", "-c", "20", "-i", "0.05", "-W", "1", nodeV4);
 
         assertThat(pings.out()).contains("20 received").doesNotContain("duplicates");
-        assertThat(await(Duration.ofSeconds(5), () -> repeated() >= before + 20)).isTrue();
+        await(Duration.ofSeconds(5), () -> assertThat(repeated()).isGreaterThanOrEqualTo(before + 20));
         assertThat(sent() - received()).isEqualTo(uncounted);
     }
 
@@ -263,13 +263,13 @@ class StockWireGuardIT {
     void newKeyOfTheDeviceTakesTheOldOnesPlace() {
         nodeKnowsDevice();
         deviceKnowsNode("endpoint", node.seed());
-        assertThat(await(Duration.ofSeconds(5), () -> devicePings(nodeV4))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(device.host().ping(nodeV4)));
 
         device.changeKey();
         node.meshd("untrust", "device").orThrow();
         nodeKnowsDevice();
 
-        assertThat(await(Duration.ofSeconds(12), () -> devicePings(nodeV4))).isTrue();
+        await(Duration.ofSeconds(12), () -> assertSucceeds(device.host().ping(nodeV4)));
         assertThat(node.pings(DEVICE_V6)).isTrue();
         assertThat(node.json("sessions").get("sessions")).hasSize(1);
     }
@@ -288,7 +288,7 @@ class StockWireGuardIT {
     void noPingIsLostAcrossThreeMinutesOfRekeying() {
         nodeKnowsDevice();
         deviceKnowsNode("endpoint", node.seed());
-        assertThat(await(Duration.ofSeconds(5), () -> devicePings(nodeV4))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertSucceeds(device.host().ping(nodeV4)));
         long firstHandshake = Long.parseLong(device.show("latest-handshakes"));
 
         SystemCommands.Result pings = device.host().run(Duration.ofSeconds(220), "ping", "-n", "-q", "-i", "0.2", "-c",
@@ -308,19 +308,21 @@ class StockWireGuardIT {
         capturesCookie(node.host(), "dst host " + stranger.address());
         capturesCookie(device.host(), "dst host " + device.host().address());
         Process flood = stranger.start("flood.log", Attack.command(node, "initiations", Attack.ENDLESS));
-        assertThat(await(Duration.ofSeconds(15), () -> capturedCookie(node.host()))).as("under load").isTrue();
+        await(Duration.ofSeconds(15), "under load",
+                () -> assertThat(node.host().log("capture.log")).contains("1 packet captured"));
         Attack.Progress before = Attack.Progress.last(stranger.log("flood.log"));
 
         deviceKnowsNode("endpoint", node.seed());
 
-        assertThat(await(REKEY_ATTEMPT_TIME, () -> devicePings(nodeV4))).as("within one attempt").isTrue();
+        await(REKEY_ATTEMPT_TIME, "within one attempt", () -> assertSucceeds(device.host().ping(nodeV4)));
         Attack.Progress then = Attack.Progress.last(stranger.log("flood.log"));
         assertThat(capturedCookie(device.host())).as("the device was sent a cookie").isTrue();
         // The flood must continue after the handshake at the same rate, so that the node is under load until the end.
-        assertThat(await(Duration.ofSeconds(10), () -> {
+        await(Duration.ofSeconds(10), "cookies after the handshake", () -> {
             Attack.Progress now = Attack.Progress.last(stranger.log("flood.log"));
-            return now.received() > then.received() && now.rateSince(then) >= then.rateSince(before) / 4;
-        })).as("cookies after the handshake").isTrue();
+            assertThat(now.received()).isGreaterThan(then.received());
+            assertThat(now.rateSince(then)).isGreaterThanOrEqualTo(then.rateSince(before) / 4);
+        });
         assertThat(flood.isAlive()).as("the flood outlasts the handshake").isTrue();
         flood.destroy();
         flood.onExit().join();
@@ -346,7 +348,7 @@ class StockWireGuardIT {
         assertThat(devicePings(nodeV4)).as("without the key").isFalse();
 
         deviceKnowsNode("preshared-key", deviceFile);
-        assertThat(await(Duration.ofSeconds(12), () -> devicePings(nodeV4))).as("with the key").isTrue();
+        await(Duration.ofSeconds(12), "with the key", () -> assertSucceeds(device.host().ping(nodeV4)));
     }
 
     @Test
@@ -354,9 +356,9 @@ class StockWireGuardIT {
         deviceKnowsNode();
         nodeKnowsDevice("--endpoint", endpoint(), "--persistent-keepalive", "1");
 
-        assertThat(await(Duration.ofSeconds(5), () -> !device.show("latest-handshakes").equals("0"))).isTrue();
+        await(Duration.ofSeconds(5), () -> assertThat(device.show("latest-handshakes")).isNotEqualTo("0"));
         long before = received();
-        assertThat(await(Duration.ofSeconds(5), () -> received() >= before + 3 * 32)).isTrue();
+        await(Duration.ofSeconds(5), () -> assertThat(received()).isGreaterThanOrEqualTo(before + 3 * 32));
     }
 
     private long received() {

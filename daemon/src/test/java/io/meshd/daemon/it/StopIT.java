@@ -1,6 +1,6 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -22,8 +22,7 @@ class StopIT {
     @ValueSource(strings = {"TERM", "INT"})
     void endsWithStatusZeroSoonAfterTheSignal(String signal) throws InterruptedException {
         Process daemon = node.startUp();
-        assertThat(await(Duration.ofSeconds(10), () -> node.host().log("daemon.log").contains("meshd is ready")))
-                .isTrue();
+        await(Duration.ofSeconds(10), () -> assertThat(node.host().log("daemon.log")).contains("meshd is ready"));
 
         node.host().run("kill", "-" + signal, Long.toString(daemon.pid())).orThrow();
 

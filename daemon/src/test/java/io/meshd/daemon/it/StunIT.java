@@ -1,6 +1,6 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -78,9 +78,8 @@ class StunIT {
         node.configure(stunConfig());
         assertThat(node.meshd("reload").orThrow().out()).contains("nat.stun_servers");
 
-        assertThat(await(PATIENCE, () -> mapping(node).equals("endpoint_independent")))
-                .as(node.json("snapshot").toString())
-                .isTrue();
+        await(PATIENCE, () -> node.json("snapshot").toString(),
+                () -> assertThat(mapping(node)).isEqualTo("endpoint_independent"));
         assertThat(publicEndpoints(node)).containsExactly(lab.host("router").address() + ":51821");
         assertThat(node.json("counters").get("stun").get("heard").asInt()).isGreaterThanOrEqualTo(2);
         assertThat(node.meshd("peer", "add", "phone", "--wireguard", "new").orThrow().err())
@@ -94,8 +93,8 @@ class StunIT {
         MeshdHost node = new MeshdHost(inside, stunConfig());
         node.up();
 
-        assertThat(await(PATIENCE, () -> mapping(node).equals("address_and_port_dependent")))
-                .as(node.json("snapshot").toString()).isTrue();
+        await(PATIENCE, () -> node.json("snapshot").toString(),
+                () -> assertThat(mapping(node)).isEqualTo("address_and_port_dependent"));
         String router = lab.host("router").address() + ":";
         assertThat(publicEndpoints(node)).hasSizeGreaterThan(1).allMatch(endpoint -> endpoint.startsWith(router));
     }
@@ -105,7 +104,7 @@ class StunIT {
         MeshdHost node = new MeshdHost(lab.host("open"), stunConfig());
         node.up();
 
-        assertThat(await(PATIENCE, () -> mapping(node).equals("none"))).as(node.json("snapshot").toString()).isTrue();
+        await(PATIENCE, () -> node.json("snapshot").toString(), () -> assertThat(mapping(node)).isEqualTo("none"));
         assertThat(publicEndpoints(node)).containsExactly(node.host().address() + ":51821");
         assertThat(node.json("status").get("nat").get("port_mapped").asBoolean()).isFalse();
     }

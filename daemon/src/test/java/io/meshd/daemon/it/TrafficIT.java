@@ -1,6 +1,6 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.Lab;
@@ -60,7 +60,10 @@ class TrafficIT {
         for (MeshdHost host : List.of(alpha, beta)) {
             WebServer.start(host.host(), host.name(), 22, 8080);
         }
-        assertThat(await(SOON, () -> reaches(beta, alpha, 8080) && reaches(alpha, beta, 8080))).isTrue();
+        await(SOON, () -> {
+            assertThat(get(beta, alpha.overlay(false), 8080).out()).isEqualTo("alpha");
+            assertThat(get(alpha, beta.overlay(false), 8080).out()).isEqualTo("beta");
+        });
         Instant established = established();
 
         alpha.meshd("service", "allow", "--peer", "beta", "tcp", "22").orThrow();
@@ -68,7 +71,7 @@ class TrafficIT {
         alpha.meshd("service", "deny", "--peer", "beta", "all").orThrow();
         alpha.meshd("service", "allow", "--peer", "beta", "tcp/22").orThrow();
 
-        assertThat(await(SOON, () -> !reaches(beta, alpha, 8080))).isTrue();
+        await(SOON, () -> assertThat(get(beta, alpha.overlay(false), 8080).out()).isNotEqualTo("alpha"));
         assertThat(reaches(beta, alpha, 22)).isTrue();
         requireRefused(beta, alpha, 8080);
         SystemCommands.Result ping = beta.host().run("ping", "-c", "1", "-W", "5", alpha.overlay(false));
@@ -125,14 +128,16 @@ class TrafficIT {
         beta.up("--seed", alpha.seed());
         gamma.up("--seed", alpha.seed());
 
-        assertThat(await(SOON, () -> alpha.json("status").get("warnings").toString()
-                .contains("meshd trust beta --add --as 192.168.1.0/24=10.50.1.0/24"))).isTrue();
+        await(SOON, () -> assertThat(alpha.json("status").get("warnings").toString())
+                .contains("meshd trust beta --add --as 192.168.1.0/24=10.50.1.0/24"));
         assertThat(get(alpha, "192.168.1.20", 80).out()).isEqualTo("alpha");
         alpha.meshd("trust", "beta", "--add", "--as", "192.168.1.0/24=10.50.1.0/24").orThrow();
         alpha.trust(gamma, "--prefix", "10.42.2.1/32", "--prefix", HOME, "--as", "10.50.2.0/24");
 
-        assertThat(await(SOON, () -> get(alpha, "10.50.1.20", 80).out().equals("beta")
-                && get(alpha, "10.50.2.20", 80).out().equals("gamma"))).isTrue();
+        await(SOON, () -> {
+            assertThat(get(alpha, "10.50.1.20", 80).out()).isEqualTo("beta");
+            assertThat(get(alpha, "10.50.2.20", 80).out()).isEqualTo("gamma");
+        });
         requireAllFrom(alpha, "10.50.1.20", "beta");
         requireAllFrom(alpha, "10.50.2.20", "gamma");
         assertThat(get(alpha, "192.168.1.20", 80).out()).isEqualTo("alpha");
@@ -140,6 +145,6 @@ class TrafficIT {
         assertThat(closed.err()).contains("Failed to connect").doesNotContain("timed out");
         assertThat(alpha.host().run("ping", "-c", "2", "-W", "5", "10.50.2.20").orThrow().out())
                 .contains("from 10.50.2.20");
-        assertThat(await(SOON, () -> !alpha.json("status").get("warnings").toString().contains(HOME))).isTrue();
+        await(SOON, () -> assertThat(alpha.json("status").get("warnings").toString()).doesNotContain(HOME));
     }
 }

@@ -1,6 +1,9 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertEchoes;
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -82,7 +85,10 @@ class WebIT {
         office.meshd("claim", LAN).orThrow();
         vps.meshd("claim", "0.0.0.0/0").orThrow();
         List.of(vps, office, backup, laptop, nas).forEach(MeshdHost::up);
-        assertThat(await(SOON, () -> laptop.echo(nas) != null && laptop.echo(backup) != null)).isTrue();
+        await(SOON, () -> {
+            assertEchoes(laptop, nas);
+            assertEchoes(laptop, backup);
+        });
         backup.host().impairment().blockUdp();
         laptop.host().start("web.log",
                 laptop.command("web", "--port", "8821", "--listen", SHARED).toArray(String[]::new));
@@ -108,7 +114,8 @@ class WebIT {
         Supplier<List<String>> printed = () -> laptop.host().log("web.log").lines()
                 .filter(line -> line.startsWith(PAGE))
                 .toList();
-        assertThat(await(SOON, () -> printed.get().size() >= count)).as(laptop.host().log("web.log")).isTrue();
+        await(SOON, () -> laptop.host().log("web.log"),
+                () -> assertThat(printed.get()).hasSizeGreaterThanOrEqualTo(count));
         return printed.get().getLast();
     }
 
@@ -185,7 +192,7 @@ class WebIT {
                 .awaitText("dialog", LAN + " through office");
 
         awaitNode("network", LAN + ", behind office");
-        assertThat(await(SOON, () -> laptop.pings("192.168.77.1"))).isTrue();
+        await(SOON, () -> assertSucceeds(laptop.ping("192.168.77.1")));
     }
 
     @Test
@@ -208,8 +215,7 @@ class WebIT {
     void theHistoryTellsThatAPeerWasAwayAndNotThisHost() throws IOException {
         office.host().impairment().cut(NetworkImpairment.Way.BOTH);
         awaitNode("down", "office, not reached");
-        assertThat(await(SOON, () -> !laptop.json("history", "office", "--since", "1h").get("outages").isEmpty()))
-                .isTrue();
+        await(SOON, () -> assertThat(laptop.json("history", "office", "--since", "1h").get("outages")).isNotEmpty());
         office.host().impairment().end();
 
         page.click(".node", "office").awaitText(".verdict", "office").click(".periods button", "1 h")
@@ -255,7 +261,7 @@ class WebIT {
                 .awaitText("dialog code", " untrust guest").click("dialog button", "End trust")
                 .awaitText("dialog", "no longer trusted");
 
-        assertThat(await(SOON, () -> laptop.stateOf(guest).equals("absent"))).isTrue();
+        await(SOON, () -> assertThat(laptop.stateOf(guest)).isEqualTo("absent"));
     }
 
     @Test
@@ -284,7 +290,7 @@ class WebIT {
                 my $s = IO::Socket::INET->new(LocalAddr => '127.0.0.1:8899', Listen => 9) or die; $SIG{CHLD} = 'IGNORE';
                 while (my $c = $s->accept) { next if fork; while (<$c>) { last if /^\\r$/ }
                   print $c "HTTP/1.0 200 OK\\r\\nContent-Type: text/html\\r\\n\\r\\n<p>site</p>"; exit }""");
-        assertThat(await(SOON, () -> laptop.host().run("curl", "-s", "http://127.0.0.1:8899/").status() == 0)).isTrue();
+        await(SOON, () -> assertSucceeds(laptop.host().run("curl", "-s", "http://127.0.0.1:8899/")));
         String secret = page.evaluate("sessionStorage.getItem('meshd-session')").asText();
         for (String origin : List.of("http://evil.example:8899/", "http://127.0.0.1:8899/")) {
             try (Chromium.Tab site = browser.open(origin).awaitText("p", "site")) {
@@ -299,7 +305,7 @@ class WebIT {
                         .containsExactly("refused", "refused", "refused");
                 site.evaluate("document.body.append(Object.assign(document.createElement('iframe'), { src: %s }))",
                         PAGE);
-                assertThat(await(SOON, () -> site.errors().toString().contains("frame-ancestors"))).isTrue();
+                await(SOON, () -> assertThat(site.errors().toString()).contains("frame-ancestors"));
                 assertThat(site.evaluate("document.cookie + sessionStorage.length + localStorage.length").asText())
                         .isEqualTo("00");
             }
@@ -351,7 +357,7 @@ class WebIT {
         assertThat(laptop.host().run("curl", "-s", shared + "api/session").out()).as("a local user")
                 .contains("Only peers");
         laptop.trust(vps, "--add", "--accept", "icmp");
-        assertThat(await(SOON, () -> vps.host().run("curl", "-sm", "3", shared).status() != 0)).isTrue();
+        await(SOON, () -> assertFails(vps.host().run("curl", "-sm", "3", shared)));
     }
 
     @Test
@@ -364,7 +370,7 @@ class WebIT {
                 + laptop.overlay(false) + " via 192.168.77.129").orThrow();
         String shared = "http://" + laptop.overlay(false) + ":" + SHARED + "/api/session";
 
-        assertThat(await(SOON, () -> container.run("curl", "-sm", "3", shared).out().contains("Only peers"))).isTrue();
+        await(SOON, () -> assertThat(container.run("curl", "-sm", "3", shared).out()).contains("Only peers"));
         assertThat(office.host().run("curl", "-sm", "20", "--interface", "192.168.77.1", shared).out())
                 .contains("\"peer\"");
         laptop.host().run("ip", "link", "delete", "docker0").orThrow();
@@ -387,7 +393,7 @@ class WebIT {
                 laptop.command("web").toArray(String[]::new));
 
         Path answer = desktop.resolve("xdg-open.nobody");
-        assertThat(await(SOON, () -> answer.toFile().length() > 0)).as(laptop.host().log("sudo.log")).isTrue();
+        await(SOON, () -> laptop.host().log("sudo.log"), () -> assertThat(answer.toFile().length()).isPositive());
         assertThat(answer).content().contains("\"operator\"", "sudo meshd --home");
         web.destroy();
     }

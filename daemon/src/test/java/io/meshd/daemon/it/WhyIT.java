@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -63,17 +64,16 @@ class WhyIT {
 
     /** Sends packets until {@code why} reports this cause. */
     private static void awaitCause(MeshdHost host, MeshdHost peer, String overlay, String cause) {
-        boolean found = await(INSIGHT, () -> {
+        await(INSIGHT, () -> host.json("why", peer.name()).toString(), () -> {
             boolean _ = host.pings(overlay);
-            return cause(host, peer.name()).equals(cause);
+            assertThat(cause(host, peer.name())).isEqualTo(cause);
         });
-        assertThat(found).as("%s", host.json("why", peer.name())).isTrue();
     }
 
     @Test
     void twoSymmetricNatsAreNamedAsTheReasonForTheRelay() {
         String overlay = beta.overlay(false);
-        assertThat(await(FORMATION, () -> alpha.pings(overlay))).isTrue();
+        await(FORMATION, () -> assertSucceeds(alpha.ping(overlay)));
 
         awaitCause(alpha, beta, overlay, "hard_nats");
 
@@ -98,16 +98,15 @@ class WhyIT {
     @Test
     void blockedUdpBetweenTwoNetworksIsNamed() {
         String overlay = zeta.overlay(false);
-        assertThat(await(FORMATION, () -> delta.pings(overlay))).as("by relay").isTrue();
+        await(FORMATION, "by relay", () -> assertSucceeds(delta.ping(overlay)));
 
         awaitCause(delta, zeta, overlay, "no_answer");
         // The cause is the same while the NAT of the peer is still unknown, but the advice is not.
-        boolean _ = await(INSIGHT, () -> delta.pings(overlay)
-                && delta.meshd("why", "zeta").orThrow().out().contains("blocked"));
-
-        String text = delta.meshd("why", "zeta").orThrow().out();
-        assertThat(text).contains("zeta is reached by the relay relay", "No answer",
-                zeta.host().address() + ":51821", "blocked");
+        await(INSIGHT, () -> {
+            assertSucceeds(delta.ping(overlay));
+            assertThat(delta.meshd("why", "zeta").orThrow().out()).contains("zeta is reached by the relay relay",
+                    "No answer", zeta.host().address() + ":51821", "blocked");
+        });
     }
 
     @Test
@@ -124,8 +123,9 @@ class WhyIT {
 
     @Test
     void netcheckTellsOfTheNatWithoutAnyStunServer() {
-        assertThat(await(FORMATION, () -> alpha.json("netcheck").get("families").get(0).get("nat").get("mapping")
-                .asText().equals("address_and_port_dependent"))).isTrue();
+        await(FORMATION,
+                () -> assertThat(alpha.json("netcheck").get("families").get(0).get("nat").get("mapping").asText())
+                        .isEqualTo("address_and_port_dependent"));
 
         JsonNode look = alpha.json("netcheck");
 
@@ -149,7 +149,7 @@ class WhyIT {
 
     @Test
     void directPathIsNamedAsSuch() {
-        assertThat(await(FORMATION, () -> alpha.pings(relays.getFirst().overlay(false)))).isTrue();
+        await(FORMATION, () -> assertSucceeds(alpha.ping(relays.getFirst().overlay(false))));
 
         JsonNode why = alpha.json("why", "relay1");
 

@@ -1,5 +1,8 @@
 package io.meshd.daemon.lab;
 
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.meshd.operator.lab.LabHost;
 import java.time.Duration;
 
@@ -24,9 +27,8 @@ public final class Coturn {
                 host.home().resolve("turnserver.pid").toString(), "--userdb",
                 host.home().resolve("turnserver.db").toString());
         String last = other + ":" + (PORT + 1);
-        if (!LabHost.await(Duration.ofSeconds(10), () -> host.run("ss", "-uln").out().contains(last))) {
-            throw new IllegalStateException("coturn does not listen: " + host.log("turnserver.log"));
-        }
+        await(Duration.ofSeconds(10), () -> host.log("turnserver.log"),
+                () -> assertThat(host.run("ss", "-uln").out()).contains(last));
         return new Coturn(host, other);
     }
 

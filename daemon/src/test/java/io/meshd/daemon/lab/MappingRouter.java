@@ -1,5 +1,8 @@
 package io.meshd.daemon.lab;
 
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.meshd.operator.lab.Lab;
 import io.meshd.operator.lab.LabHost;
 import io.meshd.operator.lab.Miniupnpd;
@@ -113,7 +116,8 @@ public final class MappingRouter {
     }
 
     /** Waits until the router forwards the port, or no longer does. */
-    public boolean awaitForwards(int port, boolean expected, Duration patience) {
-        return LabHost.await(patience, () -> forwards(port) == expected);
+    public void awaitForwards(int port, boolean expected, Duration patience) {
+        await(patience, () -> host().log("miniupnpd.log"),
+                () -> assertThat(forwards(port)).as("the router forwards port %d", port).isEqualTo(expected));
     }
 }

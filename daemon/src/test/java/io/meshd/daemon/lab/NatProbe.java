@@ -1,5 +1,8 @@
 package io.meshd.daemon.lab;
 
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.meshd.operator.lab.LabHost;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -10,6 +13,7 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -48,9 +52,7 @@ public final class NatProbe {
     /** Starts a server on a host with two addresses. */
     public static void serve(LabHost host, String second) {
         host.start("probe.log", command("serve", host.address(), second));
-        if (!LabHost.await(java.time.Duration.ofSeconds(10), () -> host.log("probe.log").contains(READY))) {
-            throw new IllegalStateException("no probe server: " + host.log("probe.log"));
-        }
+        await(Duration.ofSeconds(10), () -> assertThat(host.log("probe.log")).contains(READY));
     }
 
     /** Runs a client on this host and returns its output. */

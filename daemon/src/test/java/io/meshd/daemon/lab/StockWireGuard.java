@@ -1,6 +1,7 @@
 package io.meshd.daemon.lab;
 
-import static io.meshd.operator.lab.LabHost.await;
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.lab.LabHost;
 import java.io.IOException;
@@ -26,9 +27,7 @@ public final class StockWireGuard {
         this.device = "wg" + Integer.toHexString(host.namespace().hashCode());
         host.start(LOG, "wireguard-go", "-f", device);
         Path socket = Path.of("/var/run/wireguard", device + ".sock");
-        if (!await(Duration.ofSeconds(10), () -> Files.exists(socket))) {
-            throw new IllegalStateException("wireguard-go did not start: " + host.log(LOG));
-        }
+        await(Duration.ofSeconds(10), () -> host.log(LOG), () -> assertThat(socket).exists());
         host.run("wg", "set", device, "listen-port", Integer.toString(port)).orThrow();
         publicKey = newKey();
         for (String address : addresses) {

@@ -1,12 +1,14 @@
 package io.meshd.daemon.lab;
 
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.lastFailure;
+
 import io.meshd.config.ConfigException;
 import io.meshd.config.IdentityStore;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.operator.docs.NotTyped;
 import io.meshd.operator.docs.Page;
 import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
 import io.meshd.operator.lab.MeshdHost;
 import io.meshd.operator.lab.SystemCommands;
 import java.io.IOException;
@@ -20,6 +22,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -118,7 +121,7 @@ public final class Walkthrough {
         List<String> shell = List.of(desk(host).resolve("bin/on").toString(), real);
         SystemCommands.Result result = SystemCommands.run(shell);
         if (result.status() != 0 && ECHO.matcher(command).matches()) {
-            LabHost.await(patience, () -> SystemCommands.run(shell).status() == 0);
+            Optional<AssertionError> _ = lastFailure(patience, () -> assertSucceeds(SystemCommands.run(shell)));
             result = SystemCommands.run(shell);
         }
         Matcher printed = TOKEN.matcher(result.out());

@@ -1,5 +1,6 @@
 package io.meshd.daemon.runtime;
 
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.config.ConfigLoader;
@@ -37,6 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs two complete daemons in one process, without interface. They communicate over the loopback device. */
 @Tag("slow")
 class DaemonTest {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+
     @TempDir
     private Path directory;
     private Running alpha;
@@ -102,17 +105,17 @@ class DaemonTest {
             });
         }
 
-        boolean reaches(Running other) throws Exception {
+        PingReport ping(Running other) throws Exception {
             return new ControlClient(home.socket())
-                    .ask(new PingRequest(other.name + ".mesh", 1, 100, 250, 1), PingReport.class).received() == 1;
+                    .ask(new PingRequest(other.name + ".mesh", 1, 100, 250, 1), PingReport.class);
         }
 
-        boolean knows(Running other) throws Exception {
+        String peers() throws IOException {
             try {
-                return new ControlClient(home.socket()).report("peers").toString().contains(other.name);
-            } catch (ControlException _) {
+                return new ControlClient(home.socket()).report("peers").toString();
+            } catch (ControlException e) {
                 // Reports may have to wait, like all other requests.
-                return true;
+                throw new AssertionError("no report", e);
             }
         }
 
@@ -153,11 +156,8 @@ class DaemonTest {
         awaitReach(beta, alpha);
     }
 
-    private static void awaitReach(Running from, Running to) throws Exception {
-        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!from.reaches(to)) {
-            assertThat(System.nanoTime() - endNanos).as(from.name + " reaches " + to.name).isNegative();
-        }
+    private static void awaitReach(Running from, Running to) {
+        await(LIMIT, () -> assertThat(from.ping(to)).matches(report -> report.received() == 1, "answered"));
     }
 
     @AfterEach
@@ -169,22 +169,15 @@ class DaemonTest {
     @Test
     void handshakesFollowAClockThatIsSetWhileTheDaemonRuns() throws Exception {
         beta.ahead = Duration.ofDays(1);
-        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (beta.greatestTimestamp().isBefore(Instant.now().plus(Duration.ofHours(23)))) {
-            assertThat(System.nanoTime() - endNanos).as("follows the clock").isNegative();
+        await(LIMIT, () -> {
             // A peer that was just added gets a new handshake.
             Files.delete(beta.trustFile(alpha));
-            awaitKnowledge(false);
+            await(LIMIT, () -> assertThat(beta.peers()).doesNotContain("alpha"));
             beta.trust(alpha);
-            awaitKnowledge(true);
+            await(LIMIT, () -> assertThat(beta.peers()).contains("alpha"));
             awaitReach(beta, alpha);
-        }
-    }
-
-    private void awaitKnowledge(boolean isKnown) throws Exception {
-        while (beta.knows(alpha) != isKnown) {
-            TimeUnit.MILLISECONDS.sleep(50);
-        }
+            assertThat(beta.greatestTimestamp()).isAfter(Instant.now().plus(Duration.ofHours(23)));
+        });
     }
 
     @Test
@@ -229,11 +222,7 @@ class DaemonTest {
         Files.writeString(alpha.home.operatorTrust().resolve("gamma.pub"),
                 new OpenSshKey(Identity.generate(new SplittableRandom(3)).publicKey(), "gamma").line() + "\n");
 
-        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        while (!new ControlClient(alpha.home.socket()).report("peers").toString().contains("gamma")) {
-            assertThat(System.nanoTime() - endNanos).as("gamma is trusted").isNegative();
-            TimeUnit.MILLISECONDS.sleep(50);
-        }
+        await(LIMIT, () -> assertThat(alpha.peers()).contains("gamma"));
         assertThat(isWithoutMemory).isFalse();
     }
 
@@ -285,10 +274,7 @@ class DaemonTest {
         TimeUnit.SECONDS.sleep(1);
         goOn.complete(true);
 
-        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        while (alpha.knows(beta)) {
-            assertThat(System.nanoTime() - endNanos).as("beta is gone").isNegative();
-        }
-        assertThat(beta.reaches(alpha)).isFalse();
+        await(LIMIT, () -> assertThat(alpha.peers()).doesNotContain("beta"));
+        assertThat(beta.ping(alpha).received()).isZero();
     }
 }

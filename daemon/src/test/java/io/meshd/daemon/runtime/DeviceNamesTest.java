@@ -1,9 +1,10 @@
 package io.meshd.daemon.runtime;
 
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Names of devices are looked up in the background, and no result is lost. */
@@ -11,11 +12,7 @@ class DeviceNamesTest {
     @Test
     void addressThatIsFoundBeforeAnybodyListensIsToldAllTheSame() throws Exception {
         try (DeviceNames names = new DeviceNames()) {
-            long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-            while (names.address("localhost") == null) {
-                assertThat(System.nanoTime() - endNanos).isNegative();
-                TimeUnit.MILLISECONDS.sleep(10);
-            }
+            await(Duration.ofSeconds(20), () -> assertThat(names.address("localhost")).isNotNull());
             CountDownLatch told = new CountDownLatch(1);
             names.listen(told::countDown);
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.runtime;
 
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.HostPort;
@@ -42,11 +43,8 @@ final class MetricsPortTest {
         }
     }
 
-    private void awaitNoWarning() throws InterruptedException {
-        for (int turn = 0; turn < 100 && !log.warnings().isEmpty(); turn++) {
-            TimeUnit.MILLISECONDS.sleep(50);
-        }
-        assertThat(log.warnings()).isEmpty();
+    private void awaitNoWarning() {
+        await(Duration.ofSeconds(20), () -> assertThat(log.warnings()).isEmpty());
     }
 
     @Test

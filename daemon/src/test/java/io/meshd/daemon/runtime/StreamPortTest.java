@@ -1,5 +1,6 @@
 package io.meshd.daemon.runtime;
 
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,11 +17,11 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -107,12 +108,11 @@ class StreamPortTest {
             for (int i = 0; i < 4 * 64; i++) {
                 held.add(new Socket(HERE, at, InetAddress.ofLiteral("127.0.0." + (2 + i % 4)), 0));
             }
-            for (int looks = 0; looks < 1_000 && log.warnings().isEmpty(); looks++) {
+            await(Duration.ofSeconds(20), () -> {
                 port.tryAgain();
-                LockSupport.parkNanos(10_000_000);
-            }
-            assertThat(log.warnings()).singleElement().asString().contains("strangers fill relay.listen_tcp",
-                    "web server", "peers still get in");
+                assertThat(log.warnings()).singleElement().asString().contains("strangers fill relay.listen_tcp",
+                        "web server", "peers still get in");
+            });
         } finally {
             for (Socket socket : held) {
                 socket.close();

@@ -151,6 +151,11 @@ public final class LabHost {
         return SystemCommands.run(inNamespace(List.of(command)), patience);
     }
 
+    /** Sends one echo request with the system's ping, and waits a second for the answer. */
+    public SystemCommands.Result ping(String target) {
+        return run("ping", "-n", "-c", "1", "-W", "1", target);
+    }
+
     /** Starts a program and does not wait for it. Its output is appended to the file {@code log} in the host's home. */
     public Process start(String log, String... command) {
         return start(log, Map.of(), command);

@@ -298,6 +298,10 @@ public final class MeshdHost {
 
     /** Whether the system's ping gets an answer from an overlay address within a second. */
     public boolean pings(String overlayAddress) {
-        return host.run("ping", "-n", "-c", "1", "-W", "1", overlayAddress).status() == 0;
+        return ping(overlayAddress).status() == 0;
+    }
+
+    public SystemCommands.Result ping(String overlayAddress) {
+        return host.ping(overlayAddress);
     }
 }
