@@ -38,7 +38,7 @@ final class ExitNodes {
                         offered.stream().map(Prefix::toString).toList(),
                         !offered.isEmpty() && (key == null || view.state() == MemberState.ALIVE), isUsed,
                         peers.peers().stream().filter(peer -> peer.name().equals(view.grant().name()))
-                                .map(peer -> peer.path().rttMs()).findFirst().orElse(null)));
+                                .findFirst().map(peer -> peer.path().rttMs()).orElse(null)));
             }
         }
         exits.sort(Comparator.comparing(ExitsReport.Exit::name));
