@@ -135,6 +135,11 @@ final class Path {
         return evidence.iterator().next();
     }
 
+    @Nullable
+    PublicKey signaler() {
+        return signaler;
+    }
+
     long namedNanos() {
         return namedNanos;
     }

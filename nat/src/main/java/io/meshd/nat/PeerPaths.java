@@ -303,6 +303,13 @@ public final class PeerPaths extends DeadlineHeap.Member {
         signaledNanos = by == null ? Deadlines.NEVER : nowNanos;
     }
 
+    /** Returns the third peer that last helped to find an endpoint; null if none did. */
+    @Nullable
+    PublicKey signalerOf(Endpoint endpoint) {
+        Path path = candidates.find(endpoint);
+        return path == null ? null : path.signaler();
+    }
+
     /** Probes the path in use once, so that its measurements are current. */
     public void probeChosen(long nowNanos, Outbox out) {
         Path chosen = choice.chosen();

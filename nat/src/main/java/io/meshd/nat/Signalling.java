@@ -232,8 +232,10 @@ public final class Signalling {
                         + signal.mapping().label().replace('_', ' '),
                 signaler);
         for (SignalCandidate candidate : signal.candidates()) {
-            peerPaths.candidate(nowNanos,
-                    new Candidate(new Endpoint.Direct(candidate.address()), kind(candidate.kind()), signaler), out);
+            Endpoint endpoint = new Endpoint.Direct(candidate.address());
+            // A signal that comes by a punched path does not show that the path needed no third peer.
+            PublicKey helper = signaler == null ? peerPaths.signalerOf(endpoint) : signaler;
+            peerPaths.candidate(nowNanos, new Candidate(endpoint, kind(candidate.kind()), helper), out);
         }
         if (!context.hasSession(signal.from())) {
             out.connect(signal.from(), null);

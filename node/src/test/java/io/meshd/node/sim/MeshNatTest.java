@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
+import io.meshd.protocol.PathClass;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -65,6 +66,29 @@ class MeshNatTest {
             network.run(SETTLING_NANOS);
 
             requireWhatIsPossible(network);
+        });
+    }
+
+    /** On a busy relay, the last signals come late, and their answers already take the new path. */
+    @Test
+    void punchedPathKeepsItsClassWhenSignalsComeByIt() {
+        Simulation.run("nat-late-signals", 12, network -> {
+            SimulatedHost relay = network.host("relay");
+            SimulatedHost beta = network.host("beta", network.nat("rb", NatBoxBehaviour.PORT_RESTRICTED).inside());
+            SimulatedHost gamma = network.host("gamma", network.nat("rg", NatBoxBehaviour.PORT_RESTRICTED).inside());
+            network.trustAll();
+            RelayedMesh.serve(relay, beta, gamma);
+            network.hosts().forEach(SimulatedHost::start);
+            SimulatedFlow.between(network, beta, gamma, 3 * SECOND, 50 * MILLI);
+            for (int i = 0; i < 10; i++) {
+                SimulatedHost busy = network.hosts().get(network.random.nextInt(3));
+                network.in(i * 100 * MILLI, () -> busy.pause(network.random.nextLong(200 * MILLI)));
+            }
+
+            network.run(4 * SECOND);
+
+            assertThat(List.of(beta.view(gamma).pathClass(), gamma.view(beta).pathClass()))
+                    .containsOnly(PathClass.SIGNALING_THEN_DIRECT);
         });
     }
 

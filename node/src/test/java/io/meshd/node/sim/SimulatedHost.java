@@ -115,6 +115,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
     private long portsInVain;
     private boolean signals = true;
     private boolean asleep;
+    private long pausedUntilNanos;
     private boolean leaving;
     private int run;
     private long timeoutAtNanos = Deadlines.NEVER;
@@ -460,6 +461,12 @@ final class SimulatedHost implements NodeEnvironment, Station {
         reportAddresses();
     }
 
+    /** The node gets no processor for this long, as on a busy host. Its input waits. */
+    void pause(long forNanos) {
+        network.note(name, "pauses for " + forNanos / SimulatedNetwork.MILLI + " ms");
+        pausedUntilNanos = network.nowNanos() + forNanos;
+    }
+
     /** Changes the host's addresses, and tells the node. */
     void move(List<InetSocketAddress> newAddresses) {
         network.note(name, "is at " + newAddresses.stream().map(SimulatedNetwork::text).toList());
@@ -590,6 +597,10 @@ final class SimulatedHost implements NodeEnvironment, Station {
     void turn(Consumer<MeshNode> verb) {
         MeshNode running = node;
         if (running == null || asleep) {
+            return;
+        }
+        if (network.nowNanos() < pausedUntilNanos) {
+            network.at(pausedUntilNanos, () -> turn(verb));
             return;
         }
         turnsAtOnce = turnNanos == network.nowNanos() ? turnsAtOnce + 1 : 0;

@@ -159,10 +159,11 @@ final class DemoScript {
         boolean settled = demoMonitor.until(PATHS_FOUND_WITHIN, () -> demoMonitor.allFlow() && isUsual());
         double found = demoMonitor.seconds();
         demoMonitor.during(Duration.ofSeconds(2));
+        // On a busy machine, a daemon may be silent for so long that its peers leave a path and then return to it.
+        boolean stays = settled && demoMonitor.until(PATHS_FOUND_WITHIN, this::isUsual);
         prefixes = demoMonitor.prefixes();
-        boolean stays = isUsual();
         double first = links.stream().mapToDouble(link -> demoMonitor.stretch(link).longestGapMs()).max().orElseThrow();
-        boolean worked = end(settled && stays, "three kinds of path",
+        boolean worked = end(stays, "three kinds of path",
                 "after " + seconds(found) + ", first replies in " + seconds(first / 1_000));
         boolean mapped = mapping();
         return worked && mapped;
