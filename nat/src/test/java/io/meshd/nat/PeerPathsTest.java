@@ -245,6 +245,20 @@ final class PeerPathsTest {
     }
 
     @Test
+    void copiesGoByAFailedPathWhileTheNewOneIsUnproven() {
+        establish(FIRST);
+        pass(SECONDS, FIRST::equals);
+        paths.sent(now, 1);
+        pass(2 * SECONDS, _ -> false);
+        assertThat(paths.state(FIRST)).isEqualTo(PathState.DEAD);
+
+        paths.heardFrom(now, SECOND, 32, out);
+
+        assertThat(paths.chosen()).isEqualTo(SECOND);
+        assertThat(paths.standby()).isEqualTo(FIRST);
+    }
+
+    @Test
     void asksAnAddressNoMoreThanItsShareAllowsUntilItHasAnswered() {
         establish(FIRST);
         pass(SECONDS, FIRST::equals);

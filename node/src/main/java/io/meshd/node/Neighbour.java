@@ -195,6 +195,11 @@ final class Neighbour {
         return record != null && (record.capabilities() & capability) != 0;
     }
 
+    /** Returns {@link #standby} if it can carry the messages of a channel, which never pass a second relay. */
+    Endpoint.@Nullable Direct directStandby() {
+        return standby instanceof Endpoint.Direct direct ? direct : null;
+    }
+
     /** Returns the relay hop with this endpoint; null when it has ended. */
     @Nullable
     RelayHop hop(Endpoint.Relayed endpoint) {

@@ -97,18 +97,20 @@ final class RelayForwarder {
     }
 
     /**
-     * Sends the encrypted datagram in the sink by a neighbour's own path. Returns false if that endpoint has not
-     * answered yet and has used up its bytes.
+     * Sends the encrypted datagram in the sink by a neighbour's own path, and by its standby path. Returns false if the
+     * own path has not answered yet and has used up its bytes, and there is no standby path.
      */
     private boolean send(Neighbour to, Endpoint at, int length, int trafficClass, OutboundSink sink) {
         Endpoint allowed = to.tunnel.wayTo(at, length);
-        if (allowed == null) {
+        Endpoint standby = to.directStandby();
+        Endpoint first = allowed == null ? standby : allowed;
+        if (first == null) {
             counters.dropped(DropReason.RATE_LIMITED);
             return false;
         }
         to.packetsOut.increment();
         plane.note(to);
-        sink.sealed(allowed, null, length, trafficClass);
+        sink.sealed(first, allowed == null ? null : standby, length, trafficClass);
         return true;
     }
 

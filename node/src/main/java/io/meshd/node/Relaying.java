@@ -134,8 +134,14 @@ final class Relaying {
         RelayHeader.write(frame, 0, false, hop.channel(), datagram.length);
         System.arraycopy(datagram, 0, frame, RelayHeader.BYTES, datagram.length);
         byte[] wrapped = frameTransport.seal(nowNanos, hop.relay(), frame);
-        if (wrapped != null && hop.relay().wayTo(direct, wrapped.length) instanceof Endpoint.Direct allowed) {
-            environment.transmit(allowed, wrapped, trafficClass);
+        if (wrapped == null) {
+            return;
+        }
+        Endpoint.Direct way = hop.relay().wayTo(direct, wrapped.length) instanceof Endpoint.Direct allowed
+                ? allowed
+                : hop.relay().directStandby();
+        if (way != null) {
+            environment.transmit(way, wrapped, trafficClass);
         }
     }
 

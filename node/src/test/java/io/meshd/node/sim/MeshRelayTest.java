@@ -8,6 +8,7 @@ import io.meshd.nat.CandidateKind;
 import io.meshd.node.RelaySettings;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.PathClass;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -50,6 +51,29 @@ class MeshRelayTest {
             // Opening the channel, the handshake and the packet take two times 10 ms each. The direct path would never
             // answer.
             network.await(400 * MILLI, "the first packet", first::hasArrived);
+        });
+    }
+
+    /** As after a reload: for a while, the relay receives on both ports and is heard from the new one. */
+    @Test
+    void noPacketIsLostWhileTheNewPortOfTheRelayIsUnproven() {
+        Simulation.run("relay-new-port", 1, network -> {
+            RelayedMesh mesh = new RelayedMesh(network, 1);
+            network.conditions(LinkConditions.CLEAN.withDelay(40 * MILLI, 0));
+            mesh.start();
+            assertThat(mesh.alpha.reaches(mesh.gamma, SECOND)).isTrue();
+            SimulatedHost relay = mesh.relays.getFirst();
+            InetSocketAddress former = relay.addresses().getFirst();
+            List<SentPacket> sent = new ArrayList<>();
+            for (long atNanos = 0; atNanos < SECOND; atNanos += 2 * MILLI) {
+                network.in(atNanos, () -> sent.add(mesh.alpha.send(mesh.gamma, mesh.gamma.overlay(false), 1_000)));
+            }
+            relay.pause(500 * MILLI);
+            relay.move(List.of(new InetSocketAddress(former.getAddress(), 51_900), former));
+
+            network.run(2 * SECOND);
+
+            assertThat(sent).filteredOn(packet -> !packet.hasArrived()).isEmpty();
         });
     }
 
