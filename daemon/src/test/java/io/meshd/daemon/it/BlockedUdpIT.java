@@ -65,6 +65,10 @@ class BlockedUdpIT {
         return alpha;
     }
 
+    private static String log(MeshdHost host) {
+        return "\n== " + host.name() + "\n" + host.host().log("state/meshd.log");
+    }
+
     private static String verdict(MeshdHost alpha) {
         return alpha.json("why", "relay").get("verdict").get("text").asText();
     }
@@ -77,7 +81,8 @@ class BlockedUdpIT {
         MeshdHost alpha = join();
 
         await(SOON, () -> assertSucceeds(alpha.ping(relay.overlay(false))));
-        await(SOON, "through the relay", () -> assertSucceeds(alpha.ping(beta.overlay(false))));
+        await(SOON, () -> "through the relay\n" + alpha.meshd("why", "beta") + beta.meshd("why", "alpha") + log(alpha)
+                + log(beta) + log(relay), () -> assertSucceeds(alpha.ping(beta.overlay(false))));
         assertThat(verdict(alpha)).contains("over TCP");
         assertThat(alpha.json("status").get("warnings").toString()).contains("UDP is blocked here");
 

@@ -41,7 +41,10 @@ final class JoinCommand implements Command {
      * The part of {@link #TIME_MAX} for contacting the inviter. The rest is for the daemon to start and get an answer.
      */
     private static final Duration CONTACT_MAX = Duration.ofSeconds(12);
-    /** The least time for the inviter's answer after the daemon has started. */
+    /**
+     * The least time for the inviter's answer after the daemon has started. The time of the start is added, because a
+     * host that starts slowly is also slow in its first handshakes.
+     */
     private static final Duration ANSWER_MIN = Duration.ofSeconds(6);
 
     private final NodeRunner runner;
@@ -109,8 +112,10 @@ final class JoinCommand implements Command {
                         : welcome(token, runner.call(token, question, joining.proxy(), CONTACT_MAX));
                 joining.writeGrants(welcome);
                 JoinedDaemon daemon = new JoinedDaemon(invocation);
+                long begunNanos = System.nanoTime();
                 String started = daemon.bringUp();
-                endNanos += Math.max(0, System.nanoTime() + ANSWER_MIN.toNanos() - endNanos);
+                long readyNanos = System.nanoTime();
+                endNanos += Math.max(0, readyNanos + ANSWER_MIN.toNanos() + (readyNanos - begunNanos) - endNanos);
                 if (meeting != null) {
                     new MeetingCommands(invocation).answer(joining, token, question, meeting);
                     endNanos = System.nanoTime() + MeetingCommands.TIME_MAX.toNanos();
