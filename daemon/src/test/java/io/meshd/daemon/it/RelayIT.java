@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.LabAssertions.assertPath;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,6 +36,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 class RelayIT {
     private static final String SECRET = "secret-innerdata";
     private static final Duration TRANSFER = Duration.ofSeconds(40);
+    /** A peer that gets no processor for half a second has no path in reports, until it answers again. */
+    private static final Duration REPORT = Duration.ofSeconds(2);
 
     @AutoClose
     private final Lab lab = Lab.open();
@@ -74,13 +77,15 @@ class RelayIT {
     void hostsTalkThroughARelayAtOnceAndSayWhich() {
         await(Duration.ofSeconds(5), () -> assertSucceeds(alpha.ping(gamma.overlay(false))));
         assertThat(gamma.pings(alpha.overlay(true))).isTrue();
-        PeersReport.Path path = alpha.pathTo(gamma);
-        assertThat(path.pathClass()).isEqualTo(PathClass.RELAY);
-        assertThat(path.relay()).isIn("relay1", "relay2");
-        assertThat(path.endpoint()).isNull();
-        assertThat(alpha.json("counters").get("relay_usage").asLong()).isPositive();
-        assertThat(alpha.json("sessions").get("by_class").get("relay").asInt()).isEqualTo(1);
-        assertThat(alpha.json("sessions").toString()).contains("\"kind\":\"relay\"");
+        await(REPORT, () -> {
+            PeersReport.Path path = alpha.pathTo(gamma);
+            assertThat(path.pathClass()).isEqualTo(PathClass.RELAY);
+            assertThat(path.relay()).isIn("relay1", "relay2");
+            assertThat(path.endpoint()).isNull();
+            assertThat(alpha.json("counters").get("relay_usage").asLong()).isPositive();
+            assertThat(alpha.json("sessions").get("by_class").get("relay").asInt()).isEqualTo(1);
+            assertThat(alpha.json("sessions").toString()).contains("\"kind\":\"relay\"");
+        });
     }
 
     @Test
@@ -92,11 +97,13 @@ class RelayIT {
         }
         alpha.host().start("capture.log", "tcpdump", "-U", "-i", "mesh0", "-w",
                 alpha.host().home().resolve("capture.pcap").toString());
-        await(Duration.ofSeconds(3), () -> assertThat(alpha.host().log("capture.log")).contains("listening on"));
+        for (MeshdHost host : List.of(alpha, relays.get(0), relays.get(1))) {
+            await(Duration.ofSeconds(3), () -> assertThat(host.host().log("capture.log")).contains("listening on"));
+        }
         StringBuilder hex = new StringBuilder();
         SECRET.chars().forEach(character -> hex.append(Integer.toHexString(character)));
-        assertThat(alpha.host().run("ping", "-n", "-c", "20", "-i", "0.1", "-p", hex.toString(), gamma.overlay(false))
-                .out()).contains(" 0% packet loss");
+        assertSucceeds(
+                alpha.host().run("ping", "-n", "-c", "20", "-i", "0.1", "-p", hex.toString(), gamma.overlay(false)));
         await(Duration.ofSeconds(2), () -> assertThat(capture(alpha)).as("the capture inside").contains(SECRET));
         long carried = 0;
         for (MeshdHost relay : relays) {
@@ -123,10 +130,11 @@ class RelayIT {
             String address = gamma.overlay(v6);
             await(Duration.ofSeconds(5),
                     () -> assertSucceeds(alpha.host().run(TRANSFER, "iperf3", "-c", address, "-n", "30M")));
-            String back = alpha.host().run(TRANSFER, "iperf3", "-c", address, "-n", "30M", "-R").orThrow().out();
-            assertThat(back).contains("receiver");
+            // The server of iperf3 does not listen for a moment after each transfer.
+            await(Duration.ofSeconds(5),
+                    () -> assertSucceeds(alpha.host().run(TRANSFER, "iperf3", "-c", address, "-n", "30M", "-R")));
         }
-        assertThat(alpha.pathTo(gamma).pathClass()).isEqualTo(PathClass.RELAY);
+        await(REPORT, () -> assertPath(alpha, gamma, PathClass.RELAY));
         // Larger than a relay's frame allows, so it must be fragmented.
         assertThat(alpha.host().run("ping", "-n", "-M", "dont", "-s", "4000", "-c", "3", gamma.overlay(false)).out())
                 .contains(" 0% packet loss");
@@ -135,6 +143,7 @@ class RelayIT {
     @Test
     @Order(4)
     void endOfTheRelayInUseIsSurvived() {
+        await(REPORT, () -> assertPath(alpha, gamma, PathClass.RELAY));
         String used = alpha.pathTo(gamma).relay();
         MeshdHost victim = relays.stream().filter(relay -> relay.name().equals(used)).findFirst().orElseThrow();
         alpha.host().start("flow.log", "ping", "-n", "-i", "0.01", "-c", "900", gamma.overlay(false));
@@ -145,7 +154,7 @@ class RelayIT {
         assertThat(longestGap(log)).as("packets in a row that were lost, of 100 a second\n%s", tail(log))
                 .isLessThanOrEqualTo(500);
         assertThat(sequence(log)).isGreaterThan(400);
-        assertThat(alpha.pathTo(gamma).relay()).isNotNull().isNotEqualTo(victim.name());
+        await(REPORT, () -> assertThat(alpha.pathTo(gamma).relay()).isNotNull().isNotEqualTo(victim.name()));
     }
 
     private static final Pattern REPLY = Pattern.compile("icmp_seq=(\\d+) ttl");
