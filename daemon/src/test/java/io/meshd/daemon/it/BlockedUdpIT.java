@@ -10,6 +10,7 @@ import io.meshd.operator.lab.LabHost;
 import io.meshd.operator.lab.MeshdHost;
 import io.meshd.operator.lab.NatKind;
 import io.meshd.operator.lab.Router;
+import io.meshd.protocol.PathClass;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,12 +84,17 @@ class BlockedUdpIT {
         await(SOON, () -> assertSucceeds(alpha.ping(relay.overlay(false))));
         await(SOON, () -> "through the relay\n" + alpha.meshd("why", "beta") + beta.meshd("why", "alpha") + log(alpha)
                 + log(beta) + log(relay), () -> assertSucceeds(alpha.ping(beta.overlay(false))));
-        assertThat(verdict(alpha)).contains("over TCP");
-        assertThat(alpha.json("status").get("warnings").toString()).contains("UDP is blocked here");
+        await(SOON, () -> {
+            assertThat(verdict(alpha)).contains("over TCP");
+            assertThat(alpha.json("status").get("warnings").toString()).contains("UDP is blocked here");
+        });
 
         unblock();
-        await(SOON, () -> assertThat(verdict(alpha)).doesNotContain("over TCP"));
-        assertThat(alpha.pings(beta.overlay(false))).isTrue();
+        await(SOON, () -> {
+            assertThat(alpha.pathTo(relay)).matches(path -> path.pathClass() == PathClass.DIRECT && !path.tcp(),
+                    "by UDP");
+            assertSucceeds(alpha.ping(beta.overlay(false)));
+        });
 
         block("tcp dport 443 accept; add rule inet office filtered tcp sport 443");
         await(SOON, () -> {
@@ -127,7 +133,7 @@ class BlockedUdpIT {
         MeshdHost alpha = join();
 
         await(SOON, () -> assertSucceeds(alpha.ping(beta.overlay(false))));
-        assertThat(verdict(alpha)).contains("over TCP");
+        await(SOON, () -> assertThat(verdict(alpha)).contains("over TCP"));
     }
 
     @Test
@@ -161,6 +167,6 @@ class BlockedUdpIT {
         MeshdHost alpha = join("HTTPS_PROXY=http://worker:secret@" + proxy.address() + ":3128");
 
         await(SOON, () -> assertSucceeds(alpha.ping(beta.overlay(false))));
-        assertThat(verdict(alpha)).contains("over TCP");
+        await(SOON, () -> assertThat(verdict(alpha)).contains("over TCP"));
     }
 }

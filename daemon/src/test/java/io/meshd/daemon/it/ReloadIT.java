@@ -382,13 +382,14 @@ class ReloadIT {
                     [node]
                     name = "alef"
                     listen_port = 51900
+                    prefixes = ["%1$s/32", "%2$s/128"]
                     [tun]
                     mtu = 1390
-                    addresses = ["%s/16", "%s/64"]
+                    addresses = ["%1$s/16", "%2$s/64"]
                     [[bootstrap_peers]]
                     address = "udp://198.18.0.77:7"
                     [[allowed_peers]]
-                    peer_id = "%s"
+                    peer_id = "%3$s"
                     [policy]
                     allow_signaling_upgrade = false
                     [relay]
@@ -408,8 +409,13 @@ class ReloadIT {
             TimeUnit.SECONDS.sleep(7);
             assertThat(alpha.host().run("ss", "-Huln").out()).as("the old port is closed").contains(":51900")
                     .doesNotContain(":51821");
-            assertThat(straight.since(straightMark).lost()).as("straight").isZero();
-            assertThat(relayed.since(relayedMark).lost()).as("relayed").isZero();
+            // A loss shows only between replies, and a packet that was overtaken looks lost until it arrives.
+            await(EFFECT, () -> {
+                assertThat(straight.rate()).as("straight, replies a second").isGreaterThan(50);
+                assertThat(relayed.rate()).as("relayed, replies a second").isGreaterThan(50);
+                assertThat(straight.since(straightMark).lost()).as("straight, lost").isZero();
+                assertThat(relayed.since(relayedMark).lost()).as("relayed, lost").isZero();
+            });
         }
         assertThat(device.waitFor()).isZero();
         assertThat(phone.host().log("ping.log")).contains("180 received");
