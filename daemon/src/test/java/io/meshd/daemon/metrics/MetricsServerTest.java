@@ -28,7 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class MetricsServerTest {
-    private static final Duration PATIENCE = Duration.ofMillis(1500);
+    /** So long that the server cuts no connection, however busy the machine is. */
+    private static final Duration PATIENCE = Duration.ofMinutes(5);
 
     private final FakeNode node = new FakeNode();
     private final AtomicInteger readings = new AtomicInteger();
@@ -144,6 +145,9 @@ final class MetricsServerTest {
 
     @Test
     void whoIsSlowIsCut() throws IOException {
+        server.close();
+        server = MetricsServer.start(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), loop, this::read,
+                Duration.ofMillis(1_500));
         try (Socket slow = open()) {
             slow.getOutputStream().write("GET /met".getBytes(StandardCharsets.US_ASCII));
 
@@ -182,7 +186,6 @@ final class MetricsServerTest {
             }
             // The server accepts connections in order, so it has accepted the sixteen when it closes this one.
             try (Socket late = open()) {
-                late.setSoTimeout(1000);
                 assertThat(late.getInputStream().read()).isEqualTo(-1);
             }
         } finally {

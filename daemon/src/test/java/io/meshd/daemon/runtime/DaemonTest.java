@@ -17,8 +17,6 @@ import io.meshd.operator.control.PingReport;
 import io.meshd.operator.control.PingRequest;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.DatagramSocket;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,9 +63,7 @@ class DaemonTest {
             this.home = Home.at(directory.resolve(name));
             Files.createDirectories(home.operatorTrust());
             this.identity = IdentityStore.create(home.identity());
-            try (DatagramSocket free = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
-                this.port = free.getLocalPort();
-            }
+            this.port = FreePort.find();
             Files.writeString(home.config(), """
                     [node]
                     name = "%s"

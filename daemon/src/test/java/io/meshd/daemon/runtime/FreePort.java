@@ -3,6 +3,8 @@ package io.meshd.daemon.runtime;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -14,12 +16,14 @@ import java.util.concurrent.ThreadLocalRandom;
 final class FreePort {
     private static final int FIRST = 20_000;
     private static final int END = 32_000;
+    /** A caller may not have opened its port yet, or may use it for UDP. */
+    private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
 
     private FreePort() {}
 
     static int find() {
         int port = ThreadLocalRandom.current().nextInt(FIRST, END);
-        return isOpen(port) ? find() : port;
+        return !GIVEN.add(port) || isOpen(port) ? find() : port;
     }
 
     private static boolean isOpen(int port) {

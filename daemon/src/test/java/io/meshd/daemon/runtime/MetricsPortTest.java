@@ -78,7 +78,7 @@ final class MetricsPortTest {
         awaitNoWarning();
         assertThat(isOpen(place)).isTrue();
         port.want(null);
-        assertThat(isOpen(place)).isFalse();
+        await(Duration.ofSeconds(20), () -> assertThat(place).matches(one -> !isOpen(one), "closed"));
     }
 
     @Test

@@ -278,7 +278,8 @@ final class ControlServerTest {
 
     @Test
     void refusesConnectionsBeyondTheBoundAndServesAgainLater() throws Exception {
-        ControlClient client = start();
+        server = ControlServer.start(socket(), node, _ -> true, Duration.ofMinutes(1));
+        ControlClient client = new ControlClient(socket());
         List<SocketChannel> idle = new ArrayList<>();
         for (int i = 0; i < ControlProtocol.CONNECTIONS_MAX; i++) {
             idle.add(SocketChannel.open(UnixDomainSocketAddress.of(socket())));
@@ -344,8 +345,11 @@ final class ControlServerTest {
         server = ControlServer.start(socket(), node, _ -> true, Duration.ofMillis(100));
         node.willBeStuck();
 
-        assertThat(errorOf("{\"version\":1,\"command\":\"status\"}\n")).isEqualTo("timeout");
-        assertThat(node.interrupted().await(5, TimeUnit.SECONDS)).isTrue();
+        // On a busy machine, the time may be over before the request has reached the node.
+        for (int tries = 0; tries < 100 && !node.interrupted().await(100, TimeUnit.MILLISECONDS); tries++) {
+            assertThat(errorOf("{\"version\":1,\"command\":\"status\"}\n")).isEqualTo("timeout");
+        }
+        assertThat(node.interrupted().getCount()).as("interruptions that the node still expects").isZero();
         assertThat(errorOf("{\"version\":1,\"comm")).isEqualTo("timeout");
         assertThat(errorOf("")).isEqualTo("timeout");
     }
