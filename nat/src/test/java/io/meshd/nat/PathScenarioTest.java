@@ -119,7 +119,7 @@ final class PathScenarioTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Tag("slow")
+    @Tag("long")
     void leavesLossyStraightPathForCleanRelayAndReturnsWhenClean(boolean isLossyBothWays) {
         int late = 0;
         int runs = 24;

@@ -15,11 +15,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @NeedsNamespaces
 @Timeout(60)
+@Tag("story")
 class NetlinkIT {
     private final Namespace.Factory namespaces = new Namespace.Factory("nl");
     private Namespace namespace;

@@ -191,7 +191,8 @@ final class FileOutput {
         return hasWritten;
     }
 
-    private boolean write(Facts decided, Roster.Host host, @Nullable Anchor anchor, @Nullable TrustFile present) throws IOException {
+    private boolean write(Facts decided, Roster.Host host, @Nullable Anchor anchor, @Nullable TrustFile present)
+            throws IOException {
         TrustFile former = present != null ? present : memory.kept.get(decided.key());
         AuthorizedKey.Member before = former == null ? decided.entry() : former.host();
         FileOrigin origin = former == null ? null : former.origin();
@@ -236,7 +237,8 @@ final class FileOutput {
         warnOfLimits(entry, host, leftOut);
         leftOut.retainAll(decided.prefixes());
         TrustFile file = new TrustFile(new TrustEntry(entry, present == null ? "" : present.entry().source()),
-                new FileOrigin(host.by(), name(host.by()), isNamedHere ? decided : decided.named(name), leftOut, anchor),
+                new FileOrigin(host.by(), name(host.by()), isNamedHere ? decided : decided.named(name), leftOut,
+                        anchor),
                 former == null ? null : former.founders());
         if (present != null && isSame(present, file)) {
             return false;

@@ -80,7 +80,7 @@ public final class TrustMemory {
         String[] words = rest.split(" ", 2);
         PublicKey key = PublicKey.ofPeerId(words[0]);
         String value = words[words.length - 1];
-        
+
         Facts facts = word.equals(SEEN) ? TrustText.facts(rest) : null;
         if (key == null) {
             return;
@@ -141,9 +141,10 @@ public final class TrustMemory {
      */
     public static String afterLeaving(String text, PublicKey self, PublicKey salt) {
         String own = TrustText.encode(Founders.of(self).encode());
-        return text.lines().anyMatch(line -> line.startsWith(OWN + " ") || (line.startsWith("anchor ") && line.endsWith(own)))
-                ? OWN + " " + salt.peerId() + "\n"
-                : "";
+        return text.lines()
+                .anyMatch(line -> line.startsWith(OWN + " ") || (line.startsWith("anchor ") && line.endsWith(own)))
+                        ? OWN + " " + salt.peerId() + "\n"
+                        : "";
     }
 
     /** The log that this host begins alone. */

@@ -31,8 +31,9 @@ final class TrustWarnings {
 
     List<String> all() {
         if (!meshes.lost().isEmpty()) {
-            warnings.add("this host has lost the decisions of its mesh. It keeps its peers, and gets the decisions from "
-                    + "the first member that connects. Until then, `meshd untrust` applies only here");
+            warnings.add(
+                    "this host has lost the decisions of its mesh. It keeps its peers, and gets the decisions from "
+                            + "the first member that connects. Until then, `meshd untrust` applies only here");
         }
         stillTrusted();
         List<PublicKey> gone = memory.gone.entrySet().stream()

@@ -269,7 +269,8 @@ final class DecisionHandler {
                 // A decision is told with the names that its hosts had then.
                 Map<PublicKey, String> then = new HashMap<>();
                 for (LogEntry entry : replay == null ? List.<LogEntry>of() : replay.entries()) {
-                    DecisionSummary summary = DecisionSummary.of(entry.change(), one -> then.computeIfAbsent(one, names));
+                    DecisionSummary summary = DecisionSummary.of(entry.change(),
+                            one -> then.computeIfAbsent(one, names));
                     switch (entry.change()) {
                         case Change.Admit admit -> then.put(admit.host(), admit.facts().name());
                         case Change.Rename(PublicKey renamed, String name) -> then.put(renamed, name);

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -83,6 +84,7 @@ class DoctorIT {
     }
 
     @Test
+    @Tag("story")
     void faultsOfAHostAreFoundTogetherAndTheirCommandsCureThem() throws IOException {
         MeshdHost host = new MeshdHost(lab.host("alpha"), """
                 prefixes = ["192.168.50.0/24"]

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -158,6 +159,7 @@ class GatewayIT {
     }
 
     @Test
+    @Tag("story")
     void hostForwardsNothingElseAndKeepsItsAdvertisedRoutes() {
         connect();
         shell("ip -6 route add default via fe80::1 dev eth0 proto ra expires 1800").orThrow();

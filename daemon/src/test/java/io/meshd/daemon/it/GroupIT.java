@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.TestInstance;
  */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("story")
 class GroupIT {
     private static final int GROUP = 64_123;
     private static final String USER = "64001";

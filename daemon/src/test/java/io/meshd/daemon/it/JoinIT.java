@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Builds a network with a few commands: {@code up} and {@code invite} on one host, {@code join} on another. */
@@ -70,6 +71,7 @@ class JoinIT {
     }
 
     @Test
+    @Tag("story")
     void twoHostsMeetByTwoCommandsAndATokenIsGoodOnce() {
         MeshdHost alpha = host("alpha");
         MeshdHost beta = host("beta");

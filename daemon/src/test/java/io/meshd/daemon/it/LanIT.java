@@ -11,6 +11,7 @@ import io.meshd.operator.lab.MeshdHost;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hosts on one switch that know only each other's keys find each other: without seed, DNS or routes. */
@@ -86,6 +87,7 @@ class LanIT {
     }
 
     @Test
+    @Tag("story")
     void hostsWithLinkLocalAddressesAloneMeet() {
         MeshdHost alpha = host("alpha", "");
         MeshdHost beta = host("beta", "");

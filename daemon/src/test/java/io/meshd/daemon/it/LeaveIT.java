@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code leave} on hosts that joined by invitation. */
@@ -74,6 +75,7 @@ class LeaveIT {
     }
 
     @Test
+    @Tag("story")
     void leavesOnlyTheFurtherNetwork() {
         MeshdHost alpha = host("alpha");
         MeshdHost beta = host("beta");

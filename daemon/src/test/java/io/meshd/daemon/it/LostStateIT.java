@@ -82,7 +82,8 @@ class LostStateIT {
         alpha.up();
         beta.meshd("join", LabMesh.invite(alpha, "beta")).orThrow();
         mesh.awaitReach("after the new invitation", beta, alpha);
-        assertThat(alpha.json("rename", "beta", "attic").at("/delivery/confirmed")).as("who has alpha's log").hasSize(1);
+        assertThat(alpha.json("rename", "beta", "attic").at("/delivery/confirmed")).as("who has alpha's log")
+                .hasSize(1);
 
         assertThat(mesh.trustFiles(alpha)).containsOnlyKeys("attic");
         mesh.awaitOut("in the end", LIMIT, List.of(gamma), List.of(alpha));

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -66,6 +67,7 @@ class MeetIT {
 
     @ParameterizedTest
     @EnumSource(names = {"PORT_RESTRICTED", "UNFILTERED"})
+    @Tag("story")
     void twoHostsBehindNatsMeet(NatKind kind) {
         MeshdHost alpha = behind("ra", kind, "alpha");
         MeshdHost beta = behind("rb", kind, "beta");

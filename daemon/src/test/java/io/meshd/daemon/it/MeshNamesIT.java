@@ -26,6 +26,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -134,6 +135,7 @@ class MeshNamesIT {
     }
 
     @Test
+    @Tag("story")
     void answersAtItsOwnAddressAndFollowsTrust() throws Exception {
         separate(world.address(), "true");
         up();

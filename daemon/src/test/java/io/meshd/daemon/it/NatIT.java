@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hosts behind real routers find direct paths to each other, or use a relay where none is possible. */
@@ -47,6 +48,7 @@ class NatIT {
     }
 
     @Test
+    @Tag("story")
     void coneNatsArePunchedThroughACommonPeerThatIsNoRelay() {
         Pair pair = start(NatKind.PORT_RESTRICTED, NatKind.PORT_RESTRICTED, false);
         MeshdHost alpha = pair.alpha();

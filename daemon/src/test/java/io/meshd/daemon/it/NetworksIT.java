@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A host in two networks that derive addresses from the same ranges, with one daemon and one port. */
@@ -114,6 +115,7 @@ class NetworksIT {
     }
 
     @Test
+    @Tag("story")
     void signalReloadsEachNetworkAndTheLogNamesIt() throws IOException {
         MeshdHost alpha = new MeshdHost(lab.host("alpha"), "");
         Path config = Files.createDirectories(alpha.host().home().resolve("networks/lab")).resolve("meshd.toml");

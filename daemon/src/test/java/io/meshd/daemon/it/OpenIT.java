@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code up --open}: the node admits everybody who proves a key, under a free name that the newcomer keeps. */
@@ -106,6 +107,7 @@ class OpenIT {
     }
 
     @Test
+    @Tag("story")
     void doorOpensAndShutsByReload() {
         beta.trust(open);
         open.up();

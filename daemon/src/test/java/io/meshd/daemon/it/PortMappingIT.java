@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -74,6 +75,7 @@ class PortMappingIT {
     }
 
     @Test
+    @Tag("story")
     void peerOutsideOpensASessionToTheMappedPortAndConfirmsIt() {
         MappingRouter router = new MappingRouter(lab, "router", ALL);
         MeshdHost node = behind(router, "");

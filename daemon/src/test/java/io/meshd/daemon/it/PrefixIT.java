@@ -14,12 +14,14 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** The local trust decides who owns a prefix, whatever the owner's configuration claims and however it changes. */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("story")
 class PrefixIT {
     private static final String TUN = """
             [tun]

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A removed host stays out until a person admits it again. */
@@ -24,6 +25,7 @@ class RemovalIT {
     private final LabMesh mesh = new LabMesh();
 
     @Test
+    @Tag("story")
     void removalOutlivesCommandsOnMembersAndARestore() throws IOException {
         MeshdHost alpha = mesh.found("alpha");
         MeshdHost beta = mesh.join(alpha, "beta");

@@ -10,6 +10,7 @@ import io.meshd.operator.lab.MeshdHost;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A host gets a new key by one command, and remains the same host for all others. */
@@ -138,6 +139,7 @@ class RenewIT {
 
     /** Whoever was voted out must not decide again with a new key, nor take others with it. */
     @Test
+    @Tag("story")
     void formerAdministratorRenewsItsKeyAsAnOrdinaryHost() {
         MeshdHost alpha = host("alpha");
         alpha.up();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests hostile administrators and guests against nodes with trust in files, like that of a daemon. */
 @Isolated("measures memory")
-@Tag("slow")
+@Tag("long")
 class HostileTrustTest {
     @Test
     void introducerTakesNothingFromAnybody() {

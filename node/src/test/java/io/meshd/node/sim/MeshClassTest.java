@@ -63,7 +63,7 @@ class MeshClassTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void transitionsAreCountedOnceEach() {
         Simulation.run("class-transitions", SEEDS, network -> {
             RelayedMesh mesh = RelayedMesh.withDirectPath(network, 2);

@@ -248,6 +248,7 @@ class MeshFailureTest {
     /** Covers cuts during which sessions stay alive, during which they expire, and much longer ones. */
     @ParameterizedTest
     @ValueSource(ints = {30, 100, 170, 600})
+    @Tag("long")
     void partitionHealsWithoutSeeds(int seconds) {
         Simulation.run("partition-" + seconds, seconds < 600 ? 3 : 1, network -> {
             List<SimulatedHost> hosts = network.settledMesh(5);
@@ -354,6 +355,7 @@ class MeshFailureTest {
      * other was heard.
      */
     @Test
+    @Tag("long")
     void twoHostsThatLoseEachOtherForSecondsAgreeSoonAgain() {
         Simulation.run("pair", 300, network -> {
             List<SimulatedHost> hosts = network.settledMesh(2);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Checks that a trusted peer cannot make a node fail or grow, or interrupt the others, whatever it sends. */
 @Isolated("measures memory")
-@Tag("slow")
+@Tag("long")
 class MeshHostileTest {
     @Test
     void everyKindOfFrameIsSaid() {

@@ -11,9 +11,11 @@ import io.meshd.protocol.Introduction;
 import io.meshd.protocol.IntroductionSet;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the peers of an introducer get its complete set of introductions, and every new set. */
+@Tag("long")
 class MeshIntroductionTest {
     private static final int SEEDS = 5;
 

@@ -67,7 +67,7 @@ class MeshLanTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void threeHostsFormAMeshAndThenCallNoMore() {
         Simulation.run("lan-three", 5, network -> {
             List<SimulatedHost> hosts = home(network, 3);

@@ -42,7 +42,7 @@ class MeshNatTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void hostsThatRoamAndBoxesThatRestartAreFoundAgain() {
         Simulation.run("nat-change", Integer.getInteger("meshd.simulation.seeds", SEEDS / 3), network -> {
             RandomTopology topology = new RandomTopology(network);
@@ -145,6 +145,7 @@ class MeshNatTest {
      * searches, perhaps for others, need not search again. By chance, one search in 80 misses the right port.
      */
     @Test
+    @Tag("long")
     void whoKnowsThatItsNatIsHardIsSearched() {
         List<String> missed = new ArrayList<>();
         int[] searched = new int[1];

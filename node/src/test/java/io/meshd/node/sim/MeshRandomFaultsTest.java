@@ -7,7 +7,7 @@ class MeshRandomFaultsTest {
     private static final int SEEDS = 40;
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void meshSurvivesWeather() {
         Simulation.run("weather", Integer.getInteger("meshd.simulation.seeds", SEEDS),
                 network -> new RandomFaults(network).run());

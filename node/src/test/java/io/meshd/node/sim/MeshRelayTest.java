@@ -78,6 +78,7 @@ class MeshRelayTest {
     }
 
     @Test
+    @Tag("long")
     void flowSurvivesTheRelayThatCarriesIt() {
         Simulation.run("relay-killed", SEEDS, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 2);
@@ -93,6 +94,7 @@ class MeshRelayTest {
     }
 
     @Test
+    @Tag("long")
     void flowSurvivesTheRelaysGoodbyeAlmostWithoutLoss() {
         Simulation.run("relay-leaves", SEEDS, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 2);
@@ -108,6 +110,7 @@ class MeshRelayTest {
     }
 
     @Test
+    @Tag("long")
     void directPathThatIsCutFallsBackAndReturns() {
         Simulation.run("relay-fallback", SEEDS, network -> {
             RelayedMesh mesh = RelayedMesh.withDirectPath(network, 2);
@@ -130,6 +133,7 @@ class MeshRelayTest {
     }
 
     @Test
+    @Tag("long")
     void lossyDirectPathIsLeftForACleanRelayAndTakenAgainWhenClean() {
         Simulation.run("relay-loss", SEEDS, network -> {
             RelayedMesh mesh = RelayedMesh.withDirectPath(network, 2);

@@ -103,6 +103,7 @@ class MeshSearchTest {
     }
 
     @Test
+    @Tag("long")
     void randomPortsAreFoundWithinTheBudget() {
         int[] found = new int[1];
         Simulation.run("search", SEARCHES, network -> {
@@ -212,6 +213,7 @@ class MeshSearchTest {
     }
 
     @Test
+    @Tag("long")
     void routerWithoutRoomForFurtherFlowsEndsTheSearch() {
         Simulation.run("search-full", SEEDS, network -> {
             NatBoxBehaviour small = NatBoxBehaviour.PORT_RESTRICTED.withFlowsMax(SMALL_TABLE);
@@ -229,6 +231,7 @@ class MeshSearchTest {
     }
 
     @Test
+    @Tag("long")
     void searchInVainIsMadeOnceAnHourAndAgainInAnotherNetwork() {
         Simulation.run("search-vain", 1, network -> {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.PORT_RESTRICTED);

@@ -40,7 +40,7 @@ class MeshStreamTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void hostWithoutUdpReachesEverybodyAndGoesBackToUdp() {
         Simulation.run("streams", SEEDS, network -> {
             SimulatedHost[] hosts = hosts(network);

@@ -190,7 +190,7 @@ final class HistoryTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void aMonthOfTheMostPeersFitsAndOlderHoursGo() throws IOException {
         Map<SeriesId, Figures> sample = new LinkedHashMap<>(
                 Map.of(SeriesId.LINE, new Figures().state(LineState.UP, 60)));
