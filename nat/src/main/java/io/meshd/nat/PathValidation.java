@@ -189,17 +189,7 @@ final class PathValidation {
         return choice.rivals().stream().filter(rival -> rival.credit() == null)
                 .min(Comparator.comparing((Path rival) -> !choice.hasAnsweredInDoubt(rival))
                         .thenComparing(rival -> chosen != null && rival.isDirect() == chosen.isDirect()))
-                .orElseGet(() -> chosen == null || chosen.credit() == null ? null : lastAnswered());
-    }
-
-    /**
-     * Returns the proven path that answered last, even if it has failed since. It may still deliver: a peer that moves
-     * to another port receives on the former one for a while, but answers from the new one.
-     */
-    private @Nullable Path lastAnswered() {
-        return candidates.paths().stream()
-                .filter(other -> other.isDirect() && other.credit() == null && other.answeredNanos() != Deadlines.NEVER)
-                .max((one, other) -> Long.signum(one.answeredNanos() - other.answeredNanos())).orElse(null);
+                .orElse(null);
     }
 
     /** Returns after what silence, while packets are sent, the path is examined. */

@@ -462,6 +462,21 @@ public final class PeerPaths extends DeadlineHeap.Member {
         return standby == null ? null : standby.endpoint();
     }
 
+    /**
+     * Returns where copies of the messages of relay channels go; null if nowhere. These cannot wait until the chosen
+     * address is proven, so they also use a path that has failed. It may still deliver: a peer that moves to another
+     * port receives on the former one for a while, but answers from the new one.
+     */
+    public Endpoint.@Nullable Direct channelStandby() {
+        Path chosen = choice.chosen();
+        if (standby() instanceof Endpoint.Direct direct) {
+            return direct;
+        }
+        return chosen == null || chosen.credit() == null
+                ? null
+                : candidates.lastGood().stream().filter(endpoint -> credit(endpoint) == null).findFirst().orElse(null);
+    }
+
     /** Returns another path that is about as fast as the chosen one and has worked lately; null if there is none. */
     public @Nullable Endpoint alternative(long nowNanos) {
         Path alternative = choice.alternative(nowNanos);

@@ -245,7 +245,7 @@ final class PeerPathsTest {
     }
 
     @Test
-    void copiesGoByAFailedPathWhileTheNewOneIsUnproven() {
+    void onlyRelayedMessagesGoByAFailedPathWhileTheNewOneIsUnproven() {
         establish(FIRST);
         pass(SECONDS, FIRST::equals);
         paths.sent(now, 1);
@@ -255,7 +255,8 @@ final class PeerPathsTest {
         paths.heardFrom(now, SECOND, 32, out);
 
         assertThat(paths.chosen()).isEqualTo(SECOND);
-        assertThat(paths.standby()).isEqualTo(FIRST);
+        assertThat(paths.channelStandby()).isEqualTo(FIRST);
+        assertThat(paths.standby()).as("other packets wait").isNull();
     }
 
     @Test

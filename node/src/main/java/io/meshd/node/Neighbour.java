@@ -52,6 +52,8 @@ final class Neighbour {
     volatile boolean completesChecksums;
     /** The path that gets copies of its packets while the path in use is in doubt. */
     volatile @Nullable Endpoint standby;
+    /** The same for the messages of relay channels; see {@link PeerPaths#channelStandby}. */
+    volatile Endpoint.@Nullable Direct channelStandby;
 
     /** The connections and flows that it may begin with this host; null when it may begin all. */
     volatile @Nullable ServiceRules accept;
@@ -193,11 +195,6 @@ final class Neighbour {
     /** Returns whether its record has this capability bit; see {@link io.meshd.protocol.Capability}. */
     boolean hasCapability(long capability) {
         return record != null && (record.capabilities() & capability) != 0;
-    }
-
-    /** Returns {@link #standby} if it can carry the messages of a channel, which never pass a second relay. */
-    Endpoint.@Nullable Direct directStandby() {
-        return standby instanceof Endpoint.Direct direct ? direct : null;
     }
 
     /** Returns the relay hop with this endpoint; null when it has ended. */
@@ -366,6 +363,7 @@ final class Neighbour {
     void follow(long nowNanos, Signalling signalling) {
         if (paths != null) {
             standby = paths.standby();
+            channelStandby = paths.channelStandby();
             tunnel.setMtuBytes(paths.mtuBytes());
             if (isOutOfReach(nowNanos)) {
                 signalling.seek(nowNanos, paths.peer());

@@ -102,7 +102,7 @@ final class RelayForwarder {
      */
     private boolean send(Neighbour to, Endpoint at, int length, int trafficClass, OutboundSink sink) {
         Endpoint allowed = to.tunnel.wayTo(at, length);
-        Endpoint standby = to.directStandby();
+        Endpoint standby = to.channelStandby;
         Endpoint first = allowed == null ? standby : allowed;
         if (first == null) {
             counters.dropped(DropReason.RATE_LIMITED);

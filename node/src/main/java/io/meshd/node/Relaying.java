@@ -139,7 +139,7 @@ final class Relaying {
         }
         Endpoint.Direct way = hop.relay().wayTo(direct, wrapped.length) instanceof Endpoint.Direct allowed
                 ? allowed
-                : hop.relay().directStandby();
+                : hop.relay().channelStandby;
         if (way != null) {
             environment.transmit(way, wrapped, trafficClass);
         }

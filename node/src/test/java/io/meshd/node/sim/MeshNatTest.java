@@ -82,7 +82,7 @@ class MeshNatTest {
             SimulatedFlow.between(network, beta, gamma, 3 * SECOND, 50 * MILLI);
             for (int i = 0; i < 10; i++) {
                 SimulatedHost busy = network.hosts().get(network.random.nextInt(3));
-                network.in(i * 100 * MILLI, () -> busy.pause(network.random.nextLong(200 * MILLI)));
+                network.in(i * 100L * MILLI, () -> busy.pause(network.random.nextLong(200 * MILLI)));
             }
 
             network.run(4 * SECOND);
