@@ -112,6 +112,8 @@ final class Sessions {
     private static void updateEndpoints(Neighbour neighbour) {
         if (neighbour.paths != null) {
             Endpoint chosen = neighbour.paths.chosen();
+            // Reader threads must have this before they see an unproven endpoint, or they drop relayed messages.
+            neighbour.channelStandby = neighbour.paths.channelStandby();
             neighbour.tunnel.setPaths(chosen, chosen == null ? null : neighbour.paths.credit(chosen),
                     neighbour.endpointsToTry());
         }

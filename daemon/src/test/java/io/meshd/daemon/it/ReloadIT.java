@@ -297,6 +297,11 @@ class ReloadIT {
         return all;
     }
 
+    private String drops() {
+        return List.of(alpha, beta, gamma).stream().map(host -> host.name() + " " + host.json("counters").get("drops"))
+                .toList().toString();
+    }
+
     private static String ruleset(MeshdHost host) {
         return host.host().run("nft", "list", "ruleset").out();
     }
@@ -410,7 +415,7 @@ class ReloadIT {
             assertThat(alpha.host().run("ss", "-Huln").out()).as("the old port is closed").contains(":51900")
                     .doesNotContain(":51821");
             // A loss shows only between replies, and a packet that was overtaken looks lost until it arrives.
-            await(EFFECT, () -> {
+            await(EFFECT, this::drops, () -> {
                 assertThat(straight.rate()).as("straight, replies a second").isGreaterThan(50);
                 assertThat(relayed.rate()).as("relayed, replies a second").isGreaterThan(50);
                 assertThat(straight.since(straightMark).lost()).as("straight, lost").isZero();
