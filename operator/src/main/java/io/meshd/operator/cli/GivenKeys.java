@@ -117,8 +117,8 @@ final class GivenKeys {
             throw CommandException.failed(text + " does not exist: check the path");
         }
         if (text.length() < PublicKey.PEER_ID_CHARACTERS / 2 && NodeName.isValid(text)) {
-            throw CommandException.usage(text + " is no key, no file and no known host. If it is a host that was "
-                    + "removed, the daemon must run: see `meshd decisions`");
+            throw CommandException.usage("expected \"ssh-ed25519 <base64> <name>\", a file or a known host, found "
+                    + text + ". To trust a removed host again, the daemon must run: see `meshd decisions`");
         }
         return key("", null, text);
     }
