@@ -393,7 +393,10 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <!-- For a javac of its own, if an older Java runs Maven. Otherwise .mvn/jvm.config says the same. -->
+              <!--
+                For a javac of its own, if an older Java runs Maven; otherwise .mvn/jvm.config says the same. A build is
+                too short to earn what the second compiler costs.
+              -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>

@@ -3,7 +3,7 @@
 # thousand times. TOOLCHAIN_JAVA_HOME is the JDK of the build.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
-java_home=$TOOLCHAIN_JAVA_HOME program=$root/daemon/target/dist launcher=$root/meshd
+java_home=${TOOLCHAIN_JAVA_HOME:-$MAVEN_JAVA_HOME} program=$root/daemon/target/dist launcher=$root/meshd
 # shellcheck source=packaging/launch.sh
 . "$root/packaging/launch.sh"
 if [[ ! -e $program/meshd.aot || -n $(find "$program/lib" -newer "$program/meshd.aot" -print -quit) ]]; then

@@ -352,6 +352,12 @@
         <!-- The packages: see packaging/README.md. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
+        <configuration>
+          <environmentVariables>
+            <!-- There is no toolchain if Maven itself runs on the JDK of the build. -->
+            <MAVEN_JAVA_HOME>${java.home}</MAVEN_JAVA_HOME>
+          </environmentVariables>
+        </configuration>
         <executions>
           <execution>
             <id>prepare-packages</id>

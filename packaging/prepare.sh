@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 out=$1 lib=$2
-jdk=$TOOLCHAIN_JAVA_HOME
+jdk=${TOOLCHAIN_JAVA_HOME:-$MAVEN_JAVA_HOME}
 
 # The modules of Java that the libraries touch. Not those that they only offer to use: java.desktop (beans for Jackson,
 # AWT for JNA), java.sql (Jackson, Bouncy Castle), jdk.jfr (Netty). PackageIT compares.
