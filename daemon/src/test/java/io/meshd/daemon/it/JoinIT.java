@@ -96,7 +96,8 @@ class JoinIT {
         assertThat(refused(gamma, token)).contains("another host has used it");
         assertThat(alpha.json("peers").get("peers")).hasSize(1);
         // Invitations that are altered, cancelled, brought back to the inviter, or unknown to it.
-        assertThat(refused(gamma, token.substring(0, 60) + "A" + token.substring(61))).contains("damaged");
+        String altered = token.substring(0, 60) + (token.charAt(60) == 'A' ? 'B' : 'A') + token.substring(61);
+        assertThat(refused(gamma, altered)).contains("damaged");
         String cancelled = invite(alpha);
         alpha.meshd("invite", "cancel", cancelled).orThrow();
         assertThat(refused(gamma, cancelled)).contains("cancelled");
