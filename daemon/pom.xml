@@ -24,7 +24,7 @@
     <dist.folder>${project.basedir}/target/dist</dist.folder>
     <packages.phase>package</packages.phase>
     <skipITs>false</skipITs>
-    <packages.folder>${project.build.directory}/package</packages.folder>
+    <packages.folder>${project.basedir}/target/package</packages.folder>
     <packages.name>meshd-${project.version}-linux-${linux.arch}</packages.name>
     <packages.tree>${packages.folder}/${packages.name}</packages.tree>
   </properties>
