@@ -56,7 +56,7 @@
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>
-      <directory>${project.build.directory}/package/runtime</directory>
+      <directory>${packages.folder}/runtime</directory>
       <outputDirectory>runtime</outputDirectory>
       <includes>
         <include>bin/*</include>
@@ -66,7 +66,7 @@
       <fileMode>0755</fileMode>
     </fileSet>
     <fileSet>
-      <directory>${project.build.directory}/package/runtime</directory>
+      <directory>${packages.folder}/runtime</directory>
       <outputDirectory>runtime</outputDirectory>
       <excludes>
         <exclude>bin/*</exclude>
@@ -76,14 +76,14 @@
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>
-      <directory>${project.build.directory}/package/share</directory>
+      <directory>${packages.folder}/share</directory>
       <outputDirectory>share</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
   </fileSets>
   <files>
     <file>
-      <source>${project.build.directory}/package/build</source>
+      <source>${packages.folder}/build</source>
       <outputDirectory>lib</outputDirectory>
       <fileMode>0644</fileMode>
     </file>

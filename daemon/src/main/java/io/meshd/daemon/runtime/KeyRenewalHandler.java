@@ -182,7 +182,7 @@ final class KeyRenewalHandler {
     /** The statement of an interrupted command about the same key, or null. */
     private @Nullable KeyRenewal announced(PublicKey self, PublicKey next) throws ControlException {
         return trust.ask((keeper, local) -> keeper.renewals(self, local).filter(one -> one.next().equals(next))
-                .findFirst().orElse(null));
+                .findFirst()).orElse(null);
     }
 
     /** Refuses to renew the key of a host whose peers would all lose it. */
