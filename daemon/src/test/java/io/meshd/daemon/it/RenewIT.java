@@ -5,6 +5,7 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.operator.lab.Lab;
 import io.meshd.operator.lab.MeshdHost;
 import java.time.Duration;
@@ -37,7 +38,7 @@ class RenewIT {
                 return peer;
             }
         }
-        return host.json("version");
+        return MissingNode.getInstance();
     }
 
     private static void awaitNewKey(MeshdHost host, String name, String peerId, List<String> addresses) {
