@@ -245,6 +245,12 @@ final class Path {
         }
     }
 
+    /** Takes back the last {@link #hold}. */
+    void release() {
+        setbacks = Math.max(0, setbacks - 1);
+        heldUntilNanos = Deadlines.NEVER;
+    }
+
     void forgetSetbacks() {
         setbacks = 0;
         heldUntilNanos = Deadlines.NEVER;

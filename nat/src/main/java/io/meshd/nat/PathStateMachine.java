@@ -46,6 +46,17 @@ final class PathStateMachine {
         }
     }
 
+    /**
+     * A probe that counted as lost was answered. If that was so for all of them, the path is not lossy: a host was
+     * busy, or a queue was full.
+     */
+    void answeredLate(Path path, long nowNanos) {
+        if (path.state() == PathState.UNSOUND && !path.isInTrain()
+                && path.probes().lost(nowNanos, PathTimings.LOSS_WINDOW_NANOS) == 0) {
+            recover(path, nowNanos);
+        }
+    }
+
     /** Counts overdue probes as lost. */
     void expire(long nowNanos) {
         for (Path path : candidates.paths()) {
@@ -138,10 +149,20 @@ final class PathStateMachine {
         if (path.probes().settled(nowNanos, PathTimings.LOSS_WINDOW_NANOS) < PathTimings.TRAIN_RIVAL) {
             path.probeAt(path.isHeld(nowNanos) ? path.heldUntilNanos() : nowNanos);
         } else if (path.probes().isClean(nowNanos)) {
-            path.recovered();
-            choice.note("a path no longer loses packets", path, nowNanos);
+            recover(path, nowNanos);
         } else {
             becomeUnsound(path, nowNanos);
+        }
+    }
+
+    private void recover(Path path, long nowNanos) {
+        path.recovered();
+        // A lossy path is tested again when its block has ended. Before that, only late answers clear it.
+        if (path.isHeld(nowNanos)) {
+            path.release();
+            choice.note("the answers on a path were late, not lost", path, nowNanos);
+        } else {
+            choice.note("a path no longer loses packets", path, nowNanos);
         }
     }
 

@@ -181,6 +181,7 @@ public final class PeerPaths extends DeadlineHeap.Member {
      */
     public boolean handle(long nowNanos, Frame.PathProbeReply reply, long arrivedNanos, Endpoint from, Outbox out) {
         Path path = candidates.find(from);
+        boolean isLate = path != null && path.probes().isOverdue(reply.token());
         long tookNanos = prober.answered(path, reply.token(), arrivedNanos, nowNanos);
         boolean proves = false;
         if (path != null && hasSession && tookNanos != Deadlines.NEVER) {
@@ -192,6 +193,9 @@ public final class PeerPaths extends DeadlineHeap.Member {
             }
             path.proveAddress();
             states.answered(path, nowNanos);
+            if (isLate) {
+                states.answeredLate(path, nowNanos);
+            }
         }
         heard(nowNanos, from, 0, out);
         conclude(nowNanos, out);

@@ -52,6 +52,16 @@ final class ProbeWindow {
         return Deadlines.NEVER;
     }
 
+    /** Whether the probe with this token counts as lost, so that its answer is late. */
+    boolean isOverdue(long token) {
+        for (int back = 1; back <= counted; back++) {
+            if (tokens[index(back)] == token && outcomes[index(back)] == LOST) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Whether a probe with this token is among the last. */
     boolean knows(long token) {
         for (int at = 0; at < SIZE; at++) {

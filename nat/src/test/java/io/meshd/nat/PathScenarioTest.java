@@ -513,4 +513,29 @@ final class PathScenarioTest {
         assertThat(nodes.a.chosen()).as(nodes.a.story()).isEqualTo(near.atB);
         assertThat(nodes.b.chosen()).as(nodes.b.story()).isEqualTo(near.atA);
     }
+
+    /** As when a host is short of processor time: all packets arrive, but many after their timeouts. */
+    @ParameterizedTest
+    @ValueSource(ints = {150, 300, 1000})
+    @Tag("long")
+    void isSoonDirectAgainAfterAnswersWereOnlyLate(int lateMillis) {
+        for (int seed = 0; seed < 100; seed++) {
+            TwoNodes nodes = new TwoNodes(seed);
+            Link straight = nodes.straightLink(MILLIS);
+            nodes.relayLink(1, 2 * MILLIS);
+            talkOver(nodes, straight);
+            nodes.run(3 * SECONDS);
+
+            for (int burst = 0; burst < 4; burst++) {
+                nodes.links.forEach(link -> link.jitterNanos = lateMillis * MILLIS);
+                nodes.run(nodes.random.nextLong(SECONDS));
+                nodes.links.forEach(link -> link.jitterNanos = 0);
+                nodes.run(nodes.random.nextLong(2 * SECONDS));
+            }
+            nodes.run(8 * SECONDS);
+
+            assertThat(nodes.a.chosen()).as(nodes.a.story()).isEqualTo(straight.atB);
+            assertThat(nodes.b.chosen()).as(nodes.b.story()).isEqualTo(straight.atA);
+        }
+    }
 }
