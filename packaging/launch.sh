@@ -91,7 +91,10 @@ compile_by_profiles() {
 # The thresholds assume both compilers, so they are left out where own_flags turn one off.
 choose_compiler() {
     case ${own_flags:-} in *TieredStopAtLevel*) return ;; esac
-    if [ -e "$caches/meshd.aot" ] && [ -e "$caches/meshd.profiled" ]; then
+    if [ -n "${MESHD_IN_DEMO:-}" ]; then
+        # Four daemons share the processors for a minute, half of which C2 would take.
+        compiler_flags=-XX:TieredStopAtLevel=1
+    elif [ -e "$caches/meshd.aot" ] && [ -e "$caches/meshd.profiled" ]; then
         compile_by_profiles
     else
         compile_without_profiles
@@ -125,10 +128,12 @@ run_java() {
     # The patterns in compiler_flags name no files.
     set -f
     # No performance counters, so that nothing is written to /tmp; native libraries are unpacked already. The cache of
-    # classes is used where it was made to lie: moving it would mean a private copy of every page of it.
+    # classes is used where it was made to lie: moving it would mean a private copy of every page of it. It holds no
+    # machine code, which Java before 25.0.5 would also run on a processor that lacks its instructions (JDK-8388703).
     # shellcheck disable=SC2086
     ${replace:-} ${within:-} "$java_home/bin/java" ${own_flags:-} -XX:+UseSerialGC -XX:-UsePerfData \
         -Xlog:disable -Xlog:all=error:stderr -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $compiler_flags \
+        -XX:-AOTAdapterCaching -XX:-AOTStubCaching \
         --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
         "-Djava.library.path=$program/native/META-INF/native" \
         "-Djna.boot.library.path=$program/native/com/sun/jna/linux-$arch" -Djna.nounpack=true -Djna.nosys=true \
@@ -141,6 +146,7 @@ start_java() {
     caches=$1
     shift
     cache=$caches/command.aot flags=$command_flags
+    [ "${1:-}" != demo ] || export MESHD_IN_DEMO=1
     for word in "$@"; do
         case $word in
             __complete) break ;;
