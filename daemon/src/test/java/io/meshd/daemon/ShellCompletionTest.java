@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Runs the completion scripts in real shells. {@link CompletionTest} tests the words that the program offers to them.
  */
-@Tag("slow")
+@Tag("long")
 final class ShellCompletionTest {
     private static final Path BINARIES = Path.of("/usr/bin");
 

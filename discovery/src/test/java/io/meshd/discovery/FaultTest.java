@@ -170,6 +170,7 @@ class FaultTest {
 
     @ParameterizedTest
     @CsvSource({"4, 5", "8, 10", "16, 20"})
+    @Tag("long")
     void aSlowHostHasNobodyHealthyRemoved(long blockedSeconds, long periodSeconds) {
         MembershipSimulation mesh = whole(6, 12);
         long since = mesh.nowNanos();
@@ -184,6 +185,7 @@ class FaultTest {
     }
 
     @Test
+    @Tag("long")
     void aFlappingLinkCostsLittle() {
         MembershipSimulation mesh = whole(7, 12);
         long since = mesh.nowNanos();
@@ -221,6 +223,7 @@ class FaultTest {
 
     @ParameterizedTest
     @ValueSource(doubles = {0.05, 0.1, 0.2})
+    @Tag("long")
     void steadyLossRemovesNobody(double loss) {
         MembershipSimulation mesh = whole(9, 16);
         mesh.loss = loss;
@@ -282,6 +285,7 @@ class FaultTest {
     }
 
     @Test
+    @Tag("long")
     void aBigTableArrivesOverALossyPath() {
         MembershipSimulation mesh = new MembershipSimulation(13, 120, false);
         mesh.nodes.subList(0, 119).forEach(node -> {
@@ -336,6 +340,7 @@ class FaultTest {
     }
 
     @Test
+    @Tag("long")
     void aMeshThatStartsAtOnceOnOneProcessorSettles() {
         MembershipSimulation mesh = new MembershipSimulation(20, 80, false);
         mesh.processor = new SharedProcessor(mesh);

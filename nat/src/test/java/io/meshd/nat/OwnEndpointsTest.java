@@ -284,7 +284,7 @@ class OwnEndpointsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void anyObservationsFillNoMemoryAndGiveARecordThatCanBeSigned() {
         Property.forAll(200, random -> {
             OwnEndpoints any = new OwnEndpoints();

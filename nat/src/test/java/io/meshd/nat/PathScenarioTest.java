@@ -30,6 +30,7 @@ final class PathScenarioTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 20, 60, 150})
+    @Tag("long")
     void leavesCutPathWithinOneSecondAndReturnsWithinTen(int delayMillis) {
         for (int seed = 0; seed < 10; seed++) {
             TwoNodes nodes = new TwoNodes(seed);
@@ -161,7 +162,7 @@ final class PathScenarioTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void staysStraightWhenTheLastMileLosesOnBothPaths() {
         int moves = 0;
         for (int seed = 0; seed < 5; seed++) {
@@ -213,7 +214,7 @@ final class PathScenarioTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void doesNotFlapBetweenEqualPathsWithJitter() {
         for (int seed = 0; seed < 3; seed++) {
             TwoNodes nodes = new TwoNodes(seed);

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.HandshakeMessage;
 import io.meshd.protocol.HandshakeMessage.CookieReply;
 import io.meshd.protocol.HandshakeMessage.Initiation;
-import io.meshd.protocol.HandshakeMessage;
 import io.meshd.tunnel.TunnelSimulation.Host;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -162,7 +162,7 @@ class HandshakeFilterTest {
      * through with its second initiation.
      */
     @Test
-    @Tag("slow")
+    @Tag("long")
     void keepsTheQueueFreeForWhoProvedItsAddressUnderAFlood() {
         TunnelSimulation.addStock(a, b);
         ArrayDeque<byte[]> queue = new ArrayDeque<>();

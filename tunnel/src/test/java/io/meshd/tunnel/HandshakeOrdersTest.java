@@ -120,6 +120,7 @@ class HandshakeOrdersTest {
     }
 
     @Test
+    @Tag("long")
     void twoInitiatorsEndWithOneSession() {
         assertThat(explore(5 + DEEPER, Budget.NONE, HandshakeOrdersTest::twoInitiators)
                 + explore(3 + DEEPER, new Budget(1, 1, 2, 1, 0), HandshakeOrdersTest::twoInitiators))
@@ -127,6 +128,7 @@ class HandshakeOrdersTest {
     }
 
     @Test
+    @Tag("long")
     void renewalLosesNothing() {
         assertThat(explore(5 + DEEPER, Budget.NONE, HandshakeOrdersTest::renewal)
                 + explore(3 + DEEPER, new Budget(1, 0, 2, 1, 1), HandshakeOrdersTest::renewal))
@@ -134,6 +136,7 @@ class HandshakeOrdersTest {
     }
 
     @Test
+    @Tag("long")
     void secondInitiationIsNotDisturbedByTheFirst() {
         assertThat(explore(4 + DEEPER, Budget.NONE, HandshakeOrdersTest::secondInitiation)
                 + explore(2 + DEEPER, new Budget(1, 1, 2, 0, 1), HandshakeOrdersTest::secondInitiation))

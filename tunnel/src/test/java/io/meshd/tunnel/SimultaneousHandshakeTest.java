@@ -10,6 +10,7 @@ import io.meshd.tunnel.TunnelSimulation.Host;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,6 +42,7 @@ class SimultaneousHandshakeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("long")
     void carriesEveryPacketInEveryOrderOfArrival(boolean stock) {
         int seed = 0;
         for (Map<String, Long> order : orders()) {

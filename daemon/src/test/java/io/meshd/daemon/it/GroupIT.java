@@ -29,7 +29,6 @@ import org.junit.jupiter.api.TestInstance;
  */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("story")
 class GroupIT {
     private static final int GROUP = 64_123;
     private static final String USER = "64001";
@@ -114,6 +113,7 @@ class GroupIT {
     }
 
     @Test
+    @Tag("story")
     void membersChangeNothing() throws IOException {
         Map<String, String> before = files();
         for (String command : List.of("reload", "down", "invite", "invite cancel gamma", "untrust beta",

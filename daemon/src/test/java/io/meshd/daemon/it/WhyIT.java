@@ -21,7 +21,6 @@ import org.junit.jupiter.api.TestInstance;
 /** Hosts behind real routers report why they reach each other as they do, and what would change it. */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("story")
 class WhyIT {
     private static final Duration FORMATION = Duration.ofSeconds(20);
     private static final Duration INSIGHT = Duration.ofSeconds(40);
@@ -73,6 +72,7 @@ class WhyIT {
     }
 
     @Test
+    @Tag("story")
     void twoSymmetricNatsAreNamedAsTheReasonForTheRelay() {
         String overlay = beta.overlay(false);
         await(FORMATION, () -> assertSucceeds(alpha.ping(overlay)));
@@ -150,6 +150,7 @@ class WhyIT {
     }
 
     @Test
+    @Tag("story")
     void directPathIsNamedAsSuch() {
         await(FORMATION, () -> assertSucceeds(alpha.ping(relays.getFirst().overlay(false))));
 
@@ -162,6 +163,7 @@ class WhyIT {
     }
 
     @Test
+    @Tag("story")
     void mistypedNameIsCorrected() {
         for (String command : List.of("why", "ping")) {
             assertThat(alpha.meshd(command, "zetta").err()).as(command).contains("did you mean \"zeta\"?");

@@ -85,6 +85,7 @@ class DatagramStreamsTest {
     }
 
     @Test
+    @Tag("long")
     void strangersDoNotTakeThePlaceOfAPeer() throws Exception {
         Home home = Home.at(directory);
         Files.writeString(home.config(), "[relay]\nlisten_tcp = \"" + place + "\"\n");

@@ -397,6 +397,7 @@ final class TrustServiceTest {
     }
 
     @Test
+    @Tag("long")
     void asManyAsAnIntroducerMayNameAreAdmittedInOneGo() throws Exception {
         Introduction[] all = new Introduction[IntroductionSet.INTRODUCTIONS_MAX];
         for (int i = 0; i < all.length; i++) {

@@ -179,7 +179,7 @@ class HostileRouterTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void routerThatAnswersAnythingIsAskedAtARateAndEndsNothing() {
         Property.forAll(RUNS, random -> {
             World world = new World(random);

@@ -161,7 +161,7 @@ class EmbeddedNodeTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void exampleRuns() throws Exception {
         Path example = Path.of("docs/examples/embed/ThreeNodes.java");
         Path file = Files.exists(example) ? example : Path.of("..").resolve(example);

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests dishonest relays and clients that have valid keys and sessions and keep to the protocol. */
@@ -196,6 +197,7 @@ class HostileRelayTest {
     }
 
     @Test
+    @Tag("long")
     void relayThatOpensAndEndsChannelsWithoutEndMovesNobodyFast() {
         simulate("relay-flaps", (network, alpha, gamma, mallory) -> {
             network.mend(alpha, gamma);
@@ -215,6 +217,7 @@ class HostileRelayTest {
 
     /** Here mallory is a client of an honest relay. */
     @Test
+    @Tag("long")
     void clientCanNeitherFloodARelayNorUseChannelsOfOthers() {
         Simulation.run("relay-client", SEEDS, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 1);
@@ -260,6 +263,7 @@ class HostileRelayTest {
     }
 
     @Test
+    @Tag("long")
     void relayThatSwallowsEverythingIsLeftForAnother() {
         Simulation.run("relay-swallows", SEEDS, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 1);

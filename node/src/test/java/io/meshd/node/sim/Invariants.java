@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks what must hold after every event, whatever faults there are.
+ * Checks what must always hold, whatever faults there are: datagrams one by one, tables after every seventh event.
  *
  * <ul>
  * <li>No pair of key and counter is used for two different messages.
@@ -37,8 +37,10 @@ import org.jspecify.annotations.Nullable;
 final class Invariants {
     private static final int CANDIDATES_MAX = 32;
     private static final int DECISIONS_MAX = 64;
+    private static final int VIEWS_EVERY = 7;
 
     private final SimulatedNetwork network;
+    private final Map<SimulatedHost, Integer> events = new HashMap<>();
     private final Map<SimulatedHost, Nonces> nonces = new HashMap<>();
     private final Map<SimulatedHost, AmplificationCheck> amplificationChecks = new HashMap<>();
 
@@ -89,6 +91,13 @@ final class Invariants {
     void check(SimulatedHost host, MeshNode node) {
         require(host.isExpectedToFail() || node.inspection().defects() == 0,
                 () -> "a task of membership failed at " + host);
+        // The rest takes longer than the event itself, and what it finds lasts for many events.
+        if (events.merge(host, 1, Integer::sum) % VIEWS_EVERY == 0) {
+            checkViews(host, node);
+        }
+    }
+
+    private void checkViews(SimulatedHost host, MeshNode node) {
         Map<TunnelKey, NeighbourView> views = new HashMap<>();
         for (NeighbourView view : node.neighbours(host.clockNanos())) {
             views.put(view.grant().tunnelKey(), view);

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -119,6 +120,7 @@ class MeshChangeTest {
     /** Keys younger than three minutes are kept. The host has another address, but the kernel has not reported it. */
     @ParameterizedTest
     @ValueSource(ints = {60, 600})
+    @Tag("long")
     void hostThatWakesElsewhereTalksAtOnce(int seconds) {
         List<Long> times = new ArrayList<>();
         Simulation.run("wakes", SEEDS, network -> {

@@ -34,6 +34,7 @@ class MeshClassTest {
     }
 
     @Test
+    @Tag("long")
     void addressesFromSeedsAndRecordsAreDirect() {
         classes("seed", mesh -> mesh.alpha.seed(mesh.gamma), PathClass.DIRECT);
         classes("record", _ -> {}, PathClass.DIRECT);
@@ -46,6 +47,7 @@ class MeshClassTest {
     }
 
     @Test
+    @Tag("long")
     void punchThroughTwoNatsIsCalledSoOnBothSides() {
         Consumer<RelayedMesh> gamma = mesh -> behind(mesh.gamma, mesh, NatBoxBehaviour.PORT_RESTRICTED);
         classes("punch", gamma.andThen(mesh -> behind(mesh.alpha, mesh, NatBoxBehaviour.PORT_RESTRICTED)),
@@ -58,6 +60,7 @@ class MeshClassTest {
     }
 
     @Test
+    @Tag("long")
     void whatARelayCarriesIsCalledSo() {
         classes("relay", mesh -> mesh.network.cut(mesh.alpha, mesh.gamma), PathClass.RELAY);
     }

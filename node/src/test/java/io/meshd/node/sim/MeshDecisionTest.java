@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the decisions of administrators reach all members, and that one administrator alone rules nobody. */
@@ -212,6 +213,7 @@ class MeshDecisionTest {
     }
 
     @Test
+    @Tag("long")
     void nothingRemainsOfWhatAThiefDid() {
         simulate("decisions-thief", 7, scene -> {
             scene.three();

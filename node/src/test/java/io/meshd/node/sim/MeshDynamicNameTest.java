@@ -5,6 +5,7 @@ import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 
 import java.net.InetAddress;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -20,6 +21,7 @@ class MeshDynamicNameTest {
      */
     @ParameterizedTest
     @CsvSource({"20, false", "90, false", "400, false", "20, true", "90, true", "400, true"})
+    @Tag("long")
     void peerIsFoundAtItsNewAddressSoonAfterItsName(int seconds, boolean hasCompany) {
         Simulation.run("dynamic-name", 3, network -> {
             network.conditions(LinkConditions.CLEAN.withDelay(20 * MILLI, 5 * MILLI));

@@ -18,6 +18,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -94,6 +95,7 @@ class MeshForgeryTest {
     }
 
     @Test
+    @Tag("long")
     void floodOfPunchRequestsAtOthersCausesABoundedTrickle() {
         Simulation.run("forgery-punch-flood", SEEDS, network -> {
             Cast cast = settle(network);

@@ -32,6 +32,7 @@ class MeshNatTest {
     private static final int MISSED_DIVISOR = 20;
 
     @Test
+    @Tag("long")
     void whoCanTalkDoes() {
         Simulation.run("nat", Integer.getInteger("meshd.simulation.seeds", SEEDS), network -> {
             start(network, new RandomTopology(network).settle());
@@ -71,6 +72,7 @@ class MeshNatTest {
 
     /** On a busy relay, the last signals come late, and their answers already take the new path. */
     @Test
+    @Tag("long")
     void punchedPathKeepsItsClassWhenSignalsComeByIt() {
         Simulation.run("nat-late-signals", 12, network -> {
             SimulatedHost relay = network.host("relay");

@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks nodes beside the WireGuard of their kernels, which has the same keys and can carry their packets. */
@@ -81,6 +82,7 @@ class MeshOffloadTest {
 
     /** After a reload to a port that is one lower, the kernel has the port at which peers know the node. */
     @Test
+    @Tag("long")
     void handshakesAvoidAFormerPortThatTheKernelHasNow() {
         Simulation.run("offload-port", SEEDS, network -> {
             RelayedMesh mesh = RelayedMesh.withDirectPath(network, 1);

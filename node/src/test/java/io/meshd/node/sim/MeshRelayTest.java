@@ -150,6 +150,7 @@ class MeshRelayTest {
     }
 
     @Test
+    @Tag("long")
     void steadyFlowOnAGoodDirectPathNeverChangesIt() {
         Simulation.run("relay-steady", 3, network -> {
             RelayedMesh mesh = RelayedMesh.withDirectPath(network, 2);
@@ -167,6 +168,7 @@ class MeshRelayTest {
     }
 
     @Test
+    @Tag("long")
     void sessionsAreRenewedThroughTheRelay() {
         Simulation.run("relay-rekey", 5, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 1);
@@ -242,6 +244,7 @@ class MeshRelayTest {
     }
 
     @Test
+    @Tag("long")
     void relayIsUsedWhileNothingBetterIsThereAndGivenBackThen() {
         Simulation.run("relay-given-back", 5, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 1);

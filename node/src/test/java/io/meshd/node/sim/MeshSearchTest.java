@@ -138,6 +138,7 @@ class MeshSearchTest {
     }
 
     @Test
+    @Tag("long")
     void twoNatsThatCountAreBothGuessed() {
         Simulation.run("search-both", SEEDS, network -> {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_SEQUENTIAL,
@@ -155,6 +156,7 @@ class MeshSearchTest {
     }
 
     @Test
+    @Tag("long")
     void handshakesSearchWhereNoRelayServes() {
         Simulation.run("search-handshake", SEEDS, network -> {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.PORT_RESTRICTED);
@@ -178,6 +180,7 @@ class MeshSearchTest {
     }
 
     @Test
+    @Tag("long")
     void randomPortsOnBothSidesStayRelayedAndCostNothing() {
         Simulation.run("search-hopeless", SEEDS, network -> {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.SYMMETRIC_RANDOM);
@@ -191,6 +194,7 @@ class MeshSearchTest {
     }
 
     @Test
+    @Tag("long")
     void routerThatSuffersEndsTheSearch() {
         Simulation.run("search-suffers", SEEDS, network -> {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.PORT_RESTRICTED);
@@ -265,6 +269,7 @@ class MeshSearchTest {
     }
 
     @Test
+    @Tag("long")
     void socketOfAPathThatIsGoneIsClosed() {
         Simulation.run("search-gone", 2, network -> {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.PORT_RESTRICTED);

@@ -5,6 +5,7 @@ import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -58,6 +59,7 @@ class MeshSlowFlowTest {
     }
 
     @Test
+    @Tag("long")
     void cutPathIsLeftWithinHalfASecond() {
         Simulation.run("slow-flow-cut", 10, network -> {
             RelayedMesh mesh = RelayedMesh.withDirectPath(network, 1);

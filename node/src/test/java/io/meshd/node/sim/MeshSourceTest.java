@@ -11,6 +11,7 @@ import io.meshd.protocol.PathClass;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -129,6 +130,7 @@ class MeshSourceTest {
     /** Lasts longer than a session. The port changes every half second or never. */
     @ParameterizedTest
     @CsvSource({"false, 500", "true, 500", "false, 1000000", "true, 1000000"})
+    @Tag("long")
     void thirdHostGetsNoMoreThanThreeTimesWhatCameWithItsAddress(boolean stock, long portMillis) {
         Simulation.run("redirected", 1, network -> {
             List<SimulatedHost> hosts = settled(network, stock);

@@ -5,6 +5,7 @@ import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.Endpoint;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A router keeps sending a host's packets the wrong way, for as long as the host sends them from the same port. */
@@ -14,6 +15,7 @@ class MeshStaleNatTest {
     private static final long FORGOTTEN_NANOS = 300 * SECOND;
 
     @Test
+    @Tag("long")
     void hostIsBackSoonAndThenReturnsToItsUsualPort() {
         Simulation.run("nat-stale", 4, network -> {
             SimulatedHost server = network.host("server");

@@ -11,6 +11,7 @@ import io.meshd.protocol.DropReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -36,6 +37,7 @@ class MeshTrafficOptionsTest {
     }
 
     @Test
+    @Tag("long")
     void peerBeginsOnlyWhatItsRulesAllowAndAnswersEverything() {
         Simulation.run("port-rules", SEEDS, network -> {
             List<SimulatedHost> hosts = settled(network, 3);
@@ -96,6 +98,7 @@ class MeshTrafficOptionsTest {
     }
 
     @Test
+    @Tag("long")
     void nextOwnerOfAPrefixTakesOverAndGivesItBack() {
         Simulation.run("second-way", SEEDS, network -> {
             List<SimulatedHost> hosts = settled(network, 4);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.protocol.DropReason;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MeshTrafficTest {
@@ -165,6 +166,7 @@ class MeshTrafficTest {
 
     /** Membership messages must not cause traffic of the tunnel or the paths. */
     @Test
+    @Tag("long")
     void idlePairsOfALargerMeshAreQuiet() {
         Simulation.run("idle-many", 1, network -> {
             network.conditions(LinkConditions.CLEAN.withDelay(20 * MILLI, 5 * MILLI));

@@ -10,6 +10,7 @@ import io.meshd.node.Verdict;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -96,6 +97,7 @@ class MeshVerdictTest {
     }
 
     @Test
+    @Tag("long")
     void policyAgainstSignalsIsNamedOnBothSides() {
         Consumer<RelayedMesh> nats = natted(NatBoxBehaviour.PORT_RESTRICTED, NatBoxBehaviour.PORT_RESTRICTED);
         relayed("signals-off", nats.andThen(mesh -> mesh.alpha.forbidSignals()), Cause.SIGNALS_OFF_HERE,
@@ -127,6 +129,7 @@ class MeshVerdictTest {
     }
 
     @Test
+    @Tag("long")
     void deadAndLossyDirectPathsAreNamed() {
         Simulation.run("verdict-path", SEEDS, network -> {
             RelayedMesh mesh = RelayedMesh.withDirectPath(network, 2);
@@ -172,6 +175,7 @@ class MeshVerdictTest {
     }
 
     @Test
+    @Tag("long")
     void refusalOfARelayIsNamed() {
         cut("refused", mesh -> mesh.relays.forEach(mesh.gamma::trust), Cause.RELAY_REFUSES,
                 "as a relay, or does not trust this host", "run on gamma: meshd trust ");

@@ -233,7 +233,7 @@ final class NatBox implements Station {
         if (passed != null && next != null) {
             next.arrive(passed);
         } else {
-            network.note(name, "does not let in " + datagram.text());
+            network.note(name, "does not let in", datagram);
         }
     }
 

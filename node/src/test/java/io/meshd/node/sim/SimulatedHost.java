@@ -665,7 +665,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
         if (!isAwake() || socket == null) {
             return;
         }
-        network.note(name, "receives " + datagram.text());
+        network.note(name, "receives", datagram);
         network.invariants.heard(this, datagram);
         turn(running -> running.receive(clockNanos(), datagram.payload().toArray(),
                 new Endpoint.Direct(datagram.from(), socket), datagram.trafficClass()));

@@ -269,7 +269,7 @@ final class SimulatedNetwork {
      * <p>Boxes on the way out translate it now, those on the way in when it arrives.
      */
     void carry(Station from, Segment segment, Datagram datagram) {
-        note(from.toString(), "sends " + datagram.text());
+        note(from.toString(), "sends", datagram);
         Segment at = segment;
         Datagram passed = datagram;
         NatBox gateway = at.gateway;
@@ -365,7 +365,7 @@ final class SimulatedNetwork {
     }
 
     void inject(Datagram datagram) {
-        note("attacker", "sends " + datagram.text());
+        note("attacker", "sends", datagram);
         arriveIn(conditions.delayNanos(), internet, datagram);
     }
 
@@ -376,7 +376,11 @@ final class SimulatedNetwork {
     }
 
     void note(String who, String what) {
-        trace.add(nowNanos, who, what);
+        trace.add(nowNanos, who, () -> what);
+    }
+
+    void note(String who, String verb, Datagram datagram) {
+        trace.add(nowNanos, who, () -> verb + " " + datagram.text());
     }
 
     void in(long delayNanos, Runnable action) {

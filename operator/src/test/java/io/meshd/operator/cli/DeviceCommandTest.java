@@ -26,6 +26,7 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -134,6 +135,7 @@ final class DeviceCommandTest {
     }
 
     @Test
+    @Tag("long")
     void fiftyDevicesFitAndTooManyPrefixesAreRefused() throws Exception {
         configure("");
         for (int i = 0; i < 50; i++) {

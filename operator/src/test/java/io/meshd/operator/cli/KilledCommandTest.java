@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Kills commands at every step. Each file must have its old or new content, and the next command must remove leftovers.
  */
-@Tag("slow")
+@Tag("long")
 final class KilledCommandTest {
     private static final String BETA = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHOeMsRvpmK81b513BMMeHZgReqC0rQQ48Q//HyUdMU1 "
             + "beta";

@@ -8,6 +8,7 @@ import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the display and the keys of {@code top}, without a terminal. */
@@ -36,6 +37,7 @@ final class TopTest {
     }
 
     @Test
+    @Tag("long")
     void everySizeIsKept() {
         take(0, peer("beta", PathClass.DIRECT, 0, 0),
                 peer("a-peer-with-a-very-long-name-indeed", PathClass.RELAY, 0, 0));

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** {@code -Dmeshd.stories=N} tells so many stories; {@code -Dmeshd.story=SEED} only that one. */
 @Tag("slow")
 class RandomStoriesTest {
-    private static final int STORIES = 200;
+    private static final int STORIES = 100;
     private static final int SEARCHED_MAX = 500;
     /** Four hosts need six steps to meet, and three more to become administrators. */
     private static final int SHRUNK_STEPS_MAX = 14;
@@ -25,9 +25,16 @@ class RandomStoriesTest {
     @Test
     void hostsAgreeWithTheModel() {
         Long only = Long.getLong("meshd.story");
-        LongStream seeds = only == null
-                ? LongStream.range(0, Integer.getInteger("meshd.stories", STORIES))
-                : LongStream.of(only);
+        agree(only == null ? LongStream.range(0, Integer.getInteger("meshd.stories", STORIES)) : LongStream.of(only));
+    }
+
+    @Test
+    @Tag("long")
+    void hostsAgreeInFurtherStories() {
+        agree(LongStream.range(STORIES, 3 * STORIES));
+    }
+
+    private static void agree(LongStream seeds) {
         seeds.parallel().mapToObj(StoryGenerator::story).map(story -> story.play(new SimulatedHosts(story)))
                 .filter(Optional::isPresent).findFirst().flatMap(Function.identity())
                 .ifPresent(failure -> fail("%s%nrepeat it with: ./test trust RandomStoriesTest -Dmeshd.story=%d",
@@ -36,6 +43,7 @@ class RandomStoriesTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("long")
     void hostsThatBreakARuleFailAShortStory(FaultyHosts.Rule rule) {
         Function<Story, StoryHosts> faulty = story -> new FaultyHosts(story, rule);
         Story.Failure failure = LongStream.range(0, SEARCHED_MAX)
