@@ -1,9 +1,12 @@
 package io.meshd.daemon;
 
+import io.meshd.config.files.Home;
 import io.meshd.daemon.log.LogOutput;
 import io.meshd.daemon.runtime.DaemonRunner;
 import io.meshd.operator.cli.Cli;
 import io.meshd.operator.cli.CommandEnvironment;
+import io.meshd.operator.control.ControlClient;
+import io.meshd.operator.control.ControlException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -156,14 +159,19 @@ public final class TrainingRun {
         }
         beta.run(List.of("ping", "-c", PINGS, "alpha"));
         beta.run(List.of("why", "alpha"));
-        for (String report : List.of("status", "peers", "routes", "sessions", "counters", "netcheck", "doctor",
-                "history")) {
-            beta.run(List.of(report));
-            if (beta.detaches) {
+        if (beta.detaches) {
+            for (String report : List.of("status", "peers", "routes", "sessions", "counters", "netcheck", "doctor",
+                    "history")) {
+                beta.run(List.of(report));
                 beta.run(List.of(report, "--json"));
             }
+            beta.run(List.of("reload"));
+        } else {
+            // Each command in a process of its own would take more than a second.
+            List.of("status", "peers", "routes", "sessions", "counters", "netcheck", "snapshot", "reload")
+                    .forEach(beta::request);
+            beta.run(List.of("history"));
         }
-        beta.run(List.of("reload"));
     }
 
     /**
@@ -200,6 +208,15 @@ public final class TrainingRun {
                 printed.writeBytes(process.getInputStream().readAllBytes());
                 int _ = process.waitFor();
             } catch (IOException _) {
+                // Less is recorded then.
+                return;
+            }
+        }
+
+        void request(String command) {
+            try {
+                var _ = new ControlClient(Home.at(home).socket()).report(command);
+            } catch (IOException | ControlException _) {
                 // Less is recorded then.
                 return;
             }

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the node continues, whatever a trusted peer sends in its session. */
@@ -110,6 +111,7 @@ class HostileFramesTest {
     }
 
     @Test
+    @Tag("long")
     void mutatedFramesOfEveryKindEndNothing() {
         node.start(now);
         List<byte[]> samples = samples().stream().map(FrameCodec::encode).toList();

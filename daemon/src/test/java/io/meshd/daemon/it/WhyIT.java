@@ -86,10 +86,11 @@ class WhyIT {
                 + "\"there\":\"address_and_port_dependent\"}");
         assertThat(why.get("verdict").get("remedy").asText()).contains("on one of the routers");
         assertThat(why.get("candidates").findValuesAsText("kind")).contains("relay", "reflexive");
-        assertThat(why.get("decisions").findValuesAsText("reason")).contains("asked for hole punching",
-                "a relay is ready");
+        // Either host may be the first to ask.
+        assertThat(why.get("decisions").findValuesAsText("reason")).contains("a relay is ready")
+                .containsAnyOf("asked for hole punching", "the peer asks for hole punching");
         assertThat(alpha.meshd("why", "beta").orThrow().out()).contains("beta is reached by the relay",
-                "Both NATs use another port for each destination", "asked for hole punching");
+                "Both NATs use another port for each destination", "for hole punching");
         assertThat(alpha.json("why", why.get("peer_id").asText().substring(0, 8)).get("peer").asText())
                 .isEqualTo("beta");
         assertThat(alpha.json("peers").toString()).contains("\"why\":\"Both NATs");

@@ -111,6 +111,7 @@ class HostileRelayTest {
     }
 
     @Test
+    @Tag("long")
     void misdirectedFramesAreDroppedAndTeachNothing() {
         simulate("relay-misdirects", (network, alpha, gamma, mallory) -> {
             SimulatedHost beta = network.hosts().get(1);
@@ -140,6 +141,7 @@ class HostileRelayTest {
     }
 
     @Test
+    @Tag("long")
     void framesInsideARelayedSessionAreNeverRelayed() {
         Simulation.run("relay-nests", SEEDS, network -> {
             SimulatedHost relay = network.host("relay");
@@ -161,6 +163,7 @@ class HostileRelayTest {
     }
 
     @Test
+    @Tag("long")
     void channelsThatDoNotExistAreAskedForWithinBounds() {
         simulate("relay-invents", (network, alpha, gamma, mallory) -> {
             network.run(10 * SECOND);

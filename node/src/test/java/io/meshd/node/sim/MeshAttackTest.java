@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MeshAttackTest {
@@ -138,6 +139,7 @@ class MeshAttackTest {
     }
 
     @Test
+    @Tag("long")
     void memberThatGreetsWithoutEndIsHeardAtARateAndItsLastWordCounts() {
         Simulation.run("greetings", SEEDS, network -> {
             List<SimulatedHost> hosts = network.settledMesh(3);

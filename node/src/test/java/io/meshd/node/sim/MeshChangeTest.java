@@ -58,6 +58,7 @@ class MeshChangeTest {
     }
 
     @Test
+    @Tag("long")
     void addressChangesAndTheKernelTells() {
         List<Long> gaps = gaps("change-told", (network, homes) -> {
             homes.alpha.roam(network.nat("cafe", NatBoxBehaviour.PORT_RESTRICTED).inside());
@@ -67,6 +68,7 @@ class MeshChangeTest {
     }
 
     @Test
+    @Tag("long")
     void addressChangesAndNobodyTells() {
         List<Long> gaps = gaps("change-untold",
                 (network, homes) -> homes.alpha.roam(network.nat("cafe", NatBoxBehaviour.PORT_RESTRICTED).inside()));
@@ -74,6 +76,7 @@ class MeshChangeTest {
     }
 
     @Test
+    @Tag("long")
     void routerForgetsAllMappings() {
         List<Long> gaps = gaps("rebinding", (network, homes) -> homes.alphasBox.restart());
         assertThat(gaps).as("ms: " + gaps).allMatch(gap -> gap <= 1_500);
@@ -94,6 +97,7 @@ class MeshChangeTest {
 
     /** Measures the time from the first packet, which goes through the relay, to a direct path. */
     @Test
+    @Tag("long")
     void hostsBehindConesMeetDirectlySoonAfterTheirFirstPacket() {
         List<Long> times = new ArrayList<>();
         Simulation.run("first-contact", 4 * SEEDS, network -> {

@@ -41,6 +41,7 @@ class MeshClassTest {
     }
 
     @Test
+    @Tag("long")
     void hostThatEverybodyReachesIsDirectWhoeverCallsFirst() {
         classes("one-open", mesh -> behind(mesh.gamma, mesh, NatBoxBehaviour.PORT_RESTRICTED), PathClass.DIRECT);
         classes("one-hard", mesh -> behind(mesh.gamma, mesh, NatBoxBehaviour.SYMMETRIC_RANDOM), PathClass.DIRECT);
@@ -98,6 +99,7 @@ class MeshClassTest {
     }
 
     @Test
+    @Tag("long")
     void relayUsageCountsEachInnerPacketOnce() {
         Simulation.run("class-usage", SEEDS, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 2);

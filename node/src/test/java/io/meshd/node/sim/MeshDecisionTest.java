@@ -102,6 +102,7 @@ class MeshDecisionTest {
     }
 
     @Test
+    @Tag("long")
     void newsOfAnAbsentAdministratorComeFromTheOthers() {
         simulate("decisions-away", 5, scene -> {
             SimulatedHost alpha = scene.hosts.getFirst();
@@ -174,6 +175,7 @@ class MeshDecisionTest {
     }
 
     @Test
+    @Tag("long")
     void hostWhosePeersAreTooBusyToAnswerAsksAgain() {
         simulate("decisions-busy", 3, scene -> {
             SimulatedHost alpha = scene.hosts.getFirst();
@@ -190,6 +192,7 @@ class MeshDecisionTest {
     }
 
     @Test
+    @Tag("long")
     void oneAdministratorAloneNeitherAddsNorRemovesAnother() {
         simulate("decisions-alone", 5, scene -> {
             scene.three();

@@ -46,6 +46,7 @@ class MeshFailureTest {
     }
 
     @Test
+    @Tag("long")
     void crashedHostIsGoneAndComesBack() {
         Simulation.run("crash", SEEDS, network -> {
             List<SimulatedHost> hosts = network.settledMesh(5);
@@ -128,6 +129,7 @@ class MeshFailureTest {
      * A late packet arrives while the host is suspected, so its session does not count as silent when it is removed.
      */
     @Test
+    @Tag("long")
     void hostThatKnowsNobodyIsFoundByTheOneThatHasItsNewAddress() {
         Simulation.run("restart-passive", SEEDS, network -> {
             List<SimulatedHost> hosts = network.settledMesh(5);
@@ -170,6 +172,7 @@ class MeshFailureTest {
 
     /** Each NAT lets the other host in only after a signal of that host, because its record has no outer address. */
     @Test
+    @Tag("long")
     void hostWithSmallerRunNumberBehindAnotherNatIsReachedDirectly() {
         Simulation.run("lost-memory-nat", SEEDS, network -> {
             RelayedMesh mesh = RelayedMesh.withDirectPath(network, 1);
@@ -195,6 +198,7 @@ class MeshFailureTest {
 
     /** The other hosts refuse its initiations as old, as WireGuard must. So they have to contact it. */
     @Test
+    @Tag("long")
     void hostWithoutTimestampsIsFoundByTheOthers() {
         Simulation.run("lost-timestamps", SEEDS, network -> {
             SimulatedHost victim = network.settledMesh(4).get(1);
@@ -270,6 +274,7 @@ class MeshFailureTest {
     }
 
     @Test
+    @Tag("long")
     void oneWayCutKeepsMembersButNotForEver() {
         Simulation.run("one-way", SEEDS, network -> {
             List<SimulatedHost> hosts = network.settledMesh(4);
@@ -335,6 +340,7 @@ class MeshFailureTest {
     }
 
     @Test
+    @Tag("long")
     void hostThatSleptTwoMinutesIsBackSoonAfterItWakes() {
         Simulation.run("suspend", SEEDS, network -> {
             List<SimulatedHost> hosts = network.settledMesh(4);

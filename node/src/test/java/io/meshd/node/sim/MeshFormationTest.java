@@ -5,6 +5,7 @@ import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -116,6 +117,7 @@ class MeshFormationTest {
 
     @ParameterizedTest
     @ValueSource(ints = {5, 10, 20})
+    @Tag("long")
     void meshFormsInSpiteOfLoss(int percent) {
         Simulation.run("loss-" + percent, 3, network -> {
             network.conditions(LinkConditions.CLEAN.withDelay(20 * MILLI, 10 * MILLI).withLoss(percent / 100.0));

@@ -121,6 +121,7 @@ class MeshNatTest {
     }
 
     @Test
+    @Tag("long")
     void dualHostWhoseBoxRestartsIsFoundByOneWithIPv4Only() {
         Simulation.run("nat-dual", 4, network -> {
             SimulatedHost seed = network.dualHost("seed");

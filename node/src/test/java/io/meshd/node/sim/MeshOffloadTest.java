@@ -36,6 +36,7 @@ class MeshOffloadTest {
     }
 
     @Test
+    @Tag("long")
     void nodeTakesPacketsBackWhenTheStraightPathFails() {
         Simulation.run("offload-cut", SEEDS, network -> {
             RelayedMesh mesh = RelayedMesh.withDirectPath(network, 1);
@@ -63,6 +64,7 @@ class MeshOffloadTest {
     }
 
     @Test
+    @Tag("long")
     void nodeSaysWhenThePeerSendsToItAgain() {
         Simulation.run("offload-return", SEEDS, network -> {
             RelayedMesh mesh = RelayedMesh.withDirectPath(network, 1);

@@ -39,6 +39,7 @@ class MeshRelayTest {
     }
 
     @Test
+    @Tag("long")
     void firstPacketsFlowAtOnce() {
         Simulation.run("relay-first-packet", SEEDS, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 2);
@@ -200,6 +201,7 @@ class MeshRelayTest {
     }
 
     @Test
+    @Tag("long")
     void hostThatAllowsNoRelaySendsAndAcceptsNothingThroughOne() {
         Simulation.run("relay-forbidden", 5, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 2);
@@ -230,6 +232,7 @@ class MeshRelayTest {
     }
 
     @Test
+    @Tag("long")
     void relayCarriesNoMoreThanItsLimit() {
         Simulation.run("relay-rate", 5, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 1);
@@ -262,6 +265,7 @@ class MeshRelayTest {
     }
 
     @Test
+    @Tag("long")
     void relayIsNeverReachedByARelay() {
         Simulation.run("relay-one-hop", 5, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 2);

@@ -44,6 +44,7 @@ class MeshRepeatTest {
     }
 
     @Test
+    @Tag("long")
     void lostPacketsArriveAFewMillisecondsLater() {
         Simulation.run("repeat-loss", 2, network -> {
             network.conditions(GOOD.withLoss(0.02));
@@ -63,6 +64,7 @@ class MeshRepeatTest {
     }
 
     @Test
+    @Tag("long")
     void copiesEndAfterTheLossHasEnded() {
         Simulation.run("repeat-end", 2, network -> {
             network.settledMesh(2);

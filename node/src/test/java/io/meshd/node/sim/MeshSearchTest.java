@@ -257,6 +257,7 @@ class MeshSearchTest {
     }
 
     @Test
+    @Tag("long")
     void whoMayNotUpgradeIsNotSearched() {
         Simulation.run("search-forbidden", 1, network -> {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.PORT_RESTRICTED);

@@ -34,6 +34,7 @@ class MeshSlowFlowTest {
     /** An answer that has arrived, but is not collected yet, must not count as silence. */
     @ParameterizedTest
     @ValueSource(longs = {1, 55, 70, 150})
+    @Tag("long")
     void answeredPacketsCauseNoProbes(long delayMillis) {
         Simulation.run("slow-flow-probes", 3, network -> {
             network.conditions(LinkConditions.CLEAN.withDelay(delayMillis * MILLI, 0));

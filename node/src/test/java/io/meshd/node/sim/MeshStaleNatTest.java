@@ -59,6 +59,7 @@ class MeshStaleNatTest {
 
     /** Tries cost the router memory, so there must be few when a peer is simply off. */
     @Test
+    @Tag("long")
     void peerThatIsOffIsTriedRarelyWhileOthersAnswer() {
         Simulation.run("nat-off", 2, network -> {
             SimulatedHost server = network.host("server");

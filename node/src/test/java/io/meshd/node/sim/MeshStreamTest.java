@@ -70,6 +70,7 @@ class MeshStreamTest {
 
     /** As a laptop between two Wi-Fi networks. Meanwhile, its pauses between attempts have become long. */
     @Test
+    @Tag("long")
     void hostWithoutUdpIsBackSoonAfterItWasOffline() {
         Simulation.run("streams-offline", SEEDS, network -> {
             SimulatedHost[] hosts = hosts(network);

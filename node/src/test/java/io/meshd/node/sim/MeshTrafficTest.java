@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class MeshTrafficTest {
     @Test
+    @Tag("long")
     void noPacketIsLostAcrossRekeys() {
         Simulation.run("rekeys", 3, network -> {
             network.conditions(LinkConditions.CLEAN.withDelay(10 * MILLI, 8 * MILLI));

@@ -70,6 +70,7 @@ class MeshVerdictTest {
     }
 
     @Test
+    @Tag("long")
     void twoHardNatsLeaveOnlyTheRelay() {
         relayed("hard-nats", natted(NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.SYMMETRIC_RANDOM),
                 Cause.HARD_NATS,
@@ -78,6 +79,7 @@ class MeshVerdictTest {
     }
 
     @Test
+    @Tag("long")
     void oneHardNatIsNamed() {
         relayed("hard-nat", natted(NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.PORT_RESTRICTED)
                 .andThen(mesh -> mesh.network.cut(mesh.alpha, mesh.gamma)), Cause.HARD_NAT,
@@ -157,6 +159,7 @@ class MeshVerdictTest {
     }
 
     @Test
+    @Tag("long")
     void missingRelaysAreNamed() {
         cut("no-relay", mesh -> mesh.relays.forEach(mesh.alpha::trust), Cause.NO_RELAY, "gamma is not reached now.",
                 "No answer from its only known address", "although others reach it",
@@ -167,6 +170,7 @@ class MeshVerdictTest {
     }
 
     @Test
+    @Tag("long")
     void policyAgainstRelaysIsNamedOnBothSides() {
         RelaySettings none = new RelaySettings(false, false, 0, 0);
         cut("relays-off", mesh -> mesh.alpha.relaying(none), Cause.RELAYS_OFF_HERE, "policy.allow_relay is false here");
