@@ -78,7 +78,10 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
                 new SecureRandom());
     }
 
-    /** Tries all endpoints of the invitation until there is an answer or the time is over. */
+    /**
+     * Tries all endpoints of the invitation until there is an answer or the time is over. The time begins anew with
+     * each step that succeeds, because a slow host needs seconds for its first TLS connection.
+     */
     JoinAnswer call(Duration patience) throws IOException, InterruptedException {
         long endNanos = System.nanoTime() + patience.toNanos();
         long streamsNanos = System.nanoTime() + STREAMS_AFTER_NANOS;
@@ -95,14 +98,19 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
         ByteBuffer buffer = ByteBuffer.allocate(DATAGRAM_BYTES_MAX);
         while (call.answer() == null && System.nanoTime() - endNanos < 0) {
             await(endNanos);
+            boolean wasHeard = call.isHeard();
             takeResolved();
             receiveAll(buffer);
-            receiveStreams();
+            boolean hasConnected = receiveStreams();
             long now = System.nanoTime();
+            if (hasConnected || call.isHeard() != wasHeard) {
+                endNanos = now + patience.toNanos();
+            }
             if (streamsNanos != Deadlines.NEVER && Deadlines.isDue(streamsNanos, now)) {
                 streamsNanos = Deadlines.NEVER;
                 if (!call.isHeard()) {
                     streams.open(endpoints);
+                    endNanos += System.nanoTime() - now;
                 }
             }
             if (Deadlines.isDue(call.nextDeadlineNanos(), now)) {
@@ -128,15 +136,19 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
                 : new HostPort(IpAddress.of(from.address().getAddress()).toString(), from.address().getPort());
     }
 
-    private void receiveStreams() {
+    /** Returns whether a connection has opened. */
+    private boolean receiveStreams() {
+        boolean hasConnected = false;
         for (JoinStreams.Arrived one = streams.take(); one != null; one = streams.take()) {
             Bytes datagram = one.datagram();
             if (datagram == null) {
+                hasConnected = true;
                 call.tryAt(System.nanoTime(), List.of(one.from()), this);
             } else {
                 call.receive(System.nanoTime(), datagram.toArray(), one.from(), this);
             }
         }
+        return hasConnected;
     }
 
     private void await(long endNanos) throws IOException, InterruptedException {

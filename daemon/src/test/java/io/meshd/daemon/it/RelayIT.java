@@ -139,6 +139,8 @@ class RelayIT {
         await(REPORT, () -> assertPath(alpha, gamma, PathClass.RELAY));
         // Larger than a relay's frame allows, so it must be fragmented.
         assertThat(alpha.host().run("ping", "-n", "-M", "dont", "-s", "4000", "-c", "3", gamma.overlay(false)).out())
+                .as(() -> alpha.meshd("why", "gamma").out() + gamma.meshd("why", "alpha").out()
+                        + alpha.json("counters") + gamma.json("counters"))
                 .contains(" 0% packet loss");
     }
 
