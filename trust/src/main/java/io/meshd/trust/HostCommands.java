@@ -126,7 +126,7 @@ public final class HostCommands {
             boolean hasExpired = entry == null && host != null && host.admitted().isExpired(local.now());
             if (host != null && (!host.isIn() || !host.key().equals(key) || hasExpired)
                     && !mesh.roster().administrators().contains(host.key())
-                    && (!isDecided || !mesh.equals(meshes.own()))) {
+                    && (!isDecided || !meshes.isOwn(mesh))) {
                 Facts facts = entry == null ? host.facts(ranges) : Facts.of(entry);
                 facts = hasExpired ? Facts.of(facts.entry().until(null)) : facts;
                 isDecided |= facts.fitsDecision()

@@ -178,7 +178,12 @@ public final class LogExchange {
             administers(from, partner, Bytes.EMPTY);
         }
         if (digest == digest(from)) {
-            sharedWith(from).forEach(one -> partner.heard.put(one.log.id(), one.log.summary()));
+            for (Shared one : sharedWith(from).toList()) {
+                partner.heard.put(one.log.id(), one.log.summary());
+                if (one.log.partial(false)) {
+                    node.logChanged();
+                }
+            }
         } else if (sharedWith(from).findAny().isPresent()) {
             tell(nowNanos, from, outbox);
         }
@@ -329,7 +334,10 @@ public final class LogExchange {
         // Other threads must see a page as a whole.
         synchronized (log) {
             added = transfer.take(told, node.time(nowNanos));
-            isOtherwise = transfer.isOver() ? log.partial(false) : added > 0 && log.partial(true);
+            // A page may remove its sender, whose transfer then never ends.
+            boolean isWhole = transfer.isOver()
+                    || partners.values().stream().anyMatch(one -> log.summary().equals(one.heard.get(log.id())));
+            isOtherwise = isWhole ? log.partial(false) : added > 0 && log.partial(true);
         }
         if (added > 0 || isOtherwise) {
             sizes.merge(log.id(), added, Integer::sum);

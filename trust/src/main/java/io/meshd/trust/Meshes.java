@@ -195,8 +195,15 @@ public final class Meshes {
     public List<Mesh> deciding() {
         return followed.stream().filter(mesh -> mesh.roster().administrators().contains(self))
                 .sorted(Comparator.comparingInt((Mesh mesh) -> -mesh.roster().administrators().size())
-                        .thenComparing(mesh -> mesh.equals(own())))
+                        .thenComparing(this::isOwn))
                 .toList();
+    }
+
+    /** Whether this host alone began the mesh, with its present key or a former one. */
+    boolean isOwn(Mesh mesh) {
+        List<PublicKey> founders = mesh instanceof LoggedMesh log ? log.log().founders().keys() : List.of();
+        Roster.Host founder = founders.size() == 1 ? mesh.roster().host(founders.getFirst()) : null;
+        return mesh.equals(own()) || (founder != null && founder.key().equals(self));
     }
 
     /** The mesh into which the invitations of this host go, or null. */
@@ -217,7 +224,7 @@ public final class Meshes {
     /** The mesh that the operator means by "the mesh". A member that has invited a guest is still a member. */
     public @Nullable Mesh home() {
         Mesh first = inviting();
-        boolean isAlone = first == null || (first.equals(own()) && first.roster().administrators().size() == 1);
+        boolean isAlone = first == null || (isOwn(first) && first.roster().administrators().size() == 1);
         Mesh joined = isAlone ? joined() : null;
         return joined != null ? joined : first != null ? first : followed.stream().findFirst().orElse(null);
     }

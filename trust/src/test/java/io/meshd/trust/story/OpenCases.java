@@ -184,7 +184,10 @@ final class OpenCases {
         }
         // The first administrator enters the removals of such a backup again, and they win against later admissions.
         if (step.host() == 0) {
+            // Only members that follow the log bring back what it has decided since.
             return removedEarlier.stream().allMatch(removed -> all(Act.ADMIT, removed).count() == 1)
+                    && (removedEarlier.isEmpty() || hosts().anyMatch(other -> other != 0 && !model.earlier.get(other)
+                            && whole().standing(other) == Standing.IN))
                     && hosts().allMatch(other -> other == 0 || model.isConnected(0, other));
         }
         // Only an administrator that the backup trusts can name the log.

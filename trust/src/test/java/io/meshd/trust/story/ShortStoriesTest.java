@@ -233,4 +233,22 @@ class ShortStoriesTest {
         step(BETA, Kind.EMPTY_DIRECTORY, BETA, 8);
         assertHostsAgreeWithTheModel();
     }
+
+    @Test
+    void memberWithAGuestIsNoAdministratorAfterItsRenewal() {
+        admit(ALPHA, BETA);
+        step(BETA, Kind.INVITE, GAMMA);
+        step(BETA, Kind.RENEW, BETA);
+        step(BETA, Kind.WITHDRAW, BETA);
+
+        assertHostsAgreeWithTheModel();
+    }
+
+    /** Whether the page that removes the thief is its last one depends on the losses of this seed. */
+    @Test
+    void restoredHostCompletesItsLogAfterRemovingTheSender() {
+        Story story = StoryGenerator.story(2798);
+
+        assertThat(story.play(new SimulatedHosts(story))).isEmpty();
+    }
 }

@@ -160,9 +160,15 @@ final class StoryModel {
         at.untrusted.remove(step.subject());
         if (mesh.standing(step.subject()) != IN) {
             at.own.set(step.subject(), !decides);
-            return decides ? admit(step, fact -> mesh.values(step.subject(), fact)) : Answer.ONLY_HERE;
+            return decides ? admit(step, fact -> renewed(step, fact, mesh)) : Answer.ONLY_HERE;
         }
         return accused(step, mesh).contains(step.subject()) ? decide(step, Act.WITHDRAW, Map.of()) : Answer.ONLY_HERE;
+    }
+
+    /** A host that is trusted again gets its former facts, except an expiry that has passed. */
+    private Set<Integer> renewed(Step step, Fact fact, ModelMesh mesh) {
+        return mesh.values(step.subject(), fact).stream()
+                .map(one -> fact == Fact.EXPIRY && one <= clocks[step.host()] ? 0 : one).collect(Collectors.toSet());
     }
 
     /** The host tells its peers before it takes the new key. */
@@ -200,7 +206,9 @@ final class StoryModel {
         Predicate<ModelMesh> admits = mesh -> mesh.standing(peer).compareTo(least) <= 0
                 && !(must && hosts[host].untrusted.keySet().containsAll(mesh.administrators))
                 && (mesh.administrators.contains(peer) || holds(must, mesh.values(peer, Fact.EXPIRY).stream(), lasts));
-        return !hosts[host].untrusted.containsKey(peer) && holds(must, views(host).stream(), admits);
+        Decided word = hosts[host].untrusted.get(peer);
+        return holds(must, views(host).stream(),
+                admits.and(mesh -> word == null || (!must && mesh.last(Act.THEFT, peer) >= word.round())));
     }
 
     private static <T> boolean holds(boolean must, Stream<T> outcomes, Predicate<T> condition) {
