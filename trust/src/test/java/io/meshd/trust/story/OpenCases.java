@@ -36,6 +36,7 @@ final class OpenCases {
     /** Invitations of an earlier version do not say which removals they knew. */
     private final Set<List<Integer>> invitedEarlier = new HashSet<>();
     private final Set<List<Integer>> backupsWithoutLog = new HashSet<>();
+    private boolean hasRestoredWithoutLog;
     private int killed = -1;
     private int played;
 
@@ -72,6 +73,7 @@ final class OpenCases {
                     backupsWithoutLog.add(List.of(step.host(), step.number()));
                 }
             }
+            case RESTORE -> hasRestoredWithoutLog |= step.host() == 0 && isWithoutLog(step);
             case CLOCK -> movedClocks.add(step.host());
             case UNTRUST -> {
                 if (model.earlier.get(0)) {
@@ -125,6 +127,11 @@ final class OpenCases {
     /** Whether a host has joined one that was no administrator. */
     boolean isGuest(int host) {
         return model.hosts[host].inviter >= 0 && model.hosts[host].sure.isEmpty();
+    }
+
+    /** Whether a host was removed before the log began, and may have heard a restored administrator that forgot it. */
+    boolean isMisinformed(int host) {
+        return hasRestoredWithoutLog && removedEarlier.contains(host) && whole().standing(host) == Standing.OUT;
     }
 
     private boolean hasHeardOf(ModelHost at, int subject) {

@@ -191,6 +191,8 @@ final class StoryModel {
         decided.stream().filter(one -> one.act().compareTo(Act.RENEW) < 0 && at.untrusted.containsKey(one.author())
                 && !at.untrusted.get(one.author()).saw().get(one.id())).forEach(one -> heeded.clear(one.id()));
         List<ModelMesh> views = new ArrayList<>(List.of(mesh(at.sure), mesh(heeded)));
+        // An accused administrator may be heard before the votes against it.
+        decided.stream().filter(one -> one.act() == Act.THEFT).forEach(vote -> views.add(mesh(heardFrom(vote, at))));
         BitSet some = (BitSet) at.sure.clone();
         for (int id : at.maybe.stream().filter(one -> !at.sure.get(one)).toArray()) {
             some.set(id);
@@ -198,6 +200,11 @@ final class StoryModel {
             views.addAll(List.of(mesh(some), mesh(heeded)));
         }
         return views;
+    }
+
+    private BitSet heardFrom(Decided vote, ModelHost at) {
+        return at.maybe.stream().filter(id -> at.sure.get(id) || hosts[vote.subject()].sure.get(id))
+                .collect(BitSet::new, BitSet::set, BitSet::or);
     }
 
     /** Whether a host must, or else may, accept a peer that stands at least so well. */
