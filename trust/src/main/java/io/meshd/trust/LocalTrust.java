@@ -22,10 +22,19 @@ public final class LocalTrust {
     LocalTrust(TrustDisk disk, ThisHost host, Instant now) throws IOException {
         this.host = host;
         this.now = now;
+        // The listing has the present keys. With other renewals than it was made by, a new key would look like a lost file.
+        KeySuccession known = disk.renewals();
+        KeySuccession before;
+        TrustDisk.Listing files;
+        do {
+            before = known;
+            files = disk.list();
+            known = disk.renewals();
+        } while (!known.equals(before));
+        this.listing = files;
+        this.renewals = known;
         // `untrust` lists a key before it deletes the file. In this order, a command never looks like a lost file.
-        this.listing = disk.list();
         this.untrusted = new HashSet<>(disk.untrusted());
-        this.renewals = disk.renewals();
         for (TrustFile file : listing.files()) {
             AuthorizedKey.Member member = file.member();
             if (member != null && !member.key().equals(host.key())) {
