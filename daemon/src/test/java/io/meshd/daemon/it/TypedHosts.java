@@ -193,7 +193,7 @@ final class TypedHosts implements StoryHosts, AutoCloseable {
             case UNTRUST -> untrust(step, host, name);
             case TRUST -> trust(step, name);
             case CONFIRM -> answer(type(step, "admin", "confirm", name));
-            case RENAME, RENAME_TO_TAKEN -> answer(type(step, "rename", name, step.newName()));
+            case RENAME, RENAME_TO_TAKEN -> rename(step, name);
             // `approve` needs an offer, which a host that is off cannot make. This command grants the same.
             case APPROVE -> answer(type(step, "trust", name, "--add", "--prefix", Step.prefix(step.subject())));
             case SEED -> silent(type(step, "trust", name, "--add", "--seed", hosts.get(step.subject()).meshd.seed()));
@@ -296,6 +296,14 @@ final class TypedHosts implements StoryHosts, AutoCloseable {
         boolean runs = host.runs();
         Result result = vote(step, words.toArray(String[]::new));
         return runs ? answer(result) : silent(result);
+    }
+
+    /** A member calls an administrator otherwise only by {@code trust}. */
+    private Answer rename(Step step, String name) {
+        Result result = type(step, "rename", name, step.newName());
+        return answer(step.kind() == Kind.RENAME && result.err().contains("is an administrator, which decides itself")
+                ? type(step, "trust", name, "--add", "--name", step.newName())
+                : result);
     }
 
     /** A member that wants a removed host for itself needs its key. */

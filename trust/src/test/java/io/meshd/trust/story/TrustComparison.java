@@ -19,7 +19,8 @@ final class TrustComparison {
     TrustComparison(OpenCases cases, StoryHosts hosts) {
         this.cases = cases;
         this.model = cases.model;
-        cases.hosts().filter(host -> !model.stopped.get(host) && !cases.isMisinformed(host)).forEach(host -> seen.put(host, hosts.trusted(host)));
+        cases.hosts().filter(host -> !model.stopped.get(host) && !cases.isMisinformed(host))
+                .forEach(host -> seen.put(host, hosts.trusted(host)));
     }
 
     Optional<String> difference() {
