@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests properties that must always hold: any method in any order, with and without answers, for several peers. */
+@Tag("long")
 final class PathPropertyTest {
     private static final long MILLIS = 1_000_000L;
     private static final int PEERS = 5;

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.TestInstance;
  */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("story")
 class DeviceIT {
     private static final Duration SOON = Duration.ofSeconds(15);
 
@@ -79,6 +78,7 @@ class DeviceIT {
     }
 
     @Test
+    @Tag("story")
     void configurationThatIsPrintedIsAllThatAPhoneNeeds() throws Exception {
         SystemCommands.Result added = node
                 .meshd("peer", "add", "phone", "--wireguard", "new", "--node-endpoint", node.seed())

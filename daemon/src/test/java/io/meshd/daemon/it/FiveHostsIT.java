@@ -28,6 +28,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("story")
+@Order(100)
 class FiveHostsIT {
     @AutoClose
     private final Lab lab = Lab.open();

@@ -22,11 +22,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Builds a network with a few commands: {@code up} and {@code invite} on one host, {@code join} on another. */
 @NeedsLab
+@Order(100)
 class JoinIT {
     /** An idle machine takes three seconds. */
     private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * each direction.
  */
 @NeedsLab
+@Order(100)
 class MeetIT {
     private static final System.Logger LOG = System.getLogger(MeetIT.class.getName());
     private static final Duration PATIENCE = Duration.ofSeconds(20);

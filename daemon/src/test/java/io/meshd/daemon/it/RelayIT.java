@@ -35,6 +35,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("story")
+@Order(100)
 class RelayIT {
     private static final String SECRET = "secret-innerdata";
     private static final Duration TRANSFER = Duration.ofSeconds(40);

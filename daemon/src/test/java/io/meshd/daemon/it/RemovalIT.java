@@ -12,11 +12,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A removed host stays out until a person admits it again. */
 @NeedsLab
+@Order(100)
 class RemovalIT {
     private static final List<String> AN_HOUR_BEHIND = List.of("env", "FAKETIME_FORCE_MONOTONIC_FIX=0", "faketime",
             "-m", "--exclude-monotonic", "-f", "-1h");
