@@ -26,4 +26,11 @@ find_caches() {
     if [ ! -e "$caches" ] && [ -O "$own_caches/$build" ]; then
         caches=$own_caches/$build
     fi
+    is_of_this_java "$caches" || caches=
+}
+
+# The empty file "java" beside the caches has the time of the Java that made them. Another one cannot use them.
+is_of_this_java() {
+    # shellcheck disable=SC3013
+    [ -e "$1/java" ] && [ ! "$1/java" -nt "$java_home/lib/modules" ] && [ ! "$1/java" -ot "$java_home/lib/modules" ]
 }

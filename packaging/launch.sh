@@ -105,8 +105,10 @@ choose_compiler() {
 # it knows no umlauts, and does not even start from a folder that has one. Every musl and nearly every glibc has this one.
 for place in /usr/lib/locale/C.utf8 /usr/lib/locale/C.UTF-8 /lib/ld-musl-*; do
     if [ -e "$place" ]; then
+        # The user's own, for the browser.
+        MESHD_LC_ALL=${MESHD_LC_ALL-${LC_ALL-}}
         LC_ALL=C.UTF-8
-        export LC_ALL
+        export LC_ALL MESHD_LC_ALL
     fi
 done
 

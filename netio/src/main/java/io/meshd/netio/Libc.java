@@ -58,6 +58,8 @@ final class Libc {
 
     static native int getpriority(int which, int who);
 
+    static native int getrlimit(int resource, long limits);
+
     static native long syscall(long number, long first, long second, long third);
 
     static native int capget(long header, long content);

@@ -9,6 +9,8 @@ final class SchedulingPolicy {
     /** Size of the first version of struct sched_attr. */
     private static final int ATTRIBUTE_BYTES = 48;
     private static final int PRIO_PROCESS = 0;
+    private static final int RLIMIT_RTTIME = 15;
+    private static final long RLIM_INFINITY = -1;
     private static final int SCHED_OTHER = 0;
     private static final int SCHED_RR = 2;
     private static final long RESET_ON_FORK = 1;
@@ -19,7 +21,13 @@ final class SchedulingPolicy {
 
     /** Lets a thread run before all that have an ordinary policy. Returns false if this process may not do that. */
     static boolean roundRobin(int thread) {
-        return set(thread, SCHED_RR, 0, PRIORITY, 0);
+        return !isTimeLimited() && set(thread, SCHED_RR, 0, PRIORITY, 0);
+    }
+
+    /** The kernel kills a process whose real-time thread runs longer than this limit, which desktops pass on. */
+    private static boolean isTimeLimited() {
+        NativeMemory limits = new NativeMemory(2 * Long.BYTES);
+        return Libc.getrlimit(RLIMIT_RTTIME, limits.address) != 0 || limits.buffer.getLong(0) != RLIM_INFINITY;
     }
 
     /**

@@ -44,13 +44,22 @@ record DesktopBrowser(int uid, List<String> opener) {
     /** Returns whether the command could be started. */
     boolean open(String address) {
         try {
-            new ProcessBuilder(Stream.concat(opener.stream(), Stream.of(address)).toList())
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD).redirectError(ProcessBuilder.Redirect.DISCARD)
+            ProcessBuilder browser = new ProcessBuilder(Stream.concat(opener.stream(), Stream.of(address)).toList());
+            restoreLocale(browser.environment());
+            browser.redirectOutput(ProcessBuilder.Redirect.DISCARD).redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start()
                     .getOutputStream().close();
             return true;
         } catch (IOException _) {
             return false;
+        }
+    }
+
+    /** Takes back the locale that the launcher has set for Java. In that one, WebKitGTK cannot show the page. */
+    static void restoreLocale(Map<String, String> variables) {
+        String own = variables.remove("MESHD_LC_ALL");
+        if (own != null) {
+            variables.compute("LC_ALL", (_, _) -> own.isEmpty() ? null : own);
         }
     }
 }
