@@ -47,7 +47,7 @@ final class HostsEntries {
         boolean isRoot = isRoot();
         return new HostsEntries(new HostsFile(HostsFile.OF_THIS_HOST),
                 isRoot || home.directory() != null ? null : home.first().run().resolve(HostsFile.REQUESTS),
-                isRoot && !isFirstNamespace());
+                isRoot && !isFirstNamespace() && !hasOwnFile());
     }
 
     private static boolean isRoot() {
@@ -63,6 +63,15 @@ final class HostsEntries {
         try {
             return Files.readSymbolicLink(Path.of("/proc/1/ns/net"))
                     .equals(Files.readSymbolicLink(Path.of("/proc/self/ns/net")));
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
+    /** Whether another file is mounted there than for the first process, as {@code ip netns exec} can do. */
+    private static boolean hasOwnFile() {
+        try {
+            return !Files.isSameFile(HostsFile.OF_THIS_HOST, Path.of("/proc/1/root" + HostsFile.OF_THIS_HOST));
         } catch (IOException _) {
             return false;
         }
@@ -85,10 +94,11 @@ final class HostsEntries {
             }
             long now = System.nanoTime();
             if (!entries.equals(requested)) {
-                request(requests.resolve(name), entries);
                 requested = entries;
                 requestedNanos = now;
             }
+            // Also again, because systemd forgets a change that comes while the unit runs.
+            request(requests.resolve(name), entries);
             return now - requestedNanos < PATIENCE_NANOS
                     ? ""
                     : "the unit " + StatusReport.NAMES_UNIT + " does not write them to " + HostsFile.OF_THIS_HOST;

@@ -8,8 +8,10 @@ import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.HostsFile;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.dns.NameServerCheck;
-import io.meshd.operator.control.StatusReport;
 import io.meshd.netio.dns.ResolverProgram;
+import io.meshd.netio.host.Firewall;
+import io.meshd.netio.host.HostProgram;
+import io.meshd.operator.control.StatusReport;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
@@ -93,7 +95,7 @@ final class MeshNames implements Part, AutoCloseable {
                 new ResolverRegistration(ResolverProgram::ofThisHost, HostProgram::run,
                         HostsEntries.of(context.home())),
                 accepted, device.name(), device::index,
-                new NamePort(device.name(), rules -> HostProgram.run(List.of("nft", "-f", "-"), rules)),
+                new NamePort(device.name(), new Firewall()),
                 DnsServer.PORT);
     }
 

@@ -7,6 +7,7 @@ import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.HostsFile;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.dns.ResolverProgram;
+import io.meshd.netio.host.Firewall;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -52,10 +53,10 @@ final class MeshNamesTest {
 
     private MeshNames names(int port) {
         return new MeshNames(log, new Faults(log), loop, resolver, own -> own, "mesh0", () -> 7,
-                new NamePort("mesh0", text -> {
-                    rules = text;
+                new NamePort("mesh0", new Firewall(text -> {
+                    rules += text;
                     return canRedirect ? "" : "nft cannot be run";
-                }), port);
+                }, _ -> false)), port);
     }
 
     @AfterEach
