@@ -44,6 +44,8 @@ final class MemberEntry {
      */
     private static final double STATEMENTS_AT_ONCE = 40;
     private static final double STATEMENTS_PER_SECOND = 4;
+    /** Packets of a transfer or a call come more often than this, also through a full queue. */
+    private static final long PACKETS_NANOS = 1_500_000_000L;
     /** Repeated removals multiply the time under suspicion by at most 2 to the power of this. */
     private static final int FLAP_DOUBLINGS_MAX = 3;
 
@@ -105,6 +107,12 @@ final class MemberEntry {
     private long heardNanos;
     /** When this node last pinged it in turn. */
     long pingedNanos = Deadlines.NEVER;
+    /** How often {@link MemberReconnector} has tried it, and when last. */
+    long tries;
+    long triedNanos;
+    /** When packets of its host last arrived; null if none did. */
+    @Nullable
+    Long packetsNanos;
     private final List<InetSocketAddress> lastGood = new ArrayList<>();
     /** The runs that the owner itself stated, the latest last. */
     private final List<Long> runs = new ArrayList<>();
@@ -129,6 +137,11 @@ final class MemberEntry {
     /** Whether this run was heard within the last {@code withinNanos}. */
     boolean wasHeard(long run, long withinNanos, long nowNanos) {
         return heardEpoch == run && nowNanos - heardNanos < withinNanos;
+    }
+
+    /** Whether authentic packets of its host arrive. It is alive then, however late it answers. */
+    boolean sendsPackets(long nowNanos) {
+        return packetsNanos != null && nowNanos - packetsNanos < PACKETS_NANOS;
     }
 
     /** Whether this node has pinged it within the last {@code withinNanos}, or has not wanted to for longer. */

@@ -208,6 +208,14 @@ public final class Membership {
         }
     }
 
+    /** Notes that authentic packets of a peer's host have arrived. */
+    public void packetsFrom(long nowNanos, PublicKey key) {
+        MemberEntry peer = memberTable.peer(key);
+        if (peer != null) {
+            peer.packetsNanos = nowNanos;
+        }
+    }
+
     /** The last session with the peer has ended. This does not mean that the peer is dead. */
     public void sessionDown(long nowNanos, PublicKey key, Outbox outbox) {
         begin(nowNanos);

@@ -130,14 +130,14 @@ final class MembershipSender {
         direct.add(new FrameTo(to, frame));
     }
 
-    /** Requests a session with a peer at all its known addresses, at most once a second. */
-    void connect(MemberEntry peer) {
+    /** Requests a session with a peer at its best addresses, at most once a second. */
+    void connect(MemberEntry peer, int addressesMax) {
         Long last = lastConnectNanos.get(peer);
         if (peer.session || (last != null && timers.nowNanos() - last < CONNECT_INTERVAL_NANOS)) {
             return;
         }
         lastConnectNanos.put(peer, timers.nowNanos());
-        for (InetSocketAddress address : peer.addresses()) {
+        for (InetSocketAddress address : peer.addresses().stream().limit(addressesMax).toList()) {
             connectPeers.add(peer);
             connectEndpoints.add(new Endpoint.Direct(address));
         }
@@ -179,7 +179,7 @@ final class MembershipSender {
     /** Sends the frames that wait for a peer; returns true if its queue is no longer needed. */
     private boolean flush(MemberEntry peer, Queue queue, Outbox outbox) {
         if (!peer.session) {
-            connect(peer);
+            connect(peer, Integer.MAX_VALUE);
             if (timers.nowNanos() - queue.sinceNanos >= WAIT_FOR_SESSION_NANOS) {
                 return true;
             }

@@ -179,6 +179,13 @@ final class Probes {
                 return;
             }
             target.pingedNanos = timers.callersNanos();
+            if (scalecubeCluster != null && target.epoch == epoch && target.suspicion == null
+                    && target.sendsPackets(timers.callersNanos())) {
+                // This ping only measures. Behind a full queue, its answer would be too late for the library.
+                verify(target);
+                sink.success(scalecubeCluster.ack(MemberEntry.member(target.key, epoch), cid, false));
+                return;
+            }
             Probe probe = open(new Probe(target, epoch, cid, null));
             if (probe != null) {
                 await(probe, sink);
@@ -294,7 +301,8 @@ final class Probes {
         } else if (probe.cid != null) {
             byCid.remove(probe.cid);
         }
-        if (!probe.answered && probe.issuer == null && isCurrent(probe)) {
+        boolean isAlive = probe.cid == null && probe.target.sendsPackets(timers.callersNanos());
+        if (!probe.answered && probe.issuer == null && isCurrent(probe) && !isAlive) {
             unanswered.accept(probe.target);
         }
     }

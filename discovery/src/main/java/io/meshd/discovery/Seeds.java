@@ -62,6 +62,8 @@ public final class Seeds {
     private static final long DOMAIN_ALONE_NANOS = 30 * SECOND;
     private static final long DOMAIN_NANOS = 900 * SECOND;
     private static final int DOUBLINGS_MAX = 5;
+    /** Attempts at a remembered address, five minutes of them, before it is tried rarely also without a session. */
+    private static final int DISK_TRIES = 60;
 
     private final Map<SeedSource, List<SeedEntry>> entries = new EnumMap<>(SeedSource.class);
     private final Map<String, Domain> domains = new LinkedHashMap<>();
@@ -405,6 +407,10 @@ public final class Seeds {
     private long backoffNanos(SeedEntry entry, long nowNanos) {
         int doublings = Math.min(DOUBLINGS_MAX, entry.failures - 1);
         boolean hasMoved = entry.isName && entry.lostNanos != null && nowNanos - entry.lostNanos < MOVED_NANOS;
+        if (entry.seed.source() == SeedSource.DISK && entry.failures > DISK_TRIES) {
+            // Membership goes on trying these peers.
+            return IN_COMPANY_NANOS_MAX;
+        }
         if (sessions.isEmpty() || hasMoved) {
             return Math.min(ALONE_NANOS_MAX, SECOND << doublings);
         }

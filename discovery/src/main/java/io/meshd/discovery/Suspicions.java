@@ -141,7 +141,7 @@ final class Suspicions {
             return;
         }
         long now = timers.nowNanos();
-        if (Deadlines.isDue(removalNanos(target, suspicion), now)) {
+        if (Deadlines.isDue(removalNanos(target, suspicion), now) && !target.sendsPackets(timers.callersNanos())) {
             cluster.remove(target.member, suspicion.incarnation);
             return;
         }

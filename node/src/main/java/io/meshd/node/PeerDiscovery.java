@@ -68,6 +68,10 @@ final class PeerDiscovery {
         seeds.sessionUp(nowNanos, peer, via);
     }
 
+    void packetsFrom(long nowNanos, PublicKey peer) {
+        membership.packetsFrom(nowNanos, peer);
+    }
+
     void sessionDown(long nowNanos, PublicKey peer, Outbox outbox) {
         membership.sessionDown(nowNanos, peer, outbox);
         seeds.sessionDown(nowNanos, peer);

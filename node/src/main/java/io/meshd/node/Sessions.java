@@ -195,6 +195,13 @@ final class Sessions {
         boolean wasBounded = isBounded(neighbour);
         updateEndpoints(neighbour);
         boolean hasSession = neighbour.tunnel.hasSession(nowNanos);
+        if (at != null && !hasSession && isAbsent(neighbour)
+                && (kind == CandidateKind.REMEMBERED || kind == CandidateKind.SEED)) {
+            if (neighbour.endpointsToTry().contains(at)) {
+                tunnel.call(nowNanos, neighbour.tunnel, at, outbox);
+            }
+            return;
+        }
         boolean works = hasSession && !neighbour.isLostFor(SILENT_NANOS, nowNanos);
         if (works || (wasBounded && !isBounded(neighbour))) {
             // No new session is needed. If the address in use has just answered, this call sends the packets that
@@ -208,6 +215,14 @@ final class Sessions {
         } else {
             tunnel.connect(nowNanos, neighbour.tunnel, outbox);
         }
+    }
+
+    /**
+     * Whether a whole attempt with copies, signals and relays has failed, and nothing waits for the neighbour. It is
+     * probably switched off, and calls by itself when it returns.
+     */
+    private static boolean isAbsent(Neighbour neighbour) {
+        return neighbour.gaveUpNanos != Deadlines.NEVER && !neighbour.isPresent() && !neighbour.wantsSession();
     }
 
     private static boolean isBounded(Neighbour neighbour) {

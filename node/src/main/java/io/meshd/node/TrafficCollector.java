@@ -22,11 +22,13 @@ final class TrafficCollector {
     private static final long FREQUENT_NANOS = 15_000_000L;
 
     private final DataPlane dataPlane;
+    private final PeerDiscovery discovery;
     private final NodeEnvironment environment;
     private long nextNanos = Deadlines.NEVER;
     private long collectedNanos = Deadlines.NEVER;
 
-    TrafficCollector(DataPlane dataPlane, NodeEnvironment environment) {
+    TrafficCollector(DataPlane dataPlane, PeerDiscovery discovery, NodeEnvironment environment) {
+        this.discovery = discovery;
         this.dataPlane = dataPlane;
         this.environment = environment;
     }
@@ -78,6 +80,7 @@ final class TrafficCollector {
         neighbour.notePacketsSent(nowNanos);
         if (received) {
             paths.received(nowNanos, chosen, 1, outbox);
+            discovery.packetsFrom(nowNanos, paths.peer());
         } else if (sent) {
             paths.sent(nowNanos, 1);
         }
@@ -108,6 +111,7 @@ final class TrafficCollector {
         Endpoint from = neighbour.lastFrom;
         if (received > 0 && from != null) {
             paths.received(nowNanos, from, received, outbox);
+            discovery.packetsFrom(nowNanos, paths.peer());
         }
         return (long) sent + received;
     }

@@ -69,12 +69,12 @@ final class Initiator {
      *
      * @param staticStatic the shared secret of both static keys
      * @param presharedKey the key's bytes, or zeros; copied, so that a later change does not affect this handshake
+     * @param only         the one endpoint that gets it, without copies; null for all
      * @return false if nothing was sent, because the peer has no endpoint or its key is of low order
      */
-    boolean begin(long nowNanos, byte[] staticStatic, byte[] presharedKey, Outbox out) {
+    boolean begin(long nowNanos, byte[] staticStatic, byte[] presharedKey, @Nullable Endpoint only, Outbox out) {
         abandon();
-        Set<Endpoint> endpoints = endpoints();
-        if (endpoints.isEmpty()) {
+        if (only == null && endpoints().isEmpty()) {
             return false;
         }
         lastTimestamp = local.timestamps.next(nowNanos, lastTimestamp, out);
@@ -87,8 +87,14 @@ final class Initiator {
             return false;
         }
         IndexTable.Entry entry = local.indices.reserve(peer);
-        inFlight = new InFlight(noise, presharedKey.clone(), entry, encode(entry.index, body));
-        sendFirstRound(nowNanos, out);
+        InFlight flight = new InFlight(noise, presharedKey.clone(), entry, encode(entry.index, body));
+        inFlight = flight;
+        if (only == null) {
+            sendFirstRound(nowNanos, out);
+        } else {
+            flight.copies = COPIES_AFTER_NANOS.length;
+            sendOnce(nowNanos, only, out);
+        }
         return true;
     }
 
@@ -124,6 +130,14 @@ final class Initiator {
             flight.firstRoundNanos = nowNanos;
             flight.copies = 0;
             sendToAll(nowNanos, flight, out);
+        }
+    }
+
+    /** Sends the initiation in flight to one endpoint. A later round to all of them does not count that. */
+    void sendOnce(long nowNanos, Endpoint to, Outbox out) {
+        InFlight flight = inFlight;
+        if (flight != null) {
+            send(nowNanos, flight, to, out);
         }
     }
 

@@ -43,8 +43,8 @@ final class PeerStateMachine extends DeadlineHeap.Member {
     private byte @Nullable [] staticStatic;
     private boolean staticStaticKnown;
     private long attemptSinceNanos;
-    /** Whether the handshake in progress only tests who answers: see {@link #verifyRefusedInitiator}. */
-    private boolean isOnlyVerification;
+    /** Whether the handshake in progress is not repeated: see {@link #call} and {@link #verifyRefusedInitiator}. */
+    private boolean isSingleTry;
     /** The handshake in progress replaces a session that works, because of its age. */
     private boolean renewsForAge;
     private long handshakeSentNanos = Deadlines.NEVER;
@@ -124,6 +124,20 @@ final class PeerStateMachine extends DeadlineHeap.Member {
         }
     }
 
+    /** Sends one initiation to one endpoint, and does not repeat it. */
+    void call(long nowNanos, Endpoint at, Outbox out) {
+        if (closed || peer.hasSession(nowNanos)) {
+            return;
+        }
+        if (isTooEarly(nowNanos) || (deadlines.isSet(Timer.RETRANSMIT) && !isSingleTry)) {
+            initiator.sendOnce(nowNanos, at, out);
+        } else {
+            isSingleTry = true;
+            renewsForAge = false;
+            tryInitiation(nowNanos, at, out);
+        }
+    }
+
     void sendInitiationTo(long nowNanos, Endpoint at, Outbox out) {
         initiator.sendInitiationTo(nowNanos, at, out);
     }
@@ -170,17 +184,21 @@ final class PeerStateMachine extends DeadlineHeap.Member {
     // An attempt is in progress while its timer is set. A further reason for a session then changes nothing.
     private void initiate(long nowNanos, Outbox out) {
         renewsForAge = false;
+        boolean wasSingle = isSingleTry;
         requireSession(nowNanos);
         if (!deadlines.isSet(Timer.RETRANSMIT)) {
             attemptSinceNanos = nowNanos;
             tryInitiation(nowNanos, out);
+        } else if (wasSingle) {
+            initiator.sendToNewEndpoints(nowNanos, out);
+            armCopies();
         }
     }
 
     /** Notes that a session is needed. A handshake that was only a test becomes a full attempt. */
     private void requireSession(long nowNanos) {
-        if (isOnlyVerification) {
-            isOnlyVerification = false;
+        if (isSingleTry) {
+            isSingleTry = false;
             attemptSinceNanos = nowNanos;
         }
     }
@@ -196,7 +214,7 @@ final class PeerStateMachine extends DeadlineHeap.Member {
         boolean hasWorkingSession = peer.hasSession(nowNanos) && heardNanos != Deadlines.NEVER
                 && nowNanos - heardNanos < REKEY_TIMEOUT_NANOS;
         if (!hasWorkingSession && !deadlines.isSet(Timer.RETRANSMIT) && !isTooEarly(nowNanos)) {
-            isOnlyVerification = true;
+            isSingleTry = true;
             renewsForAge = false;
             tryInitiation(nowNanos, out);
         }
@@ -214,12 +232,16 @@ final class PeerStateMachine extends DeadlineHeap.Member {
     }
 
     private void tryInitiation(long nowNanos, Outbox out) {
+        tryInitiation(nowNanos, null, out);
+    }
+
+    private void tryInitiation(long nowNanos, @Nullable Endpoint only, Outbox out) {
         if (isTooEarly(nowNanos)) {
             deadlines.set(Timer.RETRANSMIT, handshakeSentNanos + REKEY_TIMEOUT_NANOS + local.jitterNanos());
             return;
         }
         byte[] secret = staticStatic();
-        if (secret != null && initiator.begin(nowNanos, secret, presharedKey, out)) {
+        if (secret != null && initiator.begin(nowNanos, secret, presharedKey, only, out)) {
             handshakeSentNanos = nowNanos;
         }
         armCopies();
@@ -375,7 +397,7 @@ final class PeerStateMachine extends DeadlineHeap.Member {
     }
 
     private void handshakeComplete(long nowNanos, Endpoint via, boolean asInitiator, Outbox out) {
-        isOnlyVerification = false;
+        isSingleTry = false;
         initiator.abandon();
         deadlines.cancel(Timer.RETRANSMIT);
         deadlines.cancel(Timer.COPIES);
@@ -459,8 +481,8 @@ final class PeerStateMachine extends DeadlineHeap.Member {
     }
 
     private void retry(long nowNanos, Outbox out) {
-        if (isOnlyVerification) {
-            isOnlyVerification = false;
+        if (isSingleTry) {
+            isSingleTry = false;
             initiator.abandon();
             deadlines.cancel(Timer.COPIES);
             return;

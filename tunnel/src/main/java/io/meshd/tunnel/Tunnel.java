@@ -9,10 +9,10 @@ import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
+import io.meshd.protocol.HandshakeMessage;
 import io.meshd.protocol.HandshakeMessage.CookieReply;
 import io.meshd.protocol.HandshakeMessage.Initiation;
 import io.meshd.protocol.HandshakeMessage.Response;
-import io.meshd.protocol.HandshakeMessage;
 import io.meshd.protocol.Outbox;
 import java.util.Collection;
 import java.util.Collections;
@@ -283,6 +283,12 @@ public final class Tunnel {
         peer.machine.connect(nowNanos, out);
         collectFrom(nowNanos, peer, out);
         collect(nowNanos, out);
+    }
+
+    /** Tries once whether a peer without a session is at an endpoint. This costs one datagram. */
+    public void call(long nowNanos, Peer peer, Endpoint at, Outbox out) {
+        peer.machine.call(nowNanos, at, out);
+        collectFrom(nowNanos, peer, out);
     }
 
     /**
