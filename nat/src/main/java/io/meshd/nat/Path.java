@@ -440,7 +440,11 @@ final class Path {
     PathView view(long nowNanos, boolean isChosen) {
         int settled = probes.settled(nowNanos, Long.MAX_VALUE);
         Double rtt = roundTrip.samples() == 0 ? null : roundTrip.smoothedNanos() / MILLI;
-        Double loss = settled == 0 ? null : probes.lost(nowNanos, Long.MAX_VALUE) / (double) settled;
+        // A path that works is probed seldom, so the probes of an outage would count for hours.
+        long withinNanos = state == PathState.ALIVE ? PathTimings.LOSS_WINDOW_NANOS : Long.MAX_VALUE;
+        Double loss = settled == 0
+                ? null
+                : probes.lost(nowNanos, withinNanos) / (double) Math.max(1, probes.settled(nowNanos, withinNanos));
         return new PathView(endpoint, kind(), List.copyOf(evidence), state, rtt, loss, nowNanos - namedNanos, isChosen,
                 signaler, probedNanos != Deadlines.NEVER, isHeld(nowNanos) ? heldUntilNanos - nowNanos : 0);
     }

@@ -13,17 +13,21 @@ import io.meshd.identity.TunnelKey;
 import io.meshd.netio.EventLoops;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.node.DataPlane;
+import io.meshd.node.NeighbourView;
 import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.PathClass;
 import io.netty.channel.EventLoopGroup;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
-import java.util.HashMap;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,9 +46,6 @@ final class DatagramStreams implements Part, AutoCloseable {
     /** Longer than a node keeps a connection that it does not use. */
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(12);
 
-    /** How long a warning about a relay stays after the last attempt. */
-    private static final long REFUSED_MINUTES = 10;
-
     private final int mark;
     private final Inbox inbox;
     private final EventLog log;
@@ -53,8 +54,8 @@ final class DatagramStreams implements Part, AutoCloseable {
     private final Map<DatagramStream, Integer> numbers = new ConcurrentHashMap<>();
     /** When each incoming connection is closed unless a peer sends something. */
     private final Map<DatagramStream, Long> deadlines = new ConcurrentHashMap<>();
-    /** Why the last connection to a relay was not opened, as warnings. Used only by the thread of the connections. */
-    private final Map<PublicKey, String> refusals = new HashMap<>();
+    /** Why the last connection to a relay was not opened, as warnings. */
+    private final Map<TunnelKey, String> refusals = new ConcurrentHashMap<>();
     private final AtomicInteger lastNumber = new AtomicInteger(Endpoint.ONE_PORT);
     private volatile @Nullable Function<DataPlane, StreamInbound> readers;
     private volatile @Nullable Supplier<DataPlane> plane;
@@ -142,6 +143,14 @@ final class DatagramStreams implements Part, AutoCloseable {
                 yield null;
             }
         };
+    }
+
+    /** Warns of relays that refused a connection, until they are reached without another relay. */
+    List<String> warnings(Collection<NeighbourView> neighbours) {
+        refusals.keySet().retainAll(neighbours.stream()
+                .filter(view -> view.pathClass() == PathClass.NONE || view.pathClass() == PathClass.RELAY)
+                .map(view -> view.grant().tunnelKey()).collect(Collectors.toSet()));
+        return refusals.values().stream().sorted().toList();
     }
 
     /** Closes a connection; the node is told. */
@@ -250,21 +259,9 @@ final class DatagramStreams implements Part, AutoCloseable {
             this.relay = relay;
         }
 
-        private void refused(@Nullable String now) {
-            log.replace(now == null ? refusals.remove(relay) : refusals.put(relay, now), now);
-            if (now != null) {
-                // If UDP works again, nobody opens another connection.
-                var _ = loop().schedule(() -> {
-                    if (now.equals(refusals.get(relay))) {
-                        refused(null);
-                    }
-                }, REFUSED_MINUTES, TimeUnit.MINUTES);
-            }
-        }
-
         @Override
         public void opened(DatagramStream stream) {
-            refused(null);
+            refusals.remove(relay.tunnelKey());
             int number = number(stream);
             InetSocketAddress at = stream.remoteAddress();
             LOG.log(System.Logger.Level.INFO, "UDP does not reach {0}: connected over TCP", log.name(relay));
@@ -277,7 +274,10 @@ final class DatagramStreams implements Part, AutoCloseable {
         public void closed(DatagramStream stream, String reason) {
             LOG.log(System.Logger.Level.DEBUG, "the TCP connection to {0} has ended: {1}", log.name(relay), reason);
             if (!forget(stream)) {
-                refused("UDP does not reach " + log.name(relay) + ", and TCP neither: " + reason);
+                String warning = "UDP does not reach " + log.name(relay) + ", and TCP neither: " + reason;
+                if (!warning.equals(refusals.put(relay.tunnelKey(), warning))) {
+                    LOG.log(System.Logger.Level.WARNING, "{0}", warning);
+                }
                 boolean _ = inbox.offer((node, now) -> node.streamFailed(now, relay));
             }
         }

@@ -23,6 +23,8 @@ public final class Timeline {
     private static final List<Integer> STEPS = List.of(1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360, 720, 1_440);
     /** A running daemon samples at least this often, so the last seconds are missing without being a gap. */
     private static final int LAG_SECONDS = 90;
+    /** A peer that is reached for a shorter time is still in the same outage. */
+    private static final int BACK_SECONDS = 20;
     /** Most entries of each list, the newest ones. A path that fails all the time must not make a report of megabytes. */
     private static final int LISTED_MAX = 1_000;
 
@@ -129,12 +131,14 @@ public final class Timeline {
         return Double.isNaN(value) ? null : Math.round(value * 1e3) / 1e3;
     }
 
-    /** Consecutive intervals in which the peer was not reached, or in which the line was down, are one outage. */
+    /** Consecutive intervals in which the peer was not reached, or in which the line was down, are one outage. It ends
+     * in an interval in which the peer was back for a while, unless it began there.
+     */
     private List<HistoryReport.Outage> outages() {
         List<HistoryReport.Outage> outages = new ArrayList<>();
         List<Interval> run = new ArrayList<>();
         for (Interval one : within) {
-            if (!run.isEmpty() && (down(one) == 0 || !follows(run.getLast(), one))) {
+            if (!run.isEmpty() && (down(one) == 0 || !follows(run.getLast(), one) || (run.size() > 1 && wasBack(run.getLast())))) {
                 outages.add(outage(run));
                 run.clear();
             }
@@ -146,6 +150,11 @@ public final class Timeline {
             outages.add(outage(run));
         }
         return outages;
+    }
+
+    private boolean wasBack(Interval interval) {
+        Figures figures = interval.series().get(peer);
+        return figures != null && Arrays.stream(figures.seconds).sum() - down(interval) >= BACK_SECONDS;
     }
 
     private static boolean follows(Interval earlier, Interval later) {
