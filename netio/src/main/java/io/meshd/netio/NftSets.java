@@ -1,10 +1,14 @@
 package io.meshd.netio;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads sets of nftables, and whether any rule has changed, by netlink (linux/netfilter/nfnetlink.h, nf_tables.h). This
+ * Reads sets and counters of nftables, and whether any rule has changed, by netlink (linux/netfilter/nfnetlink.h, nf_tables.h). This
  * costs much less than to run the program nft. One thread at a time.
  */
 public final class NftSets implements AutoCloseable {
@@ -15,8 +19,13 @@ public final class NftSets implements AutoCloseable {
     private static final int GET_ELEMENTS = SUBSYSTEM | 13;
     private static final int GET_GENERATION = SUBSYSTEM | 16;
     private static final int GENERATION = 1;
-    /** NFPROTO_INET. */
-    private static final int FAMILY = 1;
+    private static final int NEW_OBJECT = SUBSYSTEM | 18;
+    private static final int GET_OBJECT = SUBSYSTEM | 19;
+    private static final int OBJECT_NAME = 2;
+    private static final int OBJECT_DATA = 4;
+    private static final int COUNTER_PACKETS = 2;
+    /** The numbers NFPROTO_*. */
+    private static final Map<String, Integer> FAMILIES = Map.of("inet", 1, "ip", 2, "netdev", 5, "ip6", 10);
     private static final int HEADER = 4;
     private static final int TABLE = 1;
     private static final int SET = 2;
@@ -32,11 +41,11 @@ public final class NftSets implements AutoCloseable {
         return new NftSets(Netlink.open(PROTOCOL));
     }
 
-    /** Whether a set of a table of the family inet exists and has an element that has not timed out. */
-    public boolean hasElements(String table, String set) throws IOException {
+    /** Whether a set exists and has an element that has not timed out. */
+    public boolean hasElements(String family, String table, String set) throws IOException {
         try {
             return netlink.dump("read the set " + set + " of the nftables table " + table, GET_ELEMENTS,
-                    request -> request.u8(FAMILY).u8(0).u16(0).attribute(TABLE, table).attribute(SET, set),
+                    request -> about(request, family, table).attribute(SET, set),
                     NEW_ELEMENTS, NftSets::elements).contains(true);
         } catch (NetlinkException e) {
             if (e.isMissing()) {
@@ -44,6 +53,38 @@ public final class NftSets implements AutoCloseable {
             }
             throw e;
         }
+    }
+
+    /** Returns the packets that each named counter of a table of the family inet has seen. */
+    public Map<String, Long> counters(String table) throws IOException {
+        Map<String, Long> counters = new HashMap<>();
+        netlink.dump("read the counters of the nftables table " + table, GET_OBJECT,
+                request -> about(request, "inet", table), NEW_OBJECT, NftSets::counter)
+                .forEach(counter -> counters.put(counter.getKey(), counter.getValue()));
+        return counters;
+    }
+
+    private static NetlinkRequest about(NetlinkRequest request, String family, String table) {
+        return request.u8(Objects.requireNonNull(FAMILIES.get(family))).u8(0).u16(0).attribute(TABLE, table);
+    }
+
+    /** The name and the packets of a counter; null if the message has none. */
+    private static Map.@Nullable Entry<String, Long> counter(NetlinkMessage message) {
+        if (message.bodyLength() < HEADER) {
+            return null;
+        }
+        String name = "";
+        NetlinkMessage.Attributes attributes = message.attributes(HEADER);
+        while (attributes.next()) {
+            name = attributes.type() == OBJECT_NAME ? attributes.text() : name;
+            NetlinkMessage.Attributes values = attributes.nested(0);
+            while (attributes.type() == OBJECT_DATA && values.next()) {
+                if (values.type() == COUNTER_PACKETS && values.length() == Long.BYTES) {
+                    return Map.entry(name, ByteBuffer.wrap(values.bytes()).getLong());
+                }
+            }
+        }
+        return null;
     }
 
     /** A number that is another one after each change of any rule; 0 if the kernel does not tell it. */

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class DataPlane {
     private final Tunnel tunnel;
     private final Counters counters;
+    private final ForeignSources foreignSources = new ForeignSources();
     /**
      * Limits ICMP errors (RFC 1812 section 4.3.2.8). This is enough for a few programs; answering every packet of a
      * flood helps nobody.
@@ -171,5 +172,9 @@ public final class DataPlane {
      */
     private static IpAddress source(byte[] buffer, int offset) {
         return IpPacket.destination(buffer, offset);
+    }
+
+    ForeignSources foreignSources() {
+        return foreignSources;
     }
 }

@@ -4,6 +4,7 @@ import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
@@ -117,7 +118,7 @@ public final class MeshNode {
         this.sessions = new Sessions(tunnel, neighbours, frameTransport, discovery, counters);
         this.dataPlane = new DataPlane(tunnel, counters, random);
         this.slowPath = new SlowPath(dataPlane.newForwarder(), outbox, environment, () -> now);
-        this.traffic = new TrafficCollector(dataPlane, environment);
+        this.traffic = new TrafficCollector(dataPlane, discovery, environment);
         this.routes = new RouteTable(own, neighbours, dataPlane, environment);
         this.decisions = new DecisionExchange(identity.publicKey(), () -> own.settings().networkId(),
                 new DecisionPeers.OfNode(neighbours), environment, counters, random);
@@ -738,6 +739,11 @@ public final class MeshNode {
     /** Returns the addresses to which this host accepts packets of its peers. */
     public Destinations destinations() {
         return dataPlane.forwarding().destinations();
+    }
+
+    /** Returns an address from which a peer has just sent, and which is not granted to it; null if there is none. */
+    public @Nullable IpAddress foreignSource(long nowNanos, TunnelKey peer) {
+        return dataPlane.foreignSources().of(nowNanos, peer);
     }
 
     /** Returns the peers to remember across a restart. */

@@ -183,7 +183,7 @@ public final class PacketForwarder {
      * peer's address from it, each packet to that peer would enter the tunnel again and again.
      */
     public void refuseFromInside() {
-        counters.dropped(DropReason.UNAUTHORIZED_SOURCE);
+        counters.dropped(DropReason.UNAUTHORIZED_DESTINATION);
     }
 
     private void admit(long nowNanos, byte[] buffer, int offset, int length, Endpoint from, InboundSink sink,
@@ -265,6 +265,7 @@ public final class PacketForwarder {
                 : null;
         if (owner == null) {
             counters.dropped(DropReason.UNAUTHORIZED_SOURCE);
+            plane.foreignSources().add(nowNanos, sender.key(), IpPacket.source(inner, at));
             return;
         }
         if (owner.framesOnly) {

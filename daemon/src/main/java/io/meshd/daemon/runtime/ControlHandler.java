@@ -175,7 +175,7 @@ final class ControlHandler implements NodeControl {
                 daemon.uptimeSeconds(), peers, new StatusReport.RouteCounts(routes.routes().size(), installed),
                 node.inspection().seedStatus().stream().map(seed -> seed(seed, reportBuilder)).toList(),
                 daemon.ciphers().report(),
-                Stream.of(log.warnings(), why.warnings(neighbours), why.refusals(neighbours)).flatMap(List::stream)
+                Stream.of(log.warnings(), daemon.streams().warnings(neighbours), why.warnings(neighbours), why.refusals(neighbours), why.foreignSources(neighbours)).flatMap(List::stream)
                         .toList(),
                 daemon.network(), List.of(), overview);
     }

@@ -1,7 +1,9 @@
 package io.meshd.daemon.runtime;
 
 import io.meshd.daemon.log.Field;
+import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.PublicKey;
+import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.protocol.Endpoint;
@@ -12,8 +14,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +41,8 @@ final class EventLog implements Part {
     /** Warnings about the present configuration and trust. */
     private List<String> standing = List.of();
     private final RemovedPeers removed = new RemovedPeers(InstantSource.system());
+    /** Those that this host follows; none in a mesh that was set up by hand. */
+    private volatile Set<PublicKey> administrators = Set.of();
     private volatile Map<PublicKey, String> names = Map.of();
     private volatile Map<TunnelKey, String> tunnelNames = Map.of();
 
@@ -52,6 +58,11 @@ final class EventLog implements Part {
     @Override
     public void follow(Snapshot now) {
         standing(now.warnings());
+        administrators = now.trust().peers().stream().map(TrustedPeer::entry)
+                .flatMap(entry -> entry instanceof AuthorizedKey.Member member && member.introducer()
+                        ? Stream.of(member.key())
+                        : Stream.empty())
+                .collect(Collectors.toSet());
         names(now.names(), now.tunnelNames());
         removed.follow(now.names(), now.setup().store()::present);
     }
@@ -86,8 +97,14 @@ final class EventLog implements Part {
                         Field.of("initiated", initiator ? "initiated here" : "initiated there"), relay(via));
             }
             case Event.TrustEnded(var peer) -> {
-                String text = name(peer) + StatusReport.DISTRUSTED + ": to join again, ask for a new invitation";
-                replace(removedBy.put(peer.tunnelKey(), text), text);
+                String text = name(peer) + StatusReport.DISTRUSTED;
+                if (administrators.isEmpty() || administrators.contains(peer)) {
+                    text += ": to join again, ask for a new invitation";
+                    replace(removedBy.put(peer.tunnelKey(), text), text);
+                } else {
+                    // A member says this when it leaves the mesh.
+                    LOG.log(System.Logger.Level.INFO, "{0}", text);
+                }
             }
             case Event.SessionExpired(var peer) ->
                 LOG.log(System.Logger.Level.DEBUG, "the session with {0} has expired", peer(peer));

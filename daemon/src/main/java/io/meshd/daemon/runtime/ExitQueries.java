@@ -10,6 +10,8 @@ import io.meshd.netio.RouteFilter;
 import io.meshd.netio.RouteType;
 import io.meshd.netio.dns.ForwardingServer;
 import io.meshd.netio.dns.NameServerCheck;
+import io.meshd.netio.exit.InternetAccess;
+import io.meshd.netio.host.Firewall;
 import io.meshd.node.RouteView;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -24,7 +26,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,19 +37,16 @@ import org.jspecify.annotations.Nullable;
  * {@code packaging/close-internet} rejects queries until the first rules are loaded here.
  */
 final class ExitQueries {
-    /** Interval for loading the rules again, because other programs may replace all rules by their own. */
+    /** Interval for asking an exit node that has not answered. */
     private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(9);
     private static final long CHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
-    /** The kernel allows quotation marks in names, nft does not. */
-    private static final Pattern PLAIN_NAME = Pattern.compile("[A-Za-z0-9_.@-]+");
     private static final int DNS = 53;
     private static final Path IPV6 = Path.of("/proc/net/if_inet6");
 
     private final Netlink netlink;
     private final EventLog log;
     private final StateFiles state;
-    private final Function<String, String> nft;
-    private final Function<InetSocketAddress, NameServerCheck.Result> check;
+    private final Firewall firewall;
     private volatile boolean isWanted = true;
     private volatile Function<TunnelKey, List<IpAddress>> addresses = _ -> List.of();
     /** Names of interfaces to other networks, also of those that are gone and may return. */
@@ -61,7 +59,6 @@ final class ExitQueries {
     private String nftProblem = "";
     private @Nullable ExitQueryRules loaded;
     private boolean mayBeLoaded;
-    private long loadedNanos;
     /** The situation at the last check. */
     private @Nullable Situation checked;
     private long checkedNanos;
@@ -83,21 +80,13 @@ final class ExitQueries {
             List<IpAddress> beside, List<IpAddress> through, boolean isWanted) {}
 
     /** {@code mayBeLeft} tells whether a killed daemon may have left rules. */
-    ExitQueries(Netlink netlink, EventLog log, StateFiles state, boolean mayBeLeft) {
-        this(netlink, log, state, mayBeLeft, rules -> HostProgram.run(List.of("nft", "-f", "-"), rules),
-                NameServerCheck::of);
-    }
-
-    /** {@code nft} loads rules and returns the problem; empty if there is none. */
-    ExitQueries(Netlink netlink, EventLog log, StateFiles state, boolean mayBeLeft, Function<String, String> nft,
-            Function<InetSocketAddress, NameServerCheck.Result> check) {
+    ExitQueries(Netlink netlink, Firewall firewall, EventLog log, StateFiles state, boolean mayBeLeft) {
         this.netlink = netlink;
         this.log = log;
         this.state = state;
         this.answering = state.queriesExit();
         this.mayBeLoaded = mayBeLeft || answering != null;
-        this.nft = nft;
-        this.check = check;
+        this.firewall = firewall;
     }
 
     void follow(Snapshot now) {
@@ -170,7 +159,7 @@ final class ExitQueries {
 
     /** Whether rules can name the interfaces. Without an uplink there is nothing to redirect yet. */
     private boolean canRedirect(String device) {
-        return !uplinks.isEmpty() && PLAIN_NAME.matcher(device).matches();
+        return !uplinks.isEmpty() && Firewall.isPlain(device);
     }
 
     /** Returns the number of the interface for packets to an address; 0 if there is none. */
@@ -205,7 +194,7 @@ final class ExitQueries {
                 .forEach(link -> found.add(link.index()));
         found.remove(mesh);
         links.stream().filter(link -> found.contains(link.index())).map(Link::name)
-                .filter(name -> PLAIN_NAME.matcher(name).matches()).forEach(uplinks::add);
+                .filter(Firewall::isPlain).forEach(uplinks::add);
         return found;
     }
 
@@ -252,15 +241,10 @@ final class ExitQueries {
     }
 
     private void load(ExitQueryRules rules) {
-        long time = System.nanoTime();
-        if (rules.equals(loaded) && time - loadedNanos < AGAIN_NANOS) {
-            return;
-        }
         mayBeLoaded = true;
-        loadedNanos = time;
-        nftProblem = nft.apply(rules.commands(false));
+        nftProblem = firewall.keep(rules.table(false));
         if (nftProblem.isEmpty() && Files.exists(IPV6)) {
-            nftProblem = nft.apply(rules.commands(true));
+            nftProblem = firewall.keep(rules.table(true));
         }
         loaded = rules;
     }
@@ -276,8 +260,7 @@ final class ExitQueries {
         remember(null);
         if (mayBeLoaded) {
             mayBeLoaded = false;
-            String _ = nft.apply(ExitQueryRules.removal(false));
-            String _ = nft.apply(ExitQueryRules.removal(true));
+            firewall.remove("ip " + InternetAccess.QUERIES_TABLE, "ip6 " + InternetAccess.QUERIES_TABLE);
         }
         loaded = null;
         nftProblem = "";
@@ -291,13 +274,13 @@ final class ExitQueries {
             if (here.isWanted()) {
                 found = here.exits().isEmpty()
                         ? ExitQueryAdvice.Exit.CLOSED
-                        : ExitQueryAdvice.Exit.of(check.apply(
+                        : ExitQueryAdvice.Exit.of(NameServerCheck.of(
                                 new InetSocketAddress(here.exits().getFirst().toInetAddress(), ForwardingServer.PORT)));
             }
             Set<IpAddress> redirected = redirected();
             for (IpAddress server : here.through()) {
                 if (redirected.contains(server)
-                        || check.apply(
+                        || NameServerCheck.of(
                                 new InetSocketAddress(server.toInetAddress(), DNS)) != NameServerCheck.Result.ANSWERS) {
                     silent.add(server);
                 }

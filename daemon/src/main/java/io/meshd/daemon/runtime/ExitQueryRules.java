@@ -2,10 +2,11 @@ package io.meshd.daemon.runtime;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.netio.dns.ForwardingServer;
-import java.util.Collection;
+import io.meshd.netio.exit.InternetAccess;
+import io.meshd.netio.host.Firewall;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,69 +22,35 @@ import org.jspecify.annotations.Nullable;
  * @param refused name servers that do not answer through the exit node
  */
 record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits, Set<IpAddress> refused) {
-    private static final String TABLE = "meshd_dns";
-
     ExitQueryRules {
         uplinks = Set.copyOf(uplinks);
         exits = List.copyOf(exits);
         refused = Set.copyOf(refused);
     }
 
-    /** The commands that remove the rules of a family, also if there are none. */
-    static String removal(boolean isV6) {
-        String table = family(isV6) + " " + TABLE;
-        return "table " + table + "\ndelete table " + table + "\n";
-    }
-
     private static String family(boolean isV6) {
         return isV6 ? "ip6" : "ip";
     }
 
-    /** The commands that replace the rules of a family in one step. */
-    String commands(boolean isV6) {
-        String out = "oifname " + set(uplinks.stream().map(name -> '"' + name + '"').sorted().toList());
+    /** The rules of a family. */
+    Firewall.Table table(boolean isV6) {
+        String out = "oifname " + Firewall.names(new TreeSet<>(uplinks));
         IpAddress exit = exits.stream().filter(address -> address.isV6() == isV6).findFirst().orElse(null);
         List<String> others = refused.stream().filter(server -> server.isV6() == isV6).map(IpAddress::toString).sorted()
                 .toList();
-        String other = others.isEmpty() ? "" : family(isV6) + " daddr " + set(others);
+        String other = others.isEmpty() ? "" : family(isV6) + " daddr " + Firewall.set(others);
         // An interface-bound socket, which a link-local server needs, cannot send into the mesh.
         String bound = isV6 ? "ip6 daddr fe80::/10 accept" : "";
-        return removal(isV6) + """
-                table %1$s %2$s {
-                    chain own {
-                        type nat hook output priority -90; policy accept;
-                        meta mark 0x%3$x accept
-                        %4$s
-                        %5$s
-                        %6$s
-                    }
-                    chain passed {
-                        type nat hook prerouting priority -90; policy accept;
-                        iifname "%7$s" accept
-                        fib daddr type local accept
-                        %8$s
-                        %6$s
-                    }
-                    chain source {
-                        type nat hook postrouting priority 90; policy accept;
-                        %9$s
-                    }
-                    chain closed_own {
-                        type filter hook output priority 10; policy accept;
-                        meta mark 0x%3$x accept
-                        %10$s
-                    }
-                    chain closed_passed {
-                        type filter hook forward priority 10; policy accept;
-                        %10$s
-                    }
-                }
-                """.formatted(family(isV6), TABLE, RouteKeeper.MARK, bound, redirect(out, exit), redirect(other, exit),
-                device, redirect("fib daddr . mark " + out, exit), source(out, exit), reject(out));
-    }
-
-    private static String set(Collection<String> elements) {
-        return elements.stream().collect(Collectors.joining(", ", "{ ", " }"));
+        String own = "meta mark 0x" + Integer.toHexString(RouteKeeper.MARK) + " accept";
+        return new Firewall.Table(family(isV6), InternetAccess.QUERIES_TABLE,
+                Firewall.chain("own", "nat hook output priority -90",
+                        List.of(own, bound, redirect(out, exit), redirect(other, exit)))
+                        + Firewall.chain("passed", "nat hook prerouting priority -90",
+                                List.of("iifname \"" + device + "\" accept", "fib daddr type local accept",
+                                        redirect("fib daddr . mark " + out, exit), redirect(other, exit)))
+                        + Firewall.chain("source", "nat hook postrouting priority 90", List.of(source(out, exit)))
+                        + Firewall.chain("closed_own", "filter hook output priority 10", List.of(own, reject(out)))
+                        + Firewall.chain("closed_passed", "filter hook forward priority 10", List.of(reject(out))));
     }
 
     private static String redirect(String matching, @Nullable IpAddress exit) {

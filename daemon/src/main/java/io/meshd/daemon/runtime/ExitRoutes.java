@@ -5,6 +5,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.netio.Netlink;
 import io.meshd.netio.exit.DefaultRoutes;
 import io.meshd.netio.exit.InternetAccess;
+import io.meshd.netio.host.Firewall;
 import io.meshd.node.RouteView;
 import java.io.IOException;
 import java.util.EnumMap;
@@ -41,7 +42,7 @@ final class ExitRoutes {
     private record About(Family family) {}
 
     private final DefaultRoutes routes;
-    private final PublishedPorts published;
+    private final ExitForwarding forwarding;
     private final ExitQueries queries;
     private final StateFiles state;
     /** Whether the state says that default routes are granted. */
@@ -57,8 +58,9 @@ final class ExitRoutes {
         this.isSaved = state.hadExits();
         boolean mayBeLeft = isSaved || hadRoutes;
         this.routes = new DefaultRoutes(netlink);
-        this.published = new PublishedPorts(mayBeLeft);
-        this.queries = new ExitQueries(netlink, log, state, mayBeLeft);
+        Firewall firewall = new Firewall();
+        this.forwarding = new ExitForwarding(firewall, log, mayBeLeft);
+        this.queries = new ExitQueries(netlink, firewall, log, state, mayBeLeft);
         if (mayBeLeft) {
             installed.addAll(EnumSet.allOf(Family.class));
         }
@@ -149,9 +151,9 @@ final class ExitRoutes {
     /** Does what an exit node needs besides its routes. */
     void secure(String device, int interfaceIndex, List<RouteView> plan) throws IOException {
         if (isUsed()) {
-            published.keep(device);
+            forwarding.keep(device, plan.stream().map(RouteView::prefix).toList());
         } else {
-            published.remove();
+            forwarding.remove();
         }
         queries.keep(granted.containsKey(Family.V4) ? interfaceIndex : 0, plan);
         forget();
@@ -222,7 +224,7 @@ final class ExitRoutes {
             queries.leave();
             LOG.log(System.Logger.Level.WARNING, InternetAccess.CLOSED);
         } else {
-            published.remove();
+            forwarding.remove();
             queries.remove();
             forget();
         }

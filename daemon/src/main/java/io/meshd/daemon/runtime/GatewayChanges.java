@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.StateFileReader;
-import io.meshd.netio.forward.KernelForwarding;
-import io.meshd.netio.forward.KernelForwarding.Changed;
-import io.meshd.netio.forward.Sysctls;
-import io.meshd.operator.doctor.FirewallExceptions;
+import io.meshd.netio.host.Firewall;
+import io.meshd.netio.host.KernelForwarding;
+import io.meshd.netio.host.KernelForwarding.Changed;
+import io.meshd.netio.host.Sysctls;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -45,24 +45,17 @@ record GatewayChanges(String device, Changed kernel) {
     /** Reads what {@link #text} has written; null if it is something else. */
     static @Nullable GatewayChanges parse(String text) {
         List<String> lines = text.lines().toList();
-        return lines.isEmpty() || !GatewayPlan.isPlain(lines.getFirst().replace(DEVICE, ""))
+        return lines.isEmpty() || !Firewall.isPlain(lines.getFirst().replace(DEVICE, ""))
                 ? null
                 : new GatewayChanges(lines.getFirst().substring(DEVICE.length()),
                         lines.contains(NETWORK + network()) ? Changed.parse(text) : Changed.NOTHING);
     }
 
-    /** The comment of rules in tables of others. */
-    static String owner(String device) {
-        return "meshd-" + device;
-    }
-
     /** Restores the host. */
-    void undo() throws IOException {
+    void undo(Firewall firewall, OtherFirewalls others) throws IOException {
         new KernelForwarding(Sysctls.ofThisHost()).turnOff(kernel, Changed.NOTHING);
-        String _ = HostProgram.run(List.of("nft", "-f", "-"), GatewayRules.removal(device));
-        FirewallExceptions.read(owner(device)).removals().forEach(command -> {
-            String _ = HostProgram.run(command, "");
-        });
+        firewall.remove("inet " + GatewayRules.name(device));
+        others.remove();
     }
 
     /** Restores what a killed daemon of this home has left. Returns whether there was anything. */
@@ -71,7 +64,8 @@ record GatewayChanges(String device, Changed kernel) {
         try {
             GatewayChanges left = parse(new String(StateFileReader.read(file, BYTES_MAX), UTF_8));
             if (left != null) {
-                left.undo();
+                Firewall firewall = new Firewall();
+                left.undo(firewall, new OtherFirewalls(left.device, firewall));
             }
             return AtomicFile.delete(file);
         } catch (NoSuchFileException | AccessDeniedException _) {

@@ -5,12 +5,11 @@ import io.meshd.identity.Prefix;
 import io.meshd.netio.Netlink;
 import io.meshd.netio.NftSets;
 import io.meshd.netio.RouteFilter;
-import io.meshd.netio.forward.KernelForwarding;
-import io.meshd.netio.forward.KernelForwarding.Changed;
-import io.meshd.netio.forward.Sysctls;
-import io.meshd.operator.control.StatusReport;
+import io.meshd.netio.host.Firewall;
+import io.meshd.netio.host.KernelForwarding;
+import io.meshd.netio.host.KernelForwarding.Changed;
+import io.meshd.netio.host.Sysctls;
 import io.meshd.operator.doctor.FirewallExceptions;
-import io.meshd.operator.doctor.FirewallExceptions.Passage;
 import io.meshd.operator.doctor.HostView;
 import io.meshd.operator.doctor.KernelSettings;
 import io.meshd.operator.plan.Devices;
@@ -21,7 +20,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,11 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class GatewayKeeper implements Part {
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
     private static final long SECOND = 1_000_000_000L;
-    /** Interval for looking at the firewall of a host on which nothing tells of changes, as with older iptables. */
-    private static final long AGAIN_NANOS = 60 * SECOND;
     private static final long RETRY_NANOS = 30 * SECOND;
-    /** Reading all rules takes at most this part of a core, however often others change them. */
-    private static final int RESTS = 19;
     private static final long CLOSE_SECONDS_MAX = 4;
 
     private final String device;
@@ -49,6 +43,8 @@ final class GatewayKeeper implements Part {
     private final EventLog log;
     private final StateFiles state;
     private final Faults faults;
+    private final Firewall firewall = new Firewall();
+    private final OtherFirewalls others;
     private final KernelForwarding kernel = new KernelForwarding(Sysctls.ofThisHost());
     private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1,
             Thread.ofPlatform().name("meshd-gateway").daemon(true).factory());
@@ -67,26 +63,24 @@ final class GatewayKeeper implements Part {
     private GatewayPlan plan = new GatewayPlan(List.of(), List.of(), List.of(), List.of());
     private boolean isPlanOld = true;
     private @Nullable GatewayRules loaded;
-    /** The packets for which other firewalls have rules. */
-    private @Nullable List<Passage> opened;
-    private int generation;
-    private long firewallNanos;
+    private boolean hasFailed;
     private long retryNanos;
     private @Nullable String problem;
-    private @Nullable String obstacle;
 
     /**
      * What the operator wants to be forwarded.
      *
      * @param devices the addresses of WireGuard devices that exchange packets with the other peers
+     * @param peers   the ranges of the mesh, and the networks of peers
      */
-    private record Wanted(GatewayConfig config, List<Prefix> devices) {
-        private static final Wanted NOTHING = new Wanted(GatewayConfig.NONE, List.of());
+    private record Wanted(GatewayConfig config, List<Prefix> devices, List<Prefix> peers) {
+        private static final Wanted NOTHING = new Wanted(GatewayConfig.NONE, List.of(), List.of());
 
         static Wanted of(Snapshot now) {
             return new Wanted(now.config().gateway(), GatewayPlan.joined(now.trust().peers().stream()
                     .filter(Devices::isForwarded).flatMap(device -> device.prefixes().stream())
-                    .filter(prefix -> !prefix.isDefaultRoute()).toList()));
+                    .filter(prefix -> !prefix.isDefaultRoute()).toList()),
+                    GatewayPlan.joined(FirewallExceptions.ranges(now.config(), now.trust().peers())));
         }
 
         boolean isNothing() {
@@ -113,6 +107,7 @@ final class GatewayKeeper implements Part {
         this.log = log;
         this.state = state;
         this.faults = faults;
+        this.others = new OtherFirewalls(device, firewall);
         String before = state.forwarding();
         this.isUsed = before != null;
         GatewayChanges left = before == null ? null : GatewayChanges.parse(before);
@@ -169,25 +164,32 @@ final class GatewayKeeper implements Part {
         long nanos = System.nanoTime();
         if (now.isNothing()) {
             end();
-        } else if (hasNews || problem == null || nanos - retryNanos >= 0) {
+        } else if (hasNews || !hasFailed || nanos - retryNanos >= 0) {
             try (NftSets rules = NftSets.open()) {
                 if (isPlanOld) {
-                    plan = look(now);
-                    isPlanOld = false;
+                    follow(look(now));
                 }
-                forward(now, rules);
-                report(null);
-                openFirewalls(rules, nanos);
+                forward(now);
+                report(others.keep(nanos, rules, plan, now.peers));
+                hasFailed = false;
             } catch (IOException e) {
+                hasFailed = true;
                 retryNanos = nanos + RETRY_NANOS;
-                report(unreachable(now.all()) + e.getMessage());
+                report(OtherFirewalls.unreachable(now.all()) + e.getMessage());
             }
         }
     }
 
-    private static String unreachable(List<Prefix> networks) {
-        return StatusReport.NOT_FORWARDED
-                + networks.stream().map(Prefix::toString).collect(Collectors.joining(", ")) + " through this host: ";
+    /**
+     * Podman and others turn on the forwarding of IPv6 only if it is off, so nothing tells that they need it. It is
+     * theirs from the moment when their bridge appears.
+     */
+    private void follow(GatewayPlan newer) {
+        if (loaded != null && changed.v6() && plan.lacksContainersOf(newer)) {
+            changed = changed.withoutV6();
+        }
+        plan = newer;
+        isPlanOld = false;
     }
 
     private void report(@Nullable String now) {
@@ -195,37 +197,31 @@ final class GatewayKeeper implements Part {
         problem = now;
     }
 
-    private void forward(Wanted now, NftSets sets) throws IOException {
-        Changed next = kernel.next(changed, plan.devices(), plan.isV6());
+    private void forward(Wanted now) throws IOException {
+        Changed next = kernel.next(changed, plan.devices(false), plan.devices(true));
         GatewayRules rules = new GatewayRules(device, plan.mesh(), plan.others(), plan.bridges(),
                 now.config.forward(), now.devices, now.config.masquerade(), next);
-        boolean isLoaded = rules.equals(loaded) && sets.hasElements(GatewayRules.table(device), rules.version());
-        if (isLoaded && next.equals(changed)) {
-            // Others may have turned off an interface, which is then in both.
-            turnOn(next);
-            return;
-        }
-        if (!isUsed || !next.equals(changed)) {
+        boolean isNew = !isUsed || !rules.equals(loaded);
+        if (isNew) {
             isUsed = true;
             state.writeForwarding(new GatewayChanges(device, changed.with(next)).text());
+            kernel.turnOff(changed, next);
         }
-        kernel.turnOff(changed, next);
-        String fault = HostProgram.run(List.of("nft", "-f", "-"), rules.text());
+        String fault = firewall.keep(rules.table());
         if (!fault.isEmpty()) {
             kernel.turnOff(next, Changed.NOTHING);
             throw new IOException(fault + ": install the package nftables, or update the kernel");
         }
+        // Also without a change here, others may have turned off an interface.
+        turnOn(next);
         if (loaded == null) {
             LOG.log(System.Logger.Level.INFO, "this host forwards packets of peers to {0}", now.all());
-        } else if (rules.equals(loaded)) {
-            LOG.log(System.Logger.Level.INFO,
-                    "another program removed the rules for forwarded packets, and meshd loads "
-                            + "them again");
         }
-        loaded = rules;
-        turnOn(next);
-        changed = next;
-        state.writeForwarding(new GatewayChanges(device, next).text());
+        if (isNew) {
+            loaded = rules;
+            changed = next;
+            state.writeForwarding(new GatewayChanges(device, next).text());
+        }
     }
 
     private void turnOn(Changed next) throws IOException {
@@ -234,7 +230,7 @@ final class GatewayKeeper implements Part {
         } catch (IOException e) {
             throw new IOException(
                     "the kernel does not forward packets, and the daemon may not change that: run as root: "
-                            + KernelSettings.forward(new HostView(), !next.devices().isEmpty(), next.v6()),
+                            + KernelSettings.forward(new HostView(), !next.devices().isEmpty(), next.v6() || !next.devices6().isEmpty()),
                     e);
         }
     }
@@ -250,62 +246,17 @@ final class GatewayKeeper implements Part {
         }
     }
 
-    /** Adds rules where other firewalls would drop the packets, if their rules may have changed. */
-    private void openFirewalls(NftSets sets, long nanos) throws IOException {
-        List<Passage> wanted = plan.passages();
-        boolean isAnother = !wanted.equals(opened);
-        if (!isAnother && (nanos - firewallNanos < 0
-                || (sets.generation() == generation && nanos - firewallNanos < AGAIN_NANOS))) {
-            return;
-        }
-        try {
-            openFirewalls(sets, wanted, isAnother);
-        } catch (IOException e) {
-            // There are too many rules to read, for example. They may well let the packets pass.
-            LOG.log(System.Logger.Level.DEBUG, "cannot read the rules of other firewalls: {0}", e.getMessage());
-            opened = wanted;
-        }
-        long end = System.nanoTime();
-        firewallNanos = end + RESTS * (end - nanos);
-    }
-
-    private void openFirewalls(NftSets sets, List<Passage> wanted, boolean isAnother) throws IOException {
-        FirewallExceptions present = FirewallExceptions.read(GatewayChanges.owner(device));
-        if (isAnother || !present.additions(wanted).isEmpty()) {
-            present.removals().forEach(GatewayKeeper::run);
-            FirewallExceptions.read(GatewayChanges.owner(device)).additions(wanted).forEach(GatewayKeeper::run);
-            opened = wanted;
-        }
-        // Read first, so that a change in between is noticed next time.
-        generation = sets.generation();
-        String found = FirewallExceptions.read(GatewayChanges.owner(device)).obstacle(wanted);
-        String text = found == null ? null : unreachable(this.wanted.all()) + found;
-        log.replace(obstacle, text);
-        obstacle = text;
-    }
-
-    /** A rule that cannot be added or removed is noticed afterwards. */
-    private static void run(List<String> command) {
-        String fault = HostProgram.run(command, "");
-        if (!fault.isEmpty()) {
-            LOG.log(System.Logger.Level.DEBUG, "{0}: {1}", String.join(" ", command), fault);
-        }
-    }
-
     /** Restores everything. */
     private void end() {
         if (!isUsed) {
             return;
         }
         try {
-            new GatewayChanges(device, changed).undo();
+            new GatewayChanges(device, changed).undo(firewall, others);
             changed = Changed.NOTHING;
             loaded = null;
-            opened = null;
             isUsed = false;
             state.writeForwarding(null);
-            log.replace(obstacle, null);
-            obstacle = null;
             report(null);
         } catch (IOException e) {
             report("cannot restore the host's forwarding: " + e.getMessage());

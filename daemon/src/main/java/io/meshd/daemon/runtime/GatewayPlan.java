@@ -5,6 +5,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.netio.Link;
 import io.meshd.netio.Route;
 import io.meshd.netio.RouteType;
+import io.meshd.netio.host.Firewall;
 import io.meshd.operator.doctor.FirewallExceptions.Passage;
 import io.meshd.trust.GrantLimits;
 import java.util.ArrayList;
@@ -27,8 +28,8 @@ import java.util.stream.Stream;
  * @param ways    where packets for each network leave; for WireGuard devices, that is the mesh itself
  */
 record GatewayPlan(List<String> mesh, List<String> others, List<String> bridges, List<Way> ways) {
-    /** The kernel allows quotation marks in names, nft does not. */
-    private static final Pattern PLAIN_NAME = Pattern.compile("[A-Za-z0-9_.@-]+");
+
+    private static final Pattern OF_CONTAINERS = Pattern.compile("(podman|cni|docker|br-|virbr|lx[cd]br|incusbr).*");
 
     GatewayPlan {
         mesh = List.copyOf(mesh);
@@ -39,11 +40,6 @@ record GatewayPlan(List<String> mesh, List<String> others, List<String> bridges,
 
     /** An interface by which packets for a network leave. */
     record Way(Prefix network, String device) {}
-
-    /** Whether nft can read the name of this interface. */
-    static boolean isPlain(String name) {
-        return PLAIN_NAME.matcher(name).matches();
-    }
 
     /** Finds the interfaces to some networks. A host may have a million routes, so it keeps none of them. */
     static final class Finder {
@@ -95,7 +91,7 @@ record GatewayPlan(List<String> mesh, List<String> others, List<String> bridges,
          * @param devices the addresses of WireGuard devices that exchange packets with other peers
          */
         GatewayPlan plan(List<Link> links, Set<Integer> here, Set<Integer> meshes, List<Prefix> devices) {
-            List<Link> plain = links.stream().filter(link -> isPlain(link.name())).toList();
+            List<Link> plain = links.stream().filter(link -> Firewall.isPlain(link.name())).toList();
             List<Way> ways = new ArrayList<>();
             for (Prefix network : networks) {
                 Set<Integer> leading = to(network);
@@ -114,18 +110,19 @@ record GatewayPlan(List<String> mesh, List<String> others, List<String> bridges,
         }
     }
 
-    /** The interfaces that must forward IPv4 packets. */
-    Set<String> devices() {
+    /** The interfaces that must forward packets of a family. */
+    Set<String> devices(boolean isV6) {
         Set<String> devices = new TreeSet<>();
-        ways.stream().filter(way -> !way.network.address().isV6()).forEach(way -> devices.add(way.device));
+        ways.stream().filter(way -> way.network.address().isV6() == isV6).forEach(way -> devices.add(way.device));
         if (!devices.isEmpty()) {
             devices.addAll(mesh);
         }
         return devices;
     }
 
-    boolean isV6() {
-        return ways.stream().anyMatch(way -> way.network.address().isV6());
+    /** Whether another plan has a further bridge of containers or virtual machines. */
+    boolean lacksContainersOf(GatewayPlan other) {
+        return other.bridges.stream().anyMatch(name -> !bridges.contains(name) && OF_CONTAINERS.matcher(name).matches());
     }
 
     /** The packets that firewalls must let pass. */
@@ -135,10 +132,10 @@ record GatewayPlan(List<String> mesh, List<String> others, List<String> bridges,
             Passage outward = new Passage(isV6, own, way.device, way.network.isDefaultRoute() ? null : way.network,
                     false);
             Passage replies = new Passage(isV6, way.device, own, null, true);
-            return mesh.contains(way.device)
-                    // A device also begins connections.
-                    ? Stream.of(outward, new Passage(isV6, way.device, own, way.network, null, false), replies)
-                    : Stream.of(outward, replies);
+            // Devices and hosts of a LAN also begin connections.
+            return way.network.isDefaultRoute()
+                    ? Stream.of(outward, replies)
+                    : Stream.of(outward, new Passage(isV6, way.device, own, way.network, null, false), replies);
         })).distinct().toList();
     }
 

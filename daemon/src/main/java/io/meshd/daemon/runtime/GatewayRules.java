@@ -1,14 +1,17 @@
 package io.meshd.daemon.runtime;
 
+import static io.meshd.netio.host.Firewall.chain;
+import static io.meshd.netio.host.Firewall.names;
+import static io.meshd.netio.host.Firewall.set;
+
 import io.meshd.identity.Prefix;
-import io.meshd.netio.forward.KernelForwarding;
+import io.meshd.netio.host.Firewall;
+import io.meshd.netio.host.KernelForwarding;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /**
  * The nftables rules of a host that forwards packets between the mesh and other networks. Where the kernel forwards only
@@ -38,27 +41,11 @@ record GatewayRules(String device, List<String> mesh, List<String> others, List<
         masquerade = List.copyOf(masquerade);
     }
 
-    static String table(String device) {
+    static String name(String device) {
         return "meshd_gateway_" + device;
     }
 
-    /** Returns the input for nft that removes the table of this interface, if there is one. */
-    static String removal(String device) {
-        return "table inet %1$s\ndelete table inet %1$s\n".formatted(table(device));
-    }
-
-    /** The name of a set that exists while exactly these rules are loaded. */
-    String version() {
-        return "version_" + HexFormat.of().toHexDigits(chains().hashCode());
-    }
-
-    /** Returns the input for nft, which replaces the former rules at once. */
-    String text() {
-        return removal(device) + "table inet " + table(device) + " {\n    set " + version()
-                + " { type mark; elements = { 0x0 }; }\n" + chains() + "}\n";
-    }
-
-    private String chains() {
+    Firewall.Table table() {
         List<String> forwarded = new ArrayList<>();
         List<String> sent = new ArrayList<>();
         for (boolean isV6 : new boolean[]{false, true}) {
@@ -66,20 +53,14 @@ record GatewayRules(String device, List<String> mesh, List<String> others, List<
             translations(isV6, sent);
         }
         restrictions(forwarded);
-        return chain("forwarded", "type filter hook forward priority filter; policy accept;", forwarded)
-                + chain("sent", "type nat hook postrouting priority srcnat; policy accept;", sent)
-                + (devices.isEmpty() ? "" : redirects());
+        return new Firewall.Table("inet", name(device), chain("forwarded", "filter hook forward priority 0", forwarded)
+                + chain("sent", "nat hook postrouting priority 100", sent) + (devices.isEmpty() ? "" : redirects()));
     }
 
     /** The kernel would tell devices to send to the other peers directly, because all are behind one interface. */
     private String redirects() {
-        return chain("redirects", "type filter hook output priority filter; policy accept;",
+        return chain("redirects", "filter hook output priority 0",
                 List.of("oifname " + names(mesh) + " icmp type redirect drop"));
-    }
-
-    private static String chain(String name, String hook, List<String> rules) {
-        return "    chain " + name + " {\n        " + hook + "\n"
-                + rules.stream().map(rule -> "        " + rule + "\n").collect(Collectors.joining()) + "    }\n";
     }
 
     private static List<Prefix> of(boolean isV6, List<Prefix> prefixes, Predicate<Prefix> wanted) {
@@ -132,14 +113,8 @@ record GatewayRules(String device, List<String> mesh, List<String> others, List<
 
     /** Drops what the host did not forward before. */
     private void restrictions(List<String> rules) {
-        for (String from : new TreeSet<>(changed.devices())) {
-            List<String> free = new ArrayList<>(others);
-            if (bridges.contains(from)) {
-                free.add(from);
-            }
-            rules.add("iifname " + names(List.of(from)) + (free.isEmpty() ? "" : " oifname != " + names(free))
-                    + " ip daddr != " + MULTICAST_V4 + " drop");
-        }
+        restrict(changed.devices(), "ip daddr != " + MULTICAST_V4, rules);
+        restrict(changed.devices6(), "ip6 daddr != " + MULTICAST_V6, rules);
         if (changed.v6()) {
             if (!others.isEmpty()) {
                 rules.add("iifname " + names(others) + " accept");
@@ -151,11 +126,14 @@ record GatewayRules(String device, List<String> mesh, List<String> others, List<
         }
     }
 
-    private static String names(Collection<String> interfaces) {
-        return interfaces.stream().map(name -> '"' + name + '"').collect(Collectors.joining(", ", "{ ", " }"));
-    }
-
-    private static String set(Collection<Prefix> prefixes) {
-        return prefixes.stream().map(Prefix::toString).collect(Collectors.joining(", ", "{ ", " }"));
+    private void restrict(Set<String> interfaces, String family, List<String> rules) {
+        for (String from : new TreeSet<>(interfaces)) {
+            List<String> free = new ArrayList<>(others);
+            if (bridges.contains(from)) {
+                free.add(from);
+            }
+            rules.add("iifname " + names(List.of(from)) + (free.isEmpty() ? "" : " oifname != " + names(free)) + " "
+                    + family + " drop");
+        }
     }
 }

@@ -2,8 +2,8 @@ package io.meshd.daemon.runtime;
 
 import io.meshd.netio.NftSets;
 import io.meshd.netio.PacketBatch;
+import io.meshd.netio.host.Firewall;
 import java.io.IOException;
-import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +99,7 @@ final class KernelFilter {
     /** Removes the rules of this interface. A host without nft has none. */
     static void remove(String device) {
         if (PLAIN_NAME.matcher(device).matches()) {
-            String _ = HostProgram.run(List.of("nft", "-f", "-"), KernelRules.removal(device));
+            String _ = Firewall.load(KernelRules.removal(device));
         }
     }
 
@@ -107,12 +107,12 @@ final class KernelFilter {
     record Nft(NftSets sets, InterfaceWriter writer) implements Host {
         @Override
         public String load(String rules) {
-            return HostProgram.run(List.of("nft", "-f", "-"), rules);
+            return Firewall.load(rules);
         }
 
         @Override
         public boolean hasElements(String table, String set) throws IOException {
-            return sets.hasElements(table, set);
+            return sets.hasElements("inet", table, set);
         }
 
         @Override

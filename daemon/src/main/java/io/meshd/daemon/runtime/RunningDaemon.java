@@ -400,6 +400,10 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         return thread;
     }
 
+    DatagramStreams streams() {
+        return streams;
+    }
+
     NetworkWatch watch() {
         return watch;
     }

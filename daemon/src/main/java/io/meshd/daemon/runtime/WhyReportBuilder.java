@@ -1,5 +1,6 @@
 package io.meshd.daemon.runtime;
 
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.ServiceRules;
 import io.meshd.nat.Decision;
@@ -10,12 +11,14 @@ import io.meshd.node.Cause;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.Verdict;
+import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.control.WhyReport;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -175,6 +178,29 @@ final class WhyReportBuilder {
                         + " sends to addresses that this host does not claim: see `meshd why " + view.grant().name()
                         + "`")
                 .toList();
+    }
+
+    /** Warns of peers that send from addresses which are not theirs. */
+    List<String> foreignSources(Collection<NeighbourView> neighbours) {
+        List<String> warnings = new ArrayList<>();
+        for (NeighbourView view : neighbours) {
+            IpAddress source = node.foreignSource(reportBuilder.nowNanos(), view.grant().tunnelKey());
+            if (source != null && !owns(view, source)) {
+                String name = view.grant().name();
+                String remedy = neighbours.stream().filter(other -> owns(other, source)).findFirst()
+                        .map(owner -> "it belongs to " + owner.grant().name() + ". If " + name
+                                + " is in that network, use its address in the mesh, or claim the network on "
+                                + owner.grant().name() + " without --no-masquerade")
+                        .orElse("if its network is behind " + name + ", run `meshd claim` there, then `meshd approve "
+                                + name + "`");
+                warnings.add(name + StatusReport.FOREIGN_SOURCE + source + ": " + remedy);
+            }
+        }
+        return warnings;
+    }
+
+    private static boolean owns(NeighbourView view, IpAddress address) {
+        return view.grant().prefixes().stream().anyMatch(prefix -> !prefix.isDefaultRoute() && prefix.contains(address));
     }
 
     private boolean isWorthAWarning(NeighbourView view) {

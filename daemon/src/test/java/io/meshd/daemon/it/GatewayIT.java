@@ -195,6 +195,63 @@ class GatewayIT {
                 .isEqualTo(before.replace("accept_redirects = 0", "accept_redirects = 1"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"prerouting, -350, daddr", "forward, 7, daddr", "postrouting, 300, daddr", "forward, 7, saddr"})
+    void unknownFirewallIsFoundInAnyHook(String hook, int priority, String end) {
+        connect();
+        claim(LAN);
+        await(SOON, () -> assertSucceeds(alpha.ping(PRINTER)));
+        // No reader of rules can tell what this does.
+        host.nft("table inet odd { chain c { type filter hook %s priority %d; ip %s %s meta length > 1 drop; }; }"
+                .formatted(hook, priority, end, PRINTER));
+
+        assertThat(alpha.host().run("ping", "-c", "8", "-i", "0.5", "-W", "1", PRINTER).status()).isNotZero();
+
+        await(Duration.ofSeconds(5), () -> assertThat(warnings()).contains(LAN, "come in and do not leave"));
+        assertThat(office.meshd("doctor").out()).containsPattern("FAIL +forward-filter");
+        shell("nft delete table inet odd").orThrow();
+        await(Duration.ofSeconds(10), () -> assertThat(warnings()).isEqualTo("[]"));
+    }
+
+    private String warnings() {
+        return office.json("status").get("warnings").toString();
+    }
+
+    @Test
+    void hostsOfTheLanBeginConnectionsBesideDockerAndNobodyComplains() throws IOException {
+        firewall("docker");
+        connect();
+        printer.run("ip", "route", "add", "default", "via", "192.168.50.2").orThrow();
+        office.meshd("claim", LAN).orThrow();
+        alpha.meshd("approve", "office").orThrow();
+
+        await(SOON, this::state, () -> assertSucceeds(printer.ping(alpha.overlay(false))));
+
+        office.meshd("claim", "--remove", LAN).orThrow();
+        await(SOON, () -> assertThat(alpha.meshd("doctor").out()).contains("meshd approve office --remove")
+                .doesNotContainPattern("(WARN|FAIL) +(routes|prefixes|sources)"));
+        assertThat(alpha.meshd("approve", "office", "--remove").orThrow().out()).contains("no longer reaches " + LAN);
+        await(SOON, () -> assertThat(alpha.json("routes").toString()).doesNotContain(LAN));
+        assertThat(alpha.pings(office.overlay(false))).isTrue();
+    }
+
+    @Test
+    void lanOfARouterThatUsesAnExitNodeReachesTheInternetAndNoPeer() {
+        String web = "11.22.33.44";
+        connect();
+        stranger.run("ip", "address", "add", web + "/32", "dev", "lo").orThrow();
+        alpha.host().run("ip", "route", "add", "default", "via", stranger.address()).orThrow();
+        printer.run("ip", "route", "add", "default", "via", "192.168.50.2").orThrow();
+        shell("sysctl -qw net.ipv4.ip_forward=1").orThrow();
+        alpha.meshd("claim", "0.0.0.0/0").orThrow();
+
+        await(SOON, () -> assertSucceeds(office.meshd("exit", "alpha")));
+
+        await(SOON, this::state, () -> assertSucceeds(printer.ping(web)));
+        assertThat(printer.ping(alpha.overlay(false)).status()).isNotZero();
+        assertThat(alpha.json("status").get("warnings").toString()).contains("does not own " + PRINTER);
+    }
+
     @Test
     void nothingIsLeftByADaemonThatStopsOrWasKilled() {
         connect();

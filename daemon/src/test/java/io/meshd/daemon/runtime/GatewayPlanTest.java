@@ -6,7 +6,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.netio.Link;
 import io.meshd.netio.Route;
 import io.meshd.netio.RouteType;
-import io.meshd.netio.forward.KernelForwarding.Changed;
+import io.meshd.netio.host.KernelForwarding.Changed;
 import io.meshd.operator.doctor.FirewallExceptions.Passage;
 import java.net.InetAddress;
 import java.util.List;
@@ -50,15 +50,15 @@ final class GatewayPlanTest {
 
     @Test
     void onlyTheInterfacesOfTheNetworkForward() {
-        assertThat(plan("192.168.50.0/24").devices()).containsExactly("lan0", "mesh0");
-        assertThat(plan("0.0.0.0/0").devices()).containsExactly("eth0", "mesh0");
-        assertThat(plan("172.16.0.0/16").devices()).as("behind the router").containsExactly("eth0", "mesh0");
+        assertThat(plan("192.168.50.0/24").devices(false)).containsExactly("lan0", "mesh0");
+        assertThat(plan("0.0.0.0/0").devices(false)).containsExactly("eth0", "mesh0");
+        assertThat(plan("172.16.0.0/16").devices(false)).as("behind the router").containsExactly("eth0", "mesh0");
         assertThat(plan("10.7.0.0/16").ways()).as("a name that nft cannot read").isEmpty();
         assertThat(
-                plan(List.of(route("198.51.100.0", 24, ETH0), route("192.168.50.0", 24, LAN0)), "0.0.0.0/0").devices())
+                plan(List.of(route("198.51.100.0", 24, ETH0), route("192.168.50.0", 24, LAN0)), "0.0.0.0/0").devices(false))
                 .as("without a default route").containsExactly("eth0", "mesh0");
-        assertThat(plan("::/0").devices()).isEmpty();
-        assertThat(plan("::/0").isV6()).isTrue();
+        assertThat(plan("::/0").devices(false)).isEmpty();
+        assertThat(plan("::/0").devices(true)).containsExactly("eth0", "mesh0");
         assertThat(plan("192.168.50.0/24").others()).containsExactly("mesh-office");
     }
 
@@ -68,8 +68,8 @@ final class GatewayPlanTest {
                 prefixes("10.99.0.16/32", "fd99::16/128"));
         Prefix phone = prefixes("10.99.0.16/32").getFirst();
 
-        assertThat(plan.devices()).containsExactly("mesh0");
-        assertThat(plan.isV6()).isTrue();
+        assertThat(plan.devices(false)).containsExactly("mesh0");
+        assertThat(plan.devices(true)).containsExactly("mesh0");
         assertThat(plan.passages()).filteredOn(passage -> !passage.isV6()).containsExactly(
                 new Passage(false, "mesh0", "mesh0", null, phone, false),
                 new Passage(false, "mesh0", "mesh0", phone, null, false),
@@ -89,27 +89,27 @@ final class GatewayPlanTest {
         List<Prefix> networks = prefixes("192.168.50.0/24", "10.7.0.0/16", "::/0");
         GatewayRules rules = new GatewayRules("mesh0", List.of("mesh0"), List.of("mesh-office"), List.of("lan0"),
                 networks, prefixes("10.99.0.16/31"), prefixes("192.168.50.0/24", "::/0"),
-                new Changed(false, Set.of("lan0", "mesh0"), true, false));
+                new Changed(false, Set.of("lan0", "mesh0"), Set.of(), true, false));
 
-        assertThat(rules.text()).contains("""
-                        iifname { "mesh0" } oifname != { "mesh0" } ip daddr { 192.168.50.0/24, 10.7.0.0/16 } accept
-                        iifname != { "mesh0" } oifname { "mesh0" } ip saddr { 192.168.50.0/24, 10.7.0.0/16 } accept
-                        iifname { "mesh0" } oifname { "mesh0" } ip daddr { 10.99.0.16/31 } accept
-                        iifname { "mesh0" } oifname { "mesh0" } ip saddr { 10.99.0.16/31 } accept
-                        iifname { "mesh0" } oifname != { "mesh0" } meta nfproto ipv6 accept
-                        iifname != { "mesh0" } oifname { "mesh0" } meta nfproto ipv6 ct state established,related accept
-                        iifname { "lan0" } oifname != { "mesh-office", "lan0" } ip daddr != 224.0.0.0/4 drop
-                        iifname { "mesh0" } oifname != { "mesh-office" } ip daddr != 224.0.0.0/4 drop
-                        iifname { "mesh-office" } accept
-                        oifname { "mesh-office" } accept
-                        iifname { "lan0" } oifname { "lan0" } accept
-                        ip6 daddr != ff00::/8 drop
+        assertThat(rules.table().body()).contains("""
+                iifname { "mesh0" } oifname != { "mesh0" } ip daddr { 192.168.50.0/24, 10.7.0.0/16 } accept
+                iifname != { "mesh0" } oifname { "mesh0" } ip saddr { 192.168.50.0/24, 10.7.0.0/16 } accept
+                iifname { "mesh0" } oifname { "mesh0" } ip daddr { 10.99.0.16/31 } accept
+                iifname { "mesh0" } oifname { "mesh0" } ip saddr { 10.99.0.16/31 } accept
+                iifname { "mesh0" } oifname != { "mesh0" } meta nfproto ipv6 accept
+                iifname != { "mesh0" } oifname { "mesh0" } meta nfproto ipv6 ct state established,related accept
+                iifname { "lan0" } oifname != { "mesh-office", "lan0" } ip daddr != 224.0.0.0/4 drop
+                iifname { "mesh0" } oifname != { "mesh-office" } ip daddr != 224.0.0.0/4 drop
+                iifname { "mesh-office" } accept
+                oifname { "mesh-office" } accept
+                iifname { "lan0" } oifname { "lan0" } accept
+                ip6 daddr != ff00::/8 drop
                 """).contains("""
-                        iifname { "mesh0" } oifname != { "mesh0" } ip daddr { 10.7.0.0/16 } accept
-                        iifname { "mesh0" } oifname != { "mesh0" } ip daddr { 192.168.50.0/24 } masquerade
-                        iifname { "mesh0" } oifname != { "mesh0" } meta nfproto ipv6 masquerade
+                iifname { "mesh0" } oifname != { "mesh0" } ip daddr { 10.7.0.0/16 } accept
+                iifname { "mesh0" } oifname != { "mesh0" } ip daddr { 192.168.50.0/24 } masquerade
+                iifname { "mesh0" } oifname != { "mesh0" } meta nfproto ipv6 masquerade
                 """).contains("oifname { \"mesh0\" } icmp type redirect drop");
         assertThat(new GatewayRules("mesh0", List.of("mesh0"), List.of(), List.of(), networks, List.of(), networks,
-                Changed.NOTHING).text()).doesNotContain("drop");
+                Changed.NOTHING).table().body()).doesNotContain("drop");
     }
 }

@@ -7,13 +7,11 @@ import io.meshd.netio.Route;
 import io.meshd.netio.RouteType;
 import io.meshd.netio.RoutingConfiguration;
 import io.meshd.netio.RoutingRule;
+import io.meshd.netio.host.Firewall;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Tells whether stopped daemons keep this host's internet access closed, because it must go through an exit node, and
@@ -26,10 +24,12 @@ public final class InternetAccess {
     /** What the operator must know when a daemon has stopped. */
     public static final String CLOSED = "the internet stays closed, because this host uses an exit node: to open it "
             + "until the next start, run `meshd down --open`";
-    private static final long NFT_SECONDS_MAX = 5;
-    /** A table that is not there cannot be deleted, so each is created first. */
-    private static final String REMOVAL = Stream.of("inet meshd_published", "ip meshd_dns", "ip6 meshd_dns")
-            .map(table -> "table " + table + "\ndelete table " + table + "\n").collect(Collectors.joining());
+    /** The table of nftables for what the host forwards while it uses an exit node. */
+    public static final String FORWARDING_TABLE = "meshd_published";
+    /** The one that counts these packets. */
+    public static final String COUNTING_TABLE = "meshd_exit_counters";
+    /** The one for DNS queries, in each family. */
+    public static final String QUERIES_TABLE = "meshd_dns";
 
     private InternetAccess() {}
 
@@ -63,7 +63,8 @@ public final class InternetAccess {
         try (Netlink netlink = Netlink.open()) {
             boolean isOpen = open(netlink);
             if (isOpen) {
-                removeRules();
+                new Firewall().remove("inet " + FORWARDING_TABLE, "inet " + COUNTING_TABLE, "ip " + QUERIES_TABLE,
+                        "ip6 " + QUERIES_TABLE);
             }
             return isOpen;
         } catch (NetlinkException e) {
@@ -94,23 +95,5 @@ public final class InternetAccess {
             }
         }
         return isOpen;
-    }
-
-    /** Removes the nftables rules of {@code PublishedPorts} and {@code ExitQueryRules}, if the host has {@code nft}. */
-    private static void removeRules() {
-        try {
-            Process process = new ProcessBuilder("nft", "-f", "-").redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                    .redirectError(ProcessBuilder.Redirect.DISCARD).start();
-            try (var commands = process.getOutputStream()) {
-                commands.write(REMOVAL.getBytes(StandardCharsets.US_ASCII));
-            }
-            if (!process.waitFor(NFT_SECONDS_MAX, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-            }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        } catch (IOException _) {
-            // Without nft, there are no such rules.
-        }
     }
 }

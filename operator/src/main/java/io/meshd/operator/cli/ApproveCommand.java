@@ -1,7 +1,9 @@
 package io.meshd.operator.cli;
 
+import io.meshd.config.Config;
 import io.meshd.config.ConfigException;
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TrafficOptions;
 import io.meshd.identity.TrustEntry;
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Grants a host the networks that it claims: here, and if this is an administrator, in the whole mesh. */
 final class ApproveCommand implements Command {
     private static final String PREFIX = "prefix";
+    private static final String REMOVE = "remove";
     private static final int LOOKS = 8;
     private static final long LOOK_MILLIS = 250;
 
@@ -30,8 +33,10 @@ final class ApproveCommand implements Command {
                         "which offers wait. On an administrator of the mesh, the approval applies to all hosts. To use",
                         "an exit node, run `meshd exit NAME` instead.")
                 .reporting()
-                .with(CommandSpec.values(PREFIX, "CIDR", "approve only this network of the offer"))
+                .with(CommandSpec.values(PREFIX, "CIDR", "approve only this network of the offer"),
+                        CommandSpec.flag(REMOVE, "take back the approval of all networks of the host, or of --prefix"))
                 .example("sudo meshd approve office", "all hosts can reach the LAN behind office")
+                .example("sudo meshd approve office --remove", "end this access")
                 .example("sudo meshd approve office --json", "also print which networks these are");
     }
 
@@ -52,6 +57,26 @@ final class ApproveCommand implements Command {
         }
     }
 
+    /** Returns the prefixes of a host, except default routes and those that contain its address in the mesh. */
+    private static List<Prefix> approved(Invocation invocation, AuthorizedKey entry)
+            throws CommandException, ConfigException, IOException {
+        Config config = invocation.config();
+        List<IpAddress> own = TrustFiles.of(invocation).side().trust().peers().stream()
+                .filter(peer -> peer.name().equals(entry.name())).flatMap(peer -> config.addressesOf(peer).stream())
+                .toList();
+        return entry.prefixes().stream().filter(prefix -> entry instanceof AuthorizedKey.Member
+                && !prefix.isDefaultRoute() && own.stream().noneMatch(prefix::contains)).toList();
+    }
+
+    private static AuthorizedKey.Member without(AuthorizedKey.Member entry, List<Prefix> networks) {
+        TrafficOptions traffic = entry.traffic();
+        return new AuthorizedKey.Member(entry.name(), entry.key(),
+                entry.prefixes().stream().filter(prefix -> !networks.contains(prefix)).toList(),
+                new TrafficOptions(traffic.mappings().stream().filter(one -> !networks.contains(one.there())).toList(),
+                        traffic.metric(), traffic.accept()),
+                entry.relay(), entry.introducer(), entry.expires(), entry.seed(), entry.pskFile(), entry.comment());
+    }
+
     /** The answer for scripts. */
     record Approved(String name, List<String> prefixes, boolean everywhere, @Nullable Delivery delivery) {}
 
@@ -64,10 +89,11 @@ final class ApproveCommand implements Command {
         TrustEntry present = files.entries().stream().filter(entry -> entry.key().name().equals(name)).findFirst()
                 .orElseThrow(() -> CommandException.failed("there is no host " + name + ": see `meshd peers`"));
         List<Prefix> chosen = invocation.prefixes(PREFIX);
-        List<Prefix> all = offered(invocation, name);
+        boolean isRemoval = invocation.has(REMOVE);
+        List<Prefix> all = isRemoval ? approved(invocation, present.key()) : offered(invocation, name);
         if (!all.containsAll(chosen)) {
-            throw CommandException.failed("the offer of " + name + " that waits is "
-                    + (all.isEmpty() ? "empty" : Texts.list(all.stream().map(Prefix::toString).toList()))
+            throw CommandException.failed((isRemoval ? "the approval of " + name : "the offer of " + name + " that waits")
+                    + " is " + (all.isEmpty() ? "empty" : Texts.list(all.stream().map(Prefix::toString).toList()))
                     + ": give only such networks with --prefix");
         }
         List<Prefix> offered = chosen.isEmpty() ? all : chosen;
@@ -75,18 +101,22 @@ final class ApproveCommand implements Command {
         boolean isAdministrator = administrators != null && administrators.includesThisHost();
         MeshDecisions decisions = new MeshDecisions(invocation);
         if (!offered.isEmpty() && present.key() instanceof AuthorizedKey.Member member) {
-            AuthorizedKey.Member wider = files.adding(new AuthorizedKey.Member(name, member.key(), offered,
-                    TrafficOptions.NONE, false, false, null, null, null, name));
-            isAdministrator = decisions.change(files, wider, present, true);
+            AuthorizedKey.Member changed = isRemoval
+                    ? without(member, offered)
+                    : files.adding(new AuthorizedKey.Member(name, member.key(), offered, TrafficOptions.NONE, false,
+                            false, null, null, null, name));
+            isAdministrator = decisions.change(files, changed, present, !isRemoval);
         }
         Delivery delivery = isAdministrator && !offered.isEmpty() ? decisions.await() : null;
         if (asJson) {
             invocation.json(
                     new Approved(name, offered.stream().map(Prefix::toString).toList(), isAdministrator, delivery));
         } else if (offered.isEmpty()) {
-            invocation.line(name + " offers no network that this host does not grant already");
+            invocation.line(name + (isRemoval
+                    ? " has no approved network"
+                    : " offers no network that this host does not grant already"));
         } else {
-            invocation.line((isAdministrator ? "the mesh reaches " : "this host reaches ")
+            invocation.line((isAdministrator ? "the mesh " : "this host ") + (isRemoval ? "no longer " : "") + "reaches "
                     + Texts.list(offered.stream().map(Prefix::toString).toList()) + " through " + name);
         }
         return ExitStatus.DONE;

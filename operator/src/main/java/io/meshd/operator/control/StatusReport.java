@@ -40,6 +40,10 @@ public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node no
     public static final String NAMES_UNKNOWN = "programs of this host do not find names of the mesh: ";
     /** The beginning of the warning that this host does not forward packets of peers to a claimed network. */
     public static final String NOT_FORWARDED = "peers cannot reach ";
+    /** Part of that warning if forwarded packets were counted. The advice follows after a colon. */
+    public static final String DROPPED = "packets come in and do not leave, so a firewall here drops them";
+    /** Follows the name of a peer that sends from the address which comes next. */
+    public static final String FOREIGN_SOURCE = " sends packets that are dropped here, because it does not own ";
     /** Follows the name of a peer in the warning that it has removed this host. */
     public static final String DISTRUSTED = " does not trust this host any more";
     /** The unit that writes the names to the hosts file for a daemon that is not root. */

@@ -77,7 +77,7 @@ final class Findings {
 
     /** Adds a passed check, unless there is already a result for the topic. */
     void passUnlessFound(Topic topic, String message) {
-        if (checks.stream().noneMatch(check -> check.topic() == topic)) {
+        if (!hasFound(topic)) {
             pass(topic, message);
         }
     }
@@ -85,5 +85,9 @@ final class Findings {
     /** Returns the checks in the order of the topics. Those of one topic stay in the order in which they were added. */
     List<Check> inOrder() {
         return checks.stream().sorted((a, b) -> a.topic().compareTo(b.topic())).toList();
+    }
+
+    boolean hasFound(Topic topic) {
+        return checks.stream().anyMatch(check -> check.topic() == topic);
     }
 }

@@ -6,6 +6,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.netio.KernelWireGuard;
 import io.meshd.netio.Link;
 import io.meshd.netio.Route;
+import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.doctor.Ruleset.Stop;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -56,8 +57,21 @@ final class FirewallChecks {
         List<String> devices = devices();
         devices.forEach(device -> overlay(rules, device));
         passedOn(rules, devices);
+        measured();
         findings.passUnlessFound(Topic.FIREWALL, "no rule blocks the mesh" + closed(rules, devices));
         findings.passUnlessFound(Topic.FORWARD_FILTER, "no rule blocks forwarded packets");
+    }
+
+    /** The daemon counts forwarded packets, and so also finds rules that these checks do not understand. */
+    private void measured() {
+        StatusReport running = subject.running();
+        for (String warning : running == null ? List.<String>of() : running.warnings()) {
+            int at = warning.indexOf(StatusReport.DROPPED);
+            if (at >= 0 && !findings.hasFound(Topic.FORWARD_FILTER)) {
+                int advice = at + StatusReport.DROPPED.length();
+                findings.fail(Topic.FORWARD_FILTER, warning.substring(0, advice), warning.substring(advice + 2));
+            }
+        }
     }
 
     /** Says if the firewall accepts pings from peers, but only some services. The operator may want it so. */
@@ -249,13 +263,15 @@ final class FirewallChecks {
     }
 
     /** {@code behind} is the network to which connections begin, and from which replies come. */
-    private static void stop(Ruleset rules, Map<FirewallOpening, List<Stop>> stopped, String in, String out,
+    private void stop(Ruleset rules, Map<FirewallOpening, List<Stop>> stopped, String in, String out,
             boolean isNew, Prefix behind) {
         // Not an echo request, because some firewalls forward nothing else.
-        List<Stop> stops = rules.stops(FORWARD, new InspectedPacket(behind.address().isV6(), in, out, "tcp", 0, 0,
-                isNew, isNew ? behind.address() : null));
+        boolean isV6 = behind.address().isV6();
+        List<Stop> stops = rules.stops(FORWARD, new InspectedPacket(isV6, in, out, "tcp", 0, 0, isNew,
+                isNew ? inMesh(isV6) : null, isNew ? behind.address() : null));
         if (!stops.isEmpty()) {
-            stopped.merge(FirewallOpening.between(in, out), stops, FirewallChecks::merged);
+            List<Prefix> peers = FirewallExceptions.ranges(subject.config(), subject.peers());
+            stopped.merge(FirewallOpening.between(in, out, FirewallOpening.Flow.of(behind, peers)), stops, FirewallChecks::merged);
         }
     }
 }

@@ -1,6 +1,10 @@
 package io.meshd.operator.doctor;
 
+import io.meshd.config.Config;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
+import io.meshd.identity.TrustedPeer;
 import io.meshd.operator.doctor.Ruleset.Program;
 import io.meshd.operator.doctor.Ruleset.Stop;
 import java.io.IOException;
@@ -9,7 +13,9 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,21 +32,38 @@ public final class FirewallExceptions {
     private final FirewallListing listing;
     private final Ruleset rules;
     private final String owner;
+    private final List<Prefix> peers;
 
     /**
      * Creates them from the present rules.
      *
      * @param owner the comment; letters, digits and . _ - only
+     * @param peers see {@link #ranges}
      */
-    FirewallExceptions(FirewallListing listing, String owner) {
+    FirewallExceptions(FirewallListing listing, String owner, List<Prefix> peers) {
+        this.peers = List.copyOf(peers);
         this.listing = listing;
         this.rules = listing.rules();
         this.owner = owner;
     }
 
     /** Reads the rules of this host. */
-    public static FirewallExceptions read(String owner) throws IOException {
-        return new FirewallExceptions(new HostView().listing(), owner);
+    public static FirewallExceptions read(String owner, List<Prefix> peers) throws IOException {
+        return new FirewallExceptions(new HostView().listing(), owner, peers);
+    }
+
+    /** Returns the ranges of the mesh, and the prefixes of peers outside them. */
+    public static List<Prefix> ranges(Config config, List<TrustedPeer> trusted) {
+        OverlayAddresses derived = config.tun().deriveFrom();
+        List<Prefix> ranges = Stream.of(derived.v4(), derived.v6()).filter(Objects::nonNull).toList();
+        return Stream.concat(ranges.stream(), trusted.stream().flatMap(peer -> peer.prefixes().stream())
+                .filter(prefix -> !prefix.isDefaultRoute() && ranges.stream().noneMatch(prefix::overlaps))).distinct()
+                .toList();
+    }
+
+    /** Whether iptables-legacy is in use, and this process may not read its rules. */
+    public static boolean areSomeHidden() {
+        return new HostView().hidesLegacyTables();
     }
 
     /**
@@ -57,11 +80,6 @@ public final class FirewallExceptions {
         /** Packets from anywhere. */
         public Passage(boolean isV6, String in, String out, @Nullable Prefix to, boolean isReply) {
             this(isV6, in, out, null, to, isReply);
-        }
-
-        private InspectedPacket packet(String arrival, String departure) {
-            return new InspectedPacket(isV6, arrival, departure, "tcp", 0, 0, !isReply,
-                    from == null ? null : from.address(), to == null ? null : to.address());
         }
     }
 
@@ -89,7 +107,7 @@ public final class FirewallExceptions {
         wanted.forEach(passage -> {
             List<Stop> stops = stops(passage);
             if (!stops.isEmpty()) {
-                stopped.putIfAbsent(FirewallOpening.between(passage.in(), passage.out()), stops);
+                stopped.putIfAbsent(FirewallOpening.between(passage.in(), passage.out(), flows(wanted)), stops);
             }
         });
         return stopped.isEmpty()
@@ -98,13 +116,32 @@ public final class FirewallExceptions {
                         + FirewallOpening.remedy(stopped, new HostView()::exists);
     }
 
-    private List<Stop> stops(Passage passage) {
-        return rules.stops("forward", passage.packet(passage.in(), passage.out()));
+    private List<FirewallOpening.Flow> flows(List<Passage> wanted) {
+        return wanted.stream().filter(passage -> !passage.isReply() && passage.from() == null)
+                .map(passage -> Objects.requireNonNullElse(passage.to(),
+                        Prefix.around(new IpAddress(passage.isV6(), 0, 0), 0)))
+                .distinct().flatMap(network -> FirewallOpening.Flow.of(network, peers).stream()).toList();
     }
 
-    /** Whether packets between any interfaces are dropped at the same place. */
+    private List<Stop> stops(Passage passage) {
+        return rules.stops("forward", packet(passage, passage.in(), passage.out()));
+    }
+
+    /** The end that a passage leaves open is a peer. */
+    private InspectedPacket packet(Passage passage, String in, String out) {
+        IpAddress peer = passage.isReply()
+                ? null
+                : peers.stream().map(Prefix::address).filter(address -> address.isV6() == passage.isV6()).findFirst()
+                        .orElse(null);
+        Prefix from = passage.from();
+        Prefix to = passage.to();
+        return new InspectedPacket(passage.isV6(), in, out, "tcp", 0, 0, !passage.isReply(),
+                from == null ? peer : from.address(), to != null ? to.address() : from == null ? null : peer);
+    }
+
+    /** Whether packets between any interfaces are dropped at the same place, or Docker drops all to its bridge. */
     private boolean isGeneral(Stop stop, Passage passage) {
-        return rules.stops("forward", passage.packet(ANY_IN, ANY_OUT)).stream()
+        return FirewallOpening.isOfDocker(stop) || rules.stops("forward", packet(passage, ANY_IN, ANY_OUT)).stream()
                 .anyMatch(other -> other.chain().path().equals(stop.chain().path())
                         && other.isPolicy() == stop.isPolicy() && (stop.isPolicy() || other.handle() == stop.handle()));
     }
@@ -137,7 +174,7 @@ public final class FirewallExceptions {
     private List<String> iptables(Stop stop, Passage passage) {
         List<String> words = new ArrayList<>(List.of(passage.isV6() ? "ip6tables" : "iptables", "-w", "2", "-t",
                 stop.chain().table()));
-        if (stop.isPolicy() && stop.seenBy().contains(FirewallOpening.OF_DOCKER)) {
+        if (FirewallOpening.isOfDocker(stop)) {
             words.addAll(List.of("-I", FirewallOpening.OF_DOCKER));
         } else if (stop.handle() < 0) {
             words.addAll(List.of("-A", stop.chain().name()));

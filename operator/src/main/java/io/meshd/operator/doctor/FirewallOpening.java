@@ -1,5 +1,6 @@
 package io.meshd.operator.doctor;
 
+import io.meshd.identity.Prefix;
 import io.meshd.operator.doctor.Ruleset.Program;
 import io.meshd.operator.doctor.Ruleset.Stop;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -21,8 +23,9 @@ import java.util.stream.Stream;
  * @param out   the interface on which they leave; empty for any
  * @param dport their UDP destination port; 0 for any
  * @param sport their UDP source port; 0 for any
+ * @param flows the addresses of forwarded packets, for firewalls that cannot name interfaces
  */
-record FirewallOpening(String in, String out, int dport, int sport) {
+record FirewallOpening(String in, String out, int dport, int sport, List<Flow> flows) {
     /**
      * The files from which each program's rules are loaded at boot, depending on the distribution: nftables(8),
      * iptables-persistent, RHEL.
@@ -42,6 +45,27 @@ record FirewallOpening(String in, String out, int dport, int sport) {
             .compile("filter_OUT_policy_(.+?)(?:_(?:pre|log|deny|allow|post))?$");
     private static final String TRUSTED_ZONE = "--zone=trusted";
 
+    /** Connections from one network to another. */
+    record Flow(Prefix from, Prefix to) {
+        /** Those between peers and a network. Nobody on the internet begins one. */
+        static List<Flow> of(Prefix network, List<Prefix> peers) {
+            return peers.stream().filter(peer -> peer.address().isV6() == network.address().isV6())
+                    .flatMap(peer -> network.isDefaultRoute()
+                            ? Stream.of(new Flow(peer, network))
+                            : Stream.of(new Flow(peer, network), new Flow(network, peer)))
+                    .toList();
+        }
+
+        private String richRule() {
+            return " --add-rich-rule='rule family=" + (from.address().isV6() ? "ipv6" : "ipv4") + " source address="
+                    + from + " destination address=" + to + " accept'";
+        }
+    }
+
+    private FirewallOpening(String in, String out, int dport, int sport) {
+        this(in, out, dport, sport, List.of());
+    }
+
     static FirewallOpening port(int port) {
         return new FirewallOpening("", "", port, 0);
     }
@@ -58,8 +82,8 @@ record FirewallOpening(String in, String out, int dport, int sport) {
         return new FirewallOpening("", device, 0, 0);
     }
 
-    static FirewallOpening between(String in, String out) {
-        return new FirewallOpening(in, out, 0, 0);
+    static FirewallOpening between(String in, String out, List<Flow> flows) {
+        return new FirewallOpening(in, out, 0, 0, List.copyOf(flows));
     }
 
     /**
@@ -131,6 +155,11 @@ record FirewallOpening(String in, String out, int dport, int sport) {
                         : isUfw(stop.chain().name()));
     }
 
+    /** Whether a rule in {@link #OF_DOCKER} would accept the packet before Docker's policy or rules drop it. */
+    static boolean isOfDocker(Stop stop) {
+        return (stop.isPolicy() || stop.chain().name().equals("DOCKER")) && stop.seenBy().contains(OF_DOCKER);
+    }
+
     private static boolean isUfw(String chain) {
         return chain.startsWith("ufw-") || chain.startsWith("ufw6-");
     }
@@ -153,10 +182,9 @@ record FirewallOpening(String in, String out, int dport, int sport) {
     }
 
     private String ofIptables(Stop stop) {
-        boolean isDocker = stop.isPolicy() && stop.seenBy().contains(OF_DOCKER);
         List<String> words = new ArrayList<>(List.of(program(stop)));
         add(words, "-t", stop.chain().table().equals("filter") ? "" : stop.chain().table());
-        if (isDocker) {
+        if (isOfDocker(stop)) {
             add(words, "-I", OF_DOCKER);
         } else if (stop.handle() < 0) {
             add(words, "-A", stop.chain().name());
@@ -195,6 +223,12 @@ record FirewallOpening(String in, String out, int dport, int sport) {
      * also made for now.
      */
     private String ofFirewalld(Stop stop) {
+        if (!flows.isEmpty()) {
+            // Another zone for the interface would also change which services of this host peers reach.
+            return "(firewall-cmd --permanent --info-policy=meshd || firewall-cmd --permanent --new-policy=meshd)"
+                    + " && firewall-cmd --permanent --policy=meshd --add-ingress-zone=ANY --add-egress-zone=ANY"
+                    + flows.stream().map(Flow::richRule).collect(Collectors.joining()) + " && firewall-cmd --reload";
+        }
         String words;
         if (dport > 0) {
             String zone = zone(stop);

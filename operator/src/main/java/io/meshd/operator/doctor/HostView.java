@@ -302,6 +302,16 @@ public class HostView {
         return new FirewallListing(printed(NFT, "-j", "list", "ruleset"), tables(IPTABLES), tables("ip6tables-save"));
     }
 
+    /** Whether iptables is the legacy program, whose list of tables only root may read. */
+    boolean hidesLegacyTables() {
+        Path names = Path.of("/proc/net/ip_tables_names");
+        try {
+            return Files.exists(names) && !Files.isReadable(names) && printed("iptables", "--version").contains("legacy");
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
     /** Whether the kernel has loaded a packet filter. False for one that is built in, because it may be unused. */
     private static boolean hasFilter() {
         try {

@@ -4,6 +4,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PrefixMapping;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.operator.control.CountersReport;
+import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.RoutesReport;
 import io.meshd.operator.control.SnapshotReport;
@@ -205,11 +206,10 @@ final class MeshChecks {
                     "set node.network_id = \"" + status.node().networkId()
                             + "\" on that host, or `meshd untrust` it here; the log names it");
         }
-        if (claims.wrongPrefix() > 0) {
-            findings.warn(Topic.PREFIXES,
-                    since(claims.wrongPrefix(), "claim") + " of prefixes that the trust here does not "
-                            + "grant",
-                    "meshd log, which names the peer and the prefix, and the command if it belongs to that peer");
+        Overview overview = status.overview();
+        for (Overview.Offer offer : overview == null ? List.<Overview.Offer>of() : overview.offers()) {
+            findings.warn(Topic.PREFIXES, offer.peer() + " claims " + Phrases.list(offer.prefixes())
+                    + ", which the trust here does not grant", "meshd approve " + offer.peer() + ", if it belongs there");
         }
         if (counters.rejectedHandshakes() > 0 && hasEnded) {
             findings.pass(Topic.KNOCKS, since(counters.rejectedHandshakes(), "handshake")
@@ -219,28 +219,34 @@ final class MeshChecks {
                     + "trusted here",
                     "if one of your hosts cannot connect, run `meshd export` there, then here: meshd trust KEY");
         }
-        if (counters.drops().unauthorizedSource() > 0) {
-            findings.warn(Topic.SOURCES, since(counters.drops().unauthorizedSource(), "packet")
-                    + " from addresses that the trust here does not grant to the sender",
-                    "meshd trust PEER_ID --prefix CIDR --add, if the addresses belong to a network behind it");
-        }
         findings.passUnlessFound(Topic.NETWORKS, "no peer is in another network");
         findings.passUnlessFound(Topic.PREFIXES, "no peer claims more than it was granted");
         findings.passUnlessFound(Topic.KNOCKS, "no untrusted key has tried to connect");
-        findings.passUnlessFound(Topic.SOURCES, "all packets came from addresses of their senders");
+        
     }
 
     private void routes() {
         for (RoutesReport.Route route : snapshot.routes().routes()) {
             boolean isMissed = route.pathClass() != PathClass.NONE && !GONE.equals(route.reason())
                     && !isCarried(route.reason()) && !isOfOtherFamily(route);
-            if (!route.installed() && isMissed) {
+            if (isWithdrawn(route)) {
+                findings.pass(Topic.ROUTES, route.peer() + " does not claim " + route.prefix() + " now; `meshd approve "
+                        + route.peer() + " --remove` takes the approval back");
+            } else if (!route.installed() && isMissed) {
                 findings.fail(Topic.ROUTES, "the route to " + route.prefix() + " of " + route.peer()
                         + " is not installed: " + route.reason(), remedy(route));
             }
         }
         findings.passUnlessFound(Topic.ROUTES, status.routes().installed() + " of " + status.routes().total()
                 + " routes are installed");
+    }
+
+    /** Whether the owner has ended the access to a network, and is itself still reached in that family. */
+    private boolean isWithdrawn(RoutesReport.Route route) {
+        return UNCLAIMED.equals(route.reason()) && !route.prefix().endsWith("/0")
+                && snapshot.routes().routes().stream().anyMatch(other -> other.installed()
+                        && other.peer().equals(route.peer())
+                        && other.prefix().contains(":") == route.prefix().contains(":"));
     }
 
     /** Whether this is a default route of an exit node that carries the other family, as most carry only IPv4. */
@@ -279,13 +285,17 @@ final class MeshChecks {
                         "find the copy, such as a cloned machine or a restored backup, stop meshd there, and make a "
                                 + "new key there; the original keeps its key. If there is no copy, ignore the "
                                 + "warning, which ends with the next start of this daemon");
-            } else if (!warning.contains("`meshd why ") && !warning.startsWith(StatusReport.NO_NAMES)
+            } else if (warning.contains(StatusReport.FOREIGN_SOURCE)) {
+                String[] parts = warning.split(": ", 2);
+                findings.warn(Topic.SOURCES, parts[0], parts[1]);
+            } else if (!warning.contains("`meshd why ") && !warning.contains(StatusReport.DROPPED) && !warning.startsWith(StatusReport.NO_NAMES)
                     && !warning.startsWith(StatusReport.NAMES_UNKNOWN)) {
                 // Peers without a direct path and missing names are already reported by other checks, with a remedy.
                 findings.warn(Topic.WARNINGS, warning,
                         "follow the warning; `meshd status` shows it until the fault ends");
             }
         }
+        findings.passUnlessFound(Topic.SOURCES, "packets come from addresses of their senders");
         findings.passUnlessFound(Topic.CLONED_KEY, "no two machines seem to use the same key");
         findings.passUnlessFound(Topic.WARNINGS, "no others");
     }

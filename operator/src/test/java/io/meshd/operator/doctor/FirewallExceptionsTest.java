@@ -14,7 +14,7 @@ final class FirewallExceptionsTest {
             new Passage(false, "lan0", "mesh0", null, true));
 
     private static List<String> additions(String nft, String tables) {
-        return new FirewallExceptions(new FirewallListing(nft, tables, ""), OWNER).additions(WANTED).stream()
+        return new FirewallExceptions(new FirewallListing(nft, tables, ""), OWNER, List.of()).additions(WANTED).stream()
                 .map(command -> String.join(" ", command)).toList();
     }
 
@@ -36,7 +36,7 @@ final class FirewallExceptionsTest {
                 "-A DOCKER-USER -m comment --comment \"of somebody else\" -j RETURN"));
 
         assertThat(additions("", tables)).isEmpty();
-        assertThat(new FirewallExceptions(new FirewallListing("", tables, ""), OWNER).removals()).hasSize(2)
+        assertThat(new FirewallExceptions(new FirewallListing("", tables, ""), OWNER, List.of()).removals()).hasSize(2)
                 .first().asString().contains("-D, DOCKER-USER, -d, 192.168.50.0/24");
     }
 
@@ -45,7 +45,7 @@ final class FirewallExceptionsTest {
         String tables = "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -i mesh0 -j DROP\nCOMMIT\n";
 
         assertThat(additions("", tables)).isEmpty();
-        assertThat(new FirewallExceptions(new FirewallListing("", tables, ""), OWNER).obstacle(WANTED))
+        assertThat(new FirewallExceptions(new FirewallListing("", tables, ""), OWNER, List.of()).obstacle(WANTED))
                 .startsWith(
                         "rule 1 of chain FORWARD of iptables drops the packets: run as root: iptables -I FORWARD 1");
         assertThat(additions("", "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -j REJECT\nCOMMIT\n")).hasSize(2);

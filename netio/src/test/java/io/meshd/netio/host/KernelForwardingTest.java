@@ -1,13 +1,14 @@
-package io.meshd.netio.forward;
+package io.meshd.netio.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.netio.forward.KernelForwarding.Changed;
+import io.meshd.netio.host.KernelForwarding.Changed;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class KernelForwardingTest {
@@ -41,7 +42,7 @@ final class KernelForwardingTest {
             if (!values.containsKey(path)) {
                 throw new IOException(path + " is missing");
             }
-            if (path.equals("ipv6/conf/all/forwarding") && value == 1) {
+            if (path.matches("ipv6/conf/(?!default).*/forwarding") && value == 1) {
                 hasRouter &= values.get("ipv6/conf/eth0/accept_ra") == 2;
             }
             boolean isForAll = path.equals("ipv4/ip_forward") || path.equals("ipv6/conf/all/forwarding");
@@ -59,7 +60,7 @@ final class KernelForwardingTest {
     }
 
     private void follow(Set<String> devices, boolean v6) throws IOException {
-        Changed next = forwarding.next(changed, devices, v6);
+        Changed next = forwarding.next(changed, devices, v6 ? devices : Set.of());
         forwarding.turnOff(changed, next);
         forwarding.turnOn(next);
         // Each step begins with what an earlier run has saved.
@@ -139,5 +140,36 @@ final class KernelForwardingTest {
         assertThat(changed.devices()).containsExactly("mesh0");
         follow(Set.of(), false);
         assertThat(Changed.parse("ipv4 nonsense\n\nipv6").isNothing()).isTrue();
+    }
+
+    @Test
+    void advertisedRouteStaysWhenAnInterfaceGetsItsOwnSettingBack() throws IOException {
+        kernel.values.put("ipv6/conf/lan0/forwarding", 1);
+        Map<String, Integer> before = Map.copyOf(kernel.values);
+
+        follow(WANTED, true);
+        follow(Set.of(), false);
+
+        assertThat(kernel.hasRouter).isTrue();
+        assertThat(kernel.values).isEqualTo(before);
+    }
+
+    @Test
+    void newerKernelForwardsIpv6OnSingleInterfaces() throws IOException {
+        Stream.of("all", "eth0", "lan0", "mesh0")
+                .forEach(device -> kernel.values.put("ipv6/conf/" + device + "/force_forwarding", 0));
+
+        follow(WANTED, true);
+        assertThat(kernel.values).containsEntry("ipv6/conf/all/forwarding", 0)
+                .containsEntry("ipv6/conf/lan0/force_forwarding", 1).containsEntry("ipv6/conf/eth0/force_forwarding", 0);
+        assertThat(changed.devices6()).isEqualTo(WANTED);
+
+        // Podman starts a container.
+        kernel.write("ipv6/conf/all/forwarding", 1);
+        follow(WANTED, true);
+        assertThat(changed.devices6()).isEmpty();
+        follow(Set.of(), false);
+        assertThat(kernel.values).containsEntry("ipv6/conf/all/forwarding", 1)
+                .containsEntry("ipv6/conf/lan0/force_forwarding", 0);
     }
 }

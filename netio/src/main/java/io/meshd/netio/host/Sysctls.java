@@ -1,4 +1,4 @@
-package io.meshd.netio.forward;
+package io.meshd.netio.host;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 

@@ -1,4 +1,4 @@
-package io.meshd.daemon.runtime;
+package io.meshd.netio.host;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Runs programs of the host, such as {@code nft}: without a shell or a terminal, and for some seconds at most. */
-final class HostProgram {
+public final class HostProgram {
     private static final long PATIENCE_SECONDS = 5;
     private static final int COMPLAINT_BYTES_MAX = 300;
 
@@ -21,7 +21,7 @@ final class HostProgram {
      * @param input   its standard input
      * @return its error message in one line; empty if it succeeded
      */
-    static String run(List<String> command, String input) {
+    public static String run(List<String> command, String input) {
         String program = command.getFirst();
         try {
             Process process = new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();

@@ -1,18 +1,20 @@
-package io.meshd.netio.forward;
+package io.meshd.netio.host;
 
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Makes the kernel forward packets between some interfaces, and takes exactly that back.
  *
  * <p>For IPv4, the kernel asks the interface on which a packet arrives. So {@code ip_forward}, which Docker and others
- * use for the whole host, stays as it is, and another program that turns it on is noticed. For IPv6, the kernel asks only
- * the setting for all interfaces (ip-sysctl). The setting of a single interface decides whether it accepts router
- * advertisements, and stays as it is.
+ * use for the whole host, stays as it is, and another program that turns it on is noticed. For IPv6, Linux 6.17 has
+ * {@code force_forwarding} for the same. Earlier kernels ask only the setting for all interfaces (ip-sysctl). The setting
+ * {@code forwarding} of a single interface decides whether it accepts router advertisements, and stays as it is.
  *
  * <p>The caller must restrict what the interfaces in {@link Changed} forward. One thread at a time.
  */
@@ -35,32 +37,41 @@ public final class KernelForwarding {
      *
      * @param wasOn        {@code ip_forward} at that time; after a change by others, this is no longer meshd's doing
      * @param devices      the interfaces that forward IPv4 packets only because of meshd
-     * @param v6           whether the host forwards IPv6 packets only because of meshd
+     * @param devices6     the same for IPv6
+     * @param v6           whether all interfaces forward IPv6 packets only because of meshd
      * @param wasDefaultOn the IPv6 setting for new interfaces, which others change with that for all
      */
-    public record Changed(boolean wasOn, Set<String> devices, boolean v6, boolean wasDefaultOn) {
-        public static final Changed NOTHING = new Changed(false, Set.of(), false, false);
+    public record Changed(boolean wasOn, Set<String> devices, Set<String> devices6, boolean v6, boolean wasDefaultOn) {
+        public static final Changed NOTHING = new Changed(false, Set.of(), Set.of(), false, false);
 
         public Changed {
             devices = Set.copyOf(devices);
+            devices6 = Set.copyOf(devices6);
         }
 
         public boolean isNothing() {
-            return devices.isEmpty() && !v6;
+            return devices.isEmpty() && devices6.isEmpty() && !v6;
         }
 
         /** Returns a change that includes this one and another, for the time between them. */
         public Changed with(Changed other) {
-            Set<String> both = new TreeSet<>(devices);
-            both.addAll(other.devices);
-            return new Changed(other.wasOn, both, v6 || other.v6, other.wasDefaultOn);
+            return new Changed(other.wasOn, both(devices, other.devices), both(devices6, other.devices6),
+                    v6 || other.v6, other.wasDefaultOn);
+        }
+
+        private static Set<String> both(Set<String> some, Set<String> others) {
+            return Stream.concat(some.stream(), others.stream()).collect(Collectors.toSet());
+        }
+
+        /** Returns the same, but leaves the IPv6 setting for all interfaces to another program. */
+        public Changed withoutV6() {
+            return new Changed(wasOn, devices, devices6, false, wasDefaultOn);
         }
 
         /** One line for each family, for {@link #parse}. */
         public String text() {
             return "ipv4 " + wasOn + " " + String.join(" ", new TreeSet<>(devices)) + "\nipv6 " + wasDefaultOn + " "
-                    + v6
-                    + "\n";
+                    + v6 + " " + String.join(" ", new TreeSet<>(devices6)) + "\n";
         }
 
         /** Reads what {@link #text} has written. Ignores everything else. */
@@ -70,9 +81,9 @@ public final class KernelForwarding {
                 List<String> words = List.of(line.strip().split(" +", -1));
                 if (words.size() > 2 && words.getFirst().equals("ipv4")) {
                     read = new Changed(Boolean.parseBoolean(words.get(1)),
-                            new TreeSet<>(words.subList(2, words.size())), read.v6, read.wasDefaultOn);
+                            new TreeSet<>(words.subList(2, words.size())), read.devices6, read.v6, read.wasDefaultOn);
                 } else if (words.size() > 2 && words.getFirst().equals("ipv6")) {
-                    read = new Changed(read.wasOn, read.devices, Boolean.parseBoolean(words.get(2)),
+                    read = new Changed(read.wasOn, read.devices, new TreeSet<>(words.subList(3, words.size())), Boolean.parseBoolean(words.get(2)),
                             Boolean.parseBoolean(words.get(1)));
                 }
             }
@@ -88,6 +99,10 @@ public final class KernelForwarding {
         return "ipv6/conf/" + device + "/forwarding";
     }
 
+    private static String forced(String device) {
+        return "ipv6/conf/" + device + "/force_forwarding";
+    }
+
     private static String acceptRa(String device) {
         return "ipv6/conf/" + device + "/accept_ra";
     }
@@ -101,9 +116,9 @@ public final class KernelForwarding {
      *
      * @param before  what it has turned on so far
      * @param devices the interfaces that must forward IPv4 packets
-     * @param v6      whether the host must forward IPv6 packets
+     * @param devices6 the same for IPv6
      */
-    public Changed next(Changed before, Set<String> devices, boolean v6) {
+    public Changed next(Changed before, Set<String> devices, Set<String> devices6) {
         Set<String> own = new TreeSet<>();
         for (String device : devices) {
             int value = settings.read(v4(device));
@@ -112,7 +127,16 @@ public final class KernelForwarding {
             }
         }
         boolean isOwnV6 = isOwnV6(before);
-        return new Changed(isOn(FORWARD_V4), own, v6 && (isOwnV6 || settings.read(v6(ALL)) == 0),
+        boolean isMissing = !devices6.isEmpty() && (isOwnV6 || settings.read(v6(ALL)) == 0);
+        boolean isSingle = !isOwnV6 && settings.read(forced(ALL)) >= 0;
+        Set<String> own6 = new TreeSet<>();
+        for (String device : isMissing && isSingle ? devices6 : Set.<String>of()) {
+            int value = settings.read(forced(device));
+            if (value == 0 || (value == ON && before.devices6.contains(device))) {
+                own6.add(device);
+            }
+        }
+        return new Changed(isOn(FORWARD_V4), own, own6, isMissing && !isSingle,
                 isOwnV6 ? before.wasDefaultOn : isOn(v6(DEFAULT)));
     }
 
@@ -131,6 +155,11 @@ public final class KernelForwarding {
                 settings.write(v4(device), 0);
             }
         }
+        for (String device : before.devices6) {
+            if (!next.devices6.contains(device)) {
+                restore(forced(device), 0);
+            }
+        }
         if (!next.v6 && isOwnV6(before)) {
             switchV6(0);
         }
@@ -143,14 +172,17 @@ public final class KernelForwarding {
                 settings.write(v4(device), ON);
             }
         }
+        for (String device : next.devices6) {
+            restore(forced(device), ON);
+        }
         if (next.v6 && settings.read(v6(ALL)) == 0) {
             switchV6(ON);
         }
     }
 
     /**
-     * Sets the value for all interfaces. The kernel then gives it to each of them, and removes default routes that
-     * routers have advertised, unless the interface always accepts advertisements. So both settings of each interface
+     * Sets the value for all interfaces. The kernel then gives it to each of them. Whenever one is turned on, it removes
+     * the default routes that routers have advertised, except on interfaces that always accept advertisements. So both settings of each interface
      * change for a moment.
      */
     private void switchV6(int value) throws IOException {
@@ -159,7 +191,7 @@ public final class KernelForwarding {
         List<String> listening = new ArrayList<>();
         List<String> changed = others.stream().filter(device -> settings.read(v6(device)) == 1 - value).toList();
         try {
-            for (String device : value == ON ? changed : List.<String>of()) {
+            for (String device : others) {
                 if (settings.read(acceptRa(device)) == UNLESS_FORWARDING) {
                     listening.add(device);
                     settings.write(acceptRa(device), ALWAYS);

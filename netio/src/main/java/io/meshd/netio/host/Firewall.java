@@ -1,0 +1,136 @@
+package io.meshd.netio.host;
+
+import io.meshd.netio.NftSets;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Owns what meshd puts into the host's packet filter. Other code states the tables that it wants, and this class loads
+ * them when they have changed or another program has removed them. Thread-safe.
+ */
+public final class Firewall {
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(9);
+    /** The kernel allows quotation marks in names, nft does not. */
+    private static final Pattern PLAIN_NAME = Pattern.compile("[A-Za-z0-9_.@-]+");
+
+    private final Function<String, String> nft;
+    private final Predicate<Table> isLoaded;
+    /** The last failure of each table, by its family and name. */
+    private final Map<String, Failure> failures = new HashMap<>();
+
+    private record Failure(Table table, long atNanos, String problem) {}
+
+    /**
+     * A table of nftables.
+     *
+     * @param family "inet", "ip", "ip6" or "netdev"
+     * @param body   its sets and chains in the language of nft(8)
+     */
+    public record Table(String family, String name, String body) {
+        /** The name of a set that exists while exactly this body is loaded. */
+        String version() {
+            return "version_" + HexFormat.of().toHexDigits(body.hashCode());
+        }
+
+        String path() {
+            return family + " " + name;
+        }
+    }
+
+    /** Creates the owner of this host's tables. */
+    public Firewall() {
+        this(Firewall::load, Firewall::isInKernel);
+    }
+
+    /**
+     * Creates one for tests.
+     *
+     * @param nft      loads rules and returns the problem; empty if there is none
+     * @param isLoaded whether the kernel has a table
+     */
+    public Firewall(Function<String, String> nft, Predicate<Table> isLoaded) {
+        this.nft = nft;
+        this.isLoaded = isLoaded;
+    }
+
+    /** Whether rules can name this interface. */
+    public static boolean isPlain(String name) {
+        return PLAIN_NAME.matcher(name).matches();
+    }
+
+    /** Formats names of interfaces as a set. */
+    public static String names(Collection<String> interfaces) {
+        return set(interfaces.stream().map(name -> '"' + name + '"').toList());
+    }
+
+    /** Formats addresses or prefixes as a set. */
+    public static String set(Collection<?> elements) {
+        return elements.stream().map(Object::toString).collect(Collectors.joining(", ", "{ ", " }"));
+    }
+
+    /** Formats a chain that sees packets at a hook, such as "filter hook forward priority 0". */
+    public static String chain(String name, String hook, List<String> rules) {
+        return "chain " + name + " {\ntype " + hook + "; policy accept;\n"
+                + rules.stream().map(rule -> rule + "\n").collect(Collectors.joining()) + "}\n";
+    }
+
+    /**
+     * Makes sure that the kernel has this table, in place of a former one of its name. Cheap if it has.
+     *
+     * @return the problem; empty if there is none
+     */
+    public synchronized String keep(Table table) {
+        Failure last = failures.get(table.path());
+        long now = System.nanoTime();
+        if (last != null && last.table.equals(table) && now - last.atNanos < RETRY_NANOS) {
+            return last.problem;
+        }
+        String problem = isLoaded.test(table)
+                ? ""
+                : nft.apply(removal(table.path()) + "table " + table.path() + " {\nset " + table.version()
+                        + " { type mark; elements = { 0x0 }; }\n" + table.body + "}\n");
+        if (problem.isEmpty()) {
+            failures.remove(table.path());
+        } else {
+            failures.put(table.path(), new Failure(table, now, problem));
+        }
+        return problem;
+    }
+
+    /** Removes tables, given as "FAMILY NAME", if they are there. A host without nft has none. */
+    public synchronized void remove(String... tables) {
+        for (String table : tables) {
+            // One by one, because the kernel may lack a family.
+            failures.remove(table);
+            String _ = nft.apply(removal(table));
+        }
+    }
+
+    /** A table that is not there cannot be deleted, so it is created first. */
+    private static String removal(String table) {
+        return "table %1$s\ndelete table %1$s\n".formatted(table);
+    }
+
+    /** Loads rules that watch over themselves, in one step. Returns the problem; empty if there is none. */
+    public static String load(String rules) {
+        return HostProgram.run(List.of("nft", "-f", "-"), rules);
+    }
+
+    private static boolean isInKernel(Table table) {
+        try (NftSets sets = NftSets.open()) {
+            return sets.hasElements(table.family, table.name, table.version());
+        } catch (IOException _) {
+            // nft then says what is wrong.
+            return false;
+        }
+    }
+}
