@@ -113,6 +113,9 @@ final class MemberEntry {
     /** When packets of its host last arrived; null if none did. */
     @Nullable
     Long packetsNanos;
+    /** When packets of the hosts last went in either direction; null if none did. */
+    @Nullable
+    Long usedNanos;
     private final List<InetSocketAddress> lastGood = new ArrayList<>();
     /** The runs that the owner itself stated, the latest last. */
     private final List<Long> runs = new ArrayList<>();

@@ -24,7 +24,7 @@ final class MemberReconnector {
         RECENT(0),
         /**
          * Has only public addresses. When it returns, its call passes a NAT in front of this node only if the NAT still
-         * knows the last try, which most do for 30 s.
+         * knows the last try, which most do for 30 s. While a relay is present, the call goes there.
          */
         PUBLIC(25),
         /** A partition heals within a minute. */
@@ -58,6 +58,7 @@ final class MemberReconnector {
     }
 
     private void tryNext() {
+        boolean hasRelay = members.all().stream().anyMatch(peer -> peer.isPresent() && peer.isRelay());
         Map<Group, MemberEntry> next = new EnumMap<>(Group.class);
         for (MemberEntry peer : members.all()) {
             if (!peer.isPresent() && (peer.session || !peer.addresses().isEmpty())) {
@@ -65,7 +66,7 @@ final class MemberReconnector {
             }
         }
         next.forEach((group, peer) -> {
-            if (rested(peer) >= group.pauseNanos) {
+            if (rested(peer) >= (hasRelay && group == Group.PUBLIC ? Group.OTHER : group).pauseNanos) {
                 connect(peer, group == Group.RECENT);
             }
         });

@@ -12,21 +12,28 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The table of all trusted keys and what is known of each. Membership ignores all other keys. */
 final class MemberTable {
+    /** A mesh is idle after this time without a change, and a member after this time without packets. */
+    private static final long IDLE_NANOS = 180_000_000_000L;
+
     private final PublicKey self;
+    private final LongSupplier clock;
     private final Consumer<Event> events;
     private final SortedMap<PublicKey, MemberEntry> peers = new TreeMap<>();
     private final Map<String, MemberEntry> byAddress = new HashMap<>();
     private final Map<Long, MemberEntry> byShortKey = new HashMap<>();
     private int alive;
     private int suspect;
+    private long changedNanos;
 
-    MemberTable(PublicKey self, Consumer<Event> events) {
+    MemberTable(PublicKey self, LongSupplier clock, Consumer<Event> events) {
+        this.clock = clock;
         this.self = self;
         this.events = events;
     }
@@ -96,6 +103,12 @@ final class MemberTable {
         return alive + suspect + 1;
     }
 
+    /** Whether no member has changed its state for minutes, and this host exchanges no packets with this one. */
+    boolean isIdle(MemberEntry peer) {
+        long now = clock.getAsLong();
+        return now - changedNanos > IDLE_NANOS && (peer.usedNanos == null || now - peer.usedNanos > IDLE_NANOS);
+    }
+
     /** Sets the state of a peer and reports the change as an event. */
     void state(MemberEntry peer, MemberState to) {
         MemberState from = peer.state;
@@ -105,6 +118,7 @@ final class MemberTable {
         count(from, -1);
         count(to, 1);
         peer.state = to;
+        changedNanos = clock.getAsLong();
         events.accept(new Event.MemberChanged(peer.key, from, to));
     }
 

@@ -48,6 +48,8 @@ public final class Membership {
     private static final long OVERLOOKED_NANOS = SECOND / 10;
     /** In a large mesh, where a digest has half a kilobyte, the node begins one in this many comparisons of tables. */
     private static final int LARGE_MESH_SYNCS = 3;
+    /** The same for an idle member. */
+    private static final int IDLE_SYNCS = 12;
     private static final long INTRODUCE_NANOS_MAX = 16 * SECOND;
     private static final long RENDEZVOUS_FIRST_NANOS_MAX = 5 * SECOND;
 
@@ -87,7 +89,7 @@ public final class Membership {
         this.random = random;
         this.timers = new Timers();
         this.sender = new MembershipSender(timers);
-        this.memberTable = new MemberTable(self.key, sender::emit);
+        this.memberTable = new MemberTable(self.key, timers::callersNanos, sender::emit);
         memberTable.update(trusted);
         known.forEach(this::remember);
         this.targets = new ProbeTargets(self.key, memberTable, () -> slowdown() > 1, random);
@@ -208,11 +210,14 @@ public final class Membership {
         }
     }
 
-    /** Notes that authentic packets of a peer's host have arrived. */
-    public void packetsFrom(long nowNanos, PublicKey key) {
+    /** Notes that packets of this host have left for a peer, or that authentic ones of its host have arrived. */
+    public void packets(long nowNanos, PublicKey key, boolean haveArrived) {
         MemberEntry peer = memberTable.peer(key);
         if (peer != null) {
-            peer.packetsNanos = nowNanos;
+            peer.usedNanos = nowNanos;
+            if (haveArrived) {
+                peer.packetsNanos = nowNanos;
+            }
         }
     }
 
@@ -432,6 +437,9 @@ public final class Membership {
 
         @Override
         public void sync(MemberEntry with) {
+            if (memberTable.isIdle(with) && random.nextInt(IDLE_SYNCS) != 0) {
+                return;
+            }
             if (targets.areAll()) {
                 sync.begin(with);
             } else if (random.nextInt(LARGE_MESH_SYNCS) == 0) {

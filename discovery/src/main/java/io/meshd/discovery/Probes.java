@@ -38,8 +38,13 @@ final class Probes {
      * pings at once when it wakes up.
      */
     private static final long FRESH_NANOS = 5_000 * MILLI;
+    /**
+     * The same for an idle member, for each other member that pings it too. Its crash is noticed within a minute.
+     */
+    private static final long IDLE_FRESH_NANOS = 15_000 * MILLI;
+    private static final long IDLE_FRESH_NANOS_MAX = 55_000 * MILLI;
     /** Of two members, the same one may always ping first. The other one still wants to know the round trip. */
-    private static final long MEASURE_NANOS = 45_000 * MILLI;
+    private static final int MEASURE_FACTOR = 9;
     private static final long[] REPEATS_NANOS = {150 * MILLI, 300 * MILLI};
     private static final long HELPERS_AFTER_NANOS = ScalecubeCluster.PING_TIMEOUT_MILLIS * MILLI;
     /** After this time a probe counts as unanswered: just after the library's own timeout. */
@@ -172,9 +177,7 @@ final class Probes {
                     verify(other);
                 }
             }
-            if (scalecubeCluster != null && (isOther || (target.suspicion == null
-                    && target.wasHeard(epoch, FRESH_NANOS, timers.callersNanos())
-                    && target.wasPinged(MEASURE_NANOS, timers.callersNanos())))) {
+            if (scalecubeCluster != null && (isOther || isFresh(target, epoch))) {
                 sink.success(scalecubeCluster.ack(MemberEntry.member(target.key, epoch), cid, false));
                 return;
             }
@@ -193,6 +196,15 @@ final class Probes {
                 probe.repeat(probe::ping);
             }
         });
+    }
+
+    /** Whether a ping would tell nothing new. */
+    private boolean isFresh(MemberEntry target, long epoch) {
+        long freshNanos = members.isIdle(target)
+                ? Math.min(IDLE_FRESH_NANOS_MAX, IDLE_FRESH_NANOS * members.aliveOthers())
+                : FRESH_NANOS;
+        return target.suspicion == null && target.wasHeard(epoch, freshNanos, timers.callersNanos())
+                && target.wasPinged(MEASURE_FACTOR * freshNanos, timers.callersNanos());
     }
 
     /** Asks a helper for the library. */

@@ -30,7 +30,7 @@ class PartsTest {
         assertThat(List.of(1, 8, 9, 10, 99, 100, 999, 1000).stream().map(GossipHistory::limit))
                 .containsExactly(4, 4, 4, 8, 8, 12, 12, 16);
         GossipHistory history = new GossipHistory();
-        ProbeTargets alone = new ProbeTargets(A, new MemberTable(A, _ -> {}), () -> false, new SplittableRandom(3));
+        ProbeTargets alone = new ProbeTargets(A, new MemberTable(A, () -> 0, _ -> {}), () -> false, new SplittableRandom(3));
         SignedStatement.Alive statement = new CheapSignatures(A).alive(A, 1, 2, 3);
         history.noteHolder(statement, B);
         assertThat(history.mayPassOn(statement, B, alone)).isFalse();
@@ -46,7 +46,7 @@ class PartsTest {
 
     @Test
     void anOverloadedNodeBeginsNoSessionForGossipIfItHasOne() {
-        MemberTable table = new MemberTable(A, _ -> {});
+        MemberTable table = new MemberTable(A, () -> 0, _ -> {});
         table.update(new TreeSet<>(List.of(B, Identity.generate(new SplittableRandom(7)).publicKey())));
         table.all().forEach(peer -> table.state(peer, MemberState.ALIVE));
         ProbeTargets targets = new ProbeTargets(A, table, () -> true, new SplittableRandom(8));
@@ -60,7 +60,7 @@ class PartsTest {
     @Test
     void inALargeMeshTheSameFewMembersAreTargets() {
         SplittableRandom random = new SplittableRandom(6);
-        MemberTable table = new MemberTable(A, _ -> {});
+        MemberTable table = new MemberTable(A, () -> 0, _ -> {});
         TreeSet<PublicKey> keys = new TreeSet<>();
         for (int i = 0; i < 300; i++) {
             keys.add(Identity.generate(random).publicKey());
@@ -164,7 +164,7 @@ class PartsTest {
         Timers timers = new Timers();
         timers.begin(0);
         MembershipSender sender = new MembershipSender(timers);
-        MemberTable memberTable = new MemberTable(self, _ -> {});
+        MemberTable memberTable = new MemberTable(self, () -> 0, _ -> {});
         memberTable.update(new TreeSet<>(List.of(A, B)));
         MemberEntry accused = Objects.requireNonNull(memberTable.peer(A));
         MemberEntry listener = Objects.requireNonNull(memberTable.peer(B));

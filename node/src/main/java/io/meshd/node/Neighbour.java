@@ -249,6 +249,7 @@ final class Neighbour {
     void record(@Nullable NodeRecord newer) {
         record = newer;
         completesChecksums = hasCapability(Capability.COMPLETES_CHECKSUMS);
+        tunnel.setChainsKeys(hasCapability(Capability.CHAINS_KEYS));
         changes.add(this);
     }
 

@@ -2,6 +2,7 @@ package io.meshd.node;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
+import io.meshd.protocol.Capability;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.RecordExtension;
 import java.net.InetSocketAddress;
@@ -75,7 +76,7 @@ final class OwnRecord {
 
     private NodeRecord sign(long sequence) {
         return NodeRecord.sign(identity, epoch, sequence, settings.name(), settings.networkId(),
-                settings.capabilities(), settings.mtu(), claims(), endpoints,
+                settings.capabilities() | Capability.CHAINS_KEYS, settings.mtu(), claims(), endpoints,
                 RecordExtension.of(settings.relay().streamPlace(endpoints), kernelPort, kernelMapped));
     }
 

@@ -68,8 +68,8 @@ final class PeerDiscovery {
         seeds.sessionUp(nowNanos, peer, via);
     }
 
-    void packetsFrom(long nowNanos, PublicKey peer) {
-        membership.packetsFrom(nowNanos, peer);
+    void packets(long nowNanos, PublicKey peer, boolean haveArrived) {
+        membership.packets(nowNanos, peer, haveArrived);
     }
 
     void sessionDown(long nowNanos, PublicKey peer, Outbox outbox) {

@@ -78,9 +78,9 @@ final class TrafficCollector {
             return;
         }
         neighbour.notePacketsSent(nowNanos);
+        discovery.packets(nowNanos, paths.peer(), received);
         if (received) {
             paths.received(nowNanos, chosen, 1, outbox);
-            discovery.packetsFrom(nowNanos, paths.peer());
         } else if (sent) {
             paths.sent(nowNanos, 1);
         }
@@ -104,6 +104,9 @@ final class TrafficCollector {
         if (paths == null) {
             return (long) sent + received;
         }
+        if (sent > 0 || received > 0) {
+            discovery.packets(nowNanos, paths.peer(), received > 0);
+        }
         if (sent > 0) {
             neighbour.notePacketsSent(nowNanos);
             paths.sent(nowNanos, sent);
@@ -111,7 +114,6 @@ final class TrafficCollector {
         Endpoint from = neighbour.lastFrom;
         if (received > 0 && from != null) {
             paths.received(nowNanos, from, received, outbox);
-            discovery.packetsFrom(nowNanos, paths.peer());
         }
         return (long) sent + received;
     }

@@ -23,5 +23,8 @@ public final class Capability {
     /** The node exchanges the signed log of decisions. */
     public static final long LOG = 1 << 6;
 
+    /** The node accepts a {@link Frame.HybridOffer} that is chained to the previous session's keys. */
+    public static final long CHAINS_KEYS = 1 << 8;
+
     private Capability() {}
 }

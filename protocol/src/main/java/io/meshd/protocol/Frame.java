@@ -284,13 +284,18 @@ public sealed interface Frame {
      * @param receiver the index at which the initiator receives with the new keys
      * @param suites   bit set of the ciphers that the initiator computes fast: 1 ChaCha20-Poly1305, 2 AES-256-GCM
      * @param hasFormer whether the initiator still receives with the hybrid keys of the previous session
-     * @param key      the encapsulation key
+     * @param key      the encapsulation key; in a chained offer, the confirmation of the previous agreement
      */
     record HybridOffer(int session, int receiver, int suites, boolean hasFormer, Bytes key) implements Frame {
         /** Length of an encapsulation key of ML-KEM-768 (FIPS 203). */
         public static final int KEY_BYTES = 1184;
         /** All bits that a set of ciphers may have. */
         public static final int SUITES_MAX = 0x7f;
+
+        /** Whether the secret of the previous agreement takes the place of a new encapsulation. */
+        public boolean isChained() {
+            return key.length() == HybridAnswer.CONFIRMATION_BYTES;
+        }
     }
 
     /**
@@ -298,14 +303,19 @@ public sealed interface Frame {
      *
      * @param session      the initiator's receiver index of the session
      * @param receiver     the index at which the responder receives with the new keys
-     * @param suite        the cipher, one bit of those offered
-     * @param ciphertext   the encapsulated secret
+     * @param suite        the cipher, one bit of those offered; 0 refuses a chained offer
+     * @param ciphertext   the encapsulated secret; empty for a chained offer
      * @param confirmation proves that the responder has derived the same keys
      */
     record HybridAnswer(int session, int receiver, int suite, Bytes ciphertext, Bytes confirmation) implements Frame {
         /** Length of a ciphertext of ML-KEM-768 (FIPS 203). */
         public static final int CIPHERTEXT_BYTES = 1088;
         public static final int CONFIRMATION_BYTES = 16;
+
+        /** Whether this answers a chained offer. */
+        public boolean isChained() {
+            return ciphertext.length() == 0;
+        }
     }
 
     /**

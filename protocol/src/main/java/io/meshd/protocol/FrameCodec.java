@@ -70,6 +70,8 @@ public final class FrameCodec {
     private static final int LOG_STATE = 33;
     private static final int LOG_ASKED = 34;
     private static final int LOG_TOLD = 35;
+    private static final int CHAINED_OFFER = 40;
+    private static final int CHAINED_ANSWER = 41;
     private static final int HAS_FORMER = 0x80;
 
     private static final int PADDING = 0;
@@ -131,8 +133,8 @@ public final class FrameCodec {
             case Frame.JoinRefused _ -> JOIN_REFUSED;
             case Frame.IntroductionsAsked _ -> INTRODUCTIONS_ASKED;
             case Frame.Introductions _ -> INTRODUCTIONS;
-            case Frame.HybridOffer _ -> HYBRID_OFFER;
-            case Frame.HybridAnswer _ -> HYBRID_ANSWER;
+            case Frame.HybridOffer offer -> offer.isChained() ? CHAINED_OFFER : HYBRID_OFFER;
+            case Frame.HybridAnswer answer -> answer.isChained() ? CHAINED_ANSWER : HYBRID_ANSWER;
             case Frame.TrustEnded _ -> TRUST_ENDED;
             case Frame.DecisionState _ -> DECISION_STATE;
             case Frame.DecisionsAsked _ -> DECISIONS_ASKED;
@@ -236,14 +238,15 @@ public final class FrameCodec {
                 require(JoinCodec.isWritable(page), "no page of introductions");
                 JoinCodec.write(page, writer);
             }
-            case Frame.HybridOffer(var session, var receiver, var suites, var hasFormer, var key) -> {
-                require(isSuites(suites) && key.length() == Frame.HybridOffer.KEY_BYTES, "no hybrid offer");
-                writer.i32(session).i32(receiver).u8(suites | (hasFormer ? HAS_FORMER : 0)).bytes(key);
+            case Frame.HybridOffer offer -> {
+                require(isValid(offer), "no hybrid offer");
+                writer.i32(offer.session()).i32(offer.receiver())
+                        .u8(offer.suites() | (offer.hasFormer() ? HAS_FORMER : 0)).bytes(offer.key());
             }
-            case Frame.HybridAnswer(var session, var receiver, var suite, var ciphertext, var confirmation) -> {
-                require(isSuites(suite) && ciphertext.length() == Frame.HybridAnswer.CIPHERTEXT_BYTES
-                        && confirmation.length() == Frame.HybridAnswer.CONFIRMATION_BYTES, "no hybrid answer");
-                writer.i32(session).i32(receiver).u8(suite).bytes(ciphertext).bytes(confirmation);
+            case Frame.HybridAnswer answer -> {
+                require(isValid(answer), "no hybrid answer");
+                writer.i32(answer.session()).i32(answer.receiver()).u8(answer.suite()).bytes(answer.ciphertext())
+                        .bytes(answer.confirmation());
             }
             case Frame.TrustEnded _ -> {}
             case Frame.DecisionState state -> {
@@ -344,8 +347,10 @@ public final class FrameCodec {
             case JOIN_REFUSED -> JoinCodec.readRefused(body);
             case INTRODUCTIONS_ASKED -> JoinCodec.readAsked(body);
             case INTRODUCTIONS -> JoinCodec.readIntroductions(body);
-            case HYBRID_OFFER -> readHybridOffer(body);
-            case HYBRID_ANSWER -> readHybridAnswer(body);
+            case HYBRID_OFFER -> readHybridOffer(body, Frame.HybridOffer.KEY_BYTES);
+            case CHAINED_OFFER -> readHybridOffer(body, Frame.HybridAnswer.CONFIRMATION_BYTES);
+            case HYBRID_ANSWER -> readHybridAnswer(body, Frame.HybridAnswer.CIPHERTEXT_BYTES);
+            case CHAINED_ANSWER -> readHybridAnswer(body, 0);
             case TRUST_ENDED -> new Frame.TrustEnded();
             case DECISION_STATE -> DecisionCodec.readState(body);
             case DECISIONS_ASKED -> DecisionCodec.readAsked(body);
@@ -423,24 +428,29 @@ public final class FrameCodec {
                 : null;
     }
 
-    private static @Nullable Frame readHybridOffer(WireReader body) {
+    private static @Nullable Frame readHybridOffer(WireReader body, int keyBytes) {
         int session = body.i32();
         int receiver = body.i32();
         int flags = body.u8();
-        int suites = flags & Frame.HybridOffer.SUITES_MAX;
-        Bytes key = body.bytes(Frame.HybridOffer.KEY_BYTES);
-        return isSuites(suites)
-                ? new Frame.HybridOffer(session, receiver, suites, (flags & HAS_FORMER) != 0, key)
-                : null;
+        Frame.HybridOffer offer = new Frame.HybridOffer(session, receiver, flags & Frame.HybridOffer.SUITES_MAX,
+                (flags & HAS_FORMER) != 0, body.bytes(keyBytes));
+        return isValid(offer) ? offer : null;
     }
 
-    private static @Nullable Frame readHybridAnswer(WireReader body) {
-        int session = body.i32();
-        int receiver = body.i32();
-        int suite = body.u8();
-        Bytes ciphertext = body.bytes(Frame.HybridAnswer.CIPHERTEXT_BYTES);
-        Bytes confirmation = body.bytes(Frame.HybridAnswer.CONFIRMATION_BYTES);
-        return isSuites(suite) ? new Frame.HybridAnswer(session, receiver, suite, ciphertext, confirmation) : null;
+    private static boolean isValid(Frame.HybridOffer offer) {
+        return isSuites(offer.suites()) && (offer.isChained() || offer.key().length() == Frame.HybridOffer.KEY_BYTES);
+    }
+
+    private static @Nullable Frame readHybridAnswer(WireReader body, int ciphertextBytes) {
+        Frame.HybridAnswer answer = new Frame.HybridAnswer(body.i32(), body.i32(), body.u8(),
+                body.bytes(ciphertextBytes), body.bytes(Frame.HybridAnswer.CONFIRMATION_BYTES));
+        return isValid(answer) ? answer : null;
+    }
+
+    private static boolean isValid(Frame.HybridAnswer answer) {
+        return answer.confirmation().length() == Frame.HybridAnswer.CONFIRMATION_BYTES && (answer.isChained()
+                ? answer.suite() == 0 || isSuites(answer.suite())
+                : answer.ciphertext().length() == Frame.HybridAnswer.CIPHERTEXT_BYTES && isSuites(answer.suite()));
     }
 
     private static @Nullable PublicKey readKey(WireReader body) {

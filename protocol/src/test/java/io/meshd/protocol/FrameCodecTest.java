@@ -97,6 +97,11 @@ class FrameCodecTest {
         assertBytes(new Frame.HybridAnswer(1, 2, 2, Bytes.copyOf(HexFormat.of().parseHex("c3".repeat(1088))),
                 Bytes.copyOf(HexFormat.of().parseHex("99".repeat(16)))),
                 "10195904" + "01000000" + "02000000" + "02" + "c3".repeat(1088) + "99".repeat(16));
+        Bytes confirmation = Bytes.copyOf(HexFormat.of().parseHex("99".repeat(16)));
+        assertBytes(new Frame.HybridOffer(1, 2, 1, true, confirmation),
+                "10281900" + "01000000" + "02000000" + "81" + "99".repeat(16));
+        assertBytes(new Frame.HybridAnswer(1, 0, 0, Bytes.EMPTY, confirmation),
+                "10291900" + "01000000" + "00000000" + "00" + "99".repeat(16));
     }
 
     @Test

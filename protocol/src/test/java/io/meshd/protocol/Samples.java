@@ -119,9 +119,9 @@ final class Samples {
             case 18 -> new Frame.IntroductionsAsked(bytes(random, 16, 17), random.nextInt(1_024));
             case 19 -> page(random);
             case 20 -> new Frame.HybridOffer(random.nextInt(), random.nextInt(), random.nextInt(1, 128),
-                    random.nextBoolean(), bytes(random, 1184, 1185));
+                    random.nextBoolean(), random.nextBoolean() ? bytes(random, 1184, 1185) : bytes(random, 16, 17));
             case 21 -> new Frame.HybridAnswer(random.nextInt(), random.nextInt(), random.nextInt(1, 128),
-                    bytes(random, 1088, 1089), bytes(random, 16, 17));
+                    random.nextBoolean() ? bytes(random, 1088, 1089) : Bytes.EMPTY, bytes(random, 16, 17));
             case 22 -> new Frame.TrustEnded();
             case 23 -> new Frame.DecisionState(IntStream.range(0, random.nextInt(33))
                     .mapToObj(_ -> new Frame.DecisionState.Known(random.nextLong(), random.nextLong(),

@@ -3,13 +3,14 @@ package io.meshd.tunnel;
 import io.meshd.identity.Bytes;
 import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Fragmenter;
+import io.meshd.protocol.Frame;
 import io.meshd.protocol.Frame.HybridAnswer;
 import io.meshd.protocol.Frame.HybridOffer;
-import io.meshd.protocol.Frame;
 import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.Outbox;
 import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.bouncycastle.crypto.SecretWithEncapsulation;
 import org.bouncycastle.crypto.kems.MLKEMExtractor;
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Both frames are encrypted with the keys of the handshake, whichever keys are in use. The initiator sends with the
  * new keys once it has the answer, and the responder once it has received a message under them. So neither sends
  * anything that the other cannot decrypt, and a lost frame only delays the change.
+ *
+ * <p>ML-KEM would be most of the traffic between idle hosts. So their agreements are chained for up to an hour: a secret
+ * of the previous one replaces the encapsulation.
  */
 final class HybridExchange {
     /** Times of retransmissions after the first transmission. At the last time the attempt ends. */
@@ -40,6 +44,10 @@ final class HybridExchange {
     private static final int SEED_BYTES = 64;
     private static final int RANDOM_BYTES = 32;
     private static final int ANSWERS_MAX = 8;
+    /** Who once reads the secrets of a host, and can break X25519, loses access after this time. */
+    private static final long CHAIN_NANOS = TimeUnit.HOURS.toNanos(1);
+    /** Pings and probes of an idle session are fewer. */
+    private static final int IDLE_MESSAGES = 64;
 
     private final LocalNode local;
     private final Peer peer;
@@ -47,16 +55,33 @@ final class HybridExchange {
     private final Fragmenter fragmenter;
     private @Nullable Offered offered;
     private @Nullable Answered answered;
+    private @Nullable Chain chain;
     /** Whether the peer has ever answered an offer. */
     private boolean hasAnswered;
     /** Whether an attempt has failed and the peer has never answered: an older version may not know the offer. */
     private boolean seemsUnsupported;
 
-    /** An offer that waits for its answer. */
-    private record Offered(Keypair session, HybridOffer frame, MLKEMPrivateKeyParameters key, IndexTable.Entry entry,
+    /** The last agreement with its keys in use, and the time of the encapsulation with which its chain began. */
+    private record Chain(HybridKeys last, Keypair used, long sinceNanos) {
+        /** A handshake at another time than that of a renewal may be with a peer that has restarted. */
+        boolean mayContinue(long nowNanos) {
+            return nowNanos - sinceNanos < CHAIN_NANOS && used.sealer.counter.get() < IDLE_MESSAGES
+                    && nowNanos - used.createdNanos >= WireGuardConstants.REKEY_AFTER_TIME_NANOS
+                    && !used.isExpired(nowNanos);
+        }
+    }
+
+    /** An offer that waits for its answer. A chained one has no key. */
+    private record Offered(Keypair session, HybridOffer frame, @Nullable MLKEMPrivateKeyParameters key, IndexTable.Entry entry,
             long sinceNanos, int copies) {
         long nextNanos() {
             return sinceNanos + AGAIN_AFTER_NANOS[copies];
+        }
+
+        void destroyKey() {
+            if (key != null) {
+                key.destroy();
+            }
         }
     }
 
@@ -83,12 +108,21 @@ final class HybridExchange {
         if (!local.offersHybridKeys || peer.isStock()) {
             return;
         }
+        if (peer.chainsKeys && chain != null && chain.mayContinue(nowNanos)) {
+            offer(nowNanos, session, null, chain.last.confirmation, out);
+            return;
+        }
         byte[] seed = local.randomBytes(SEED_BYTES);
         MLKEMPrivateKeyParameters key = new MLKEMPrivateKeyParameters(MLKEMParameters.ml_kem_768, seed);
         Arrays.fill(seed, (byte) 0);
+        offer(nowNanos, session, key, Bytes.copyOf(key.getPublicKey()), out);
+    }
+
+    private void offer(long nowNanos, Keypair session, @Nullable MLKEMPrivateKeyParameters key, Bytes content,
+            Outbox out) {
         IndexTable.Entry entry = local.indices.reserve(peer);
         HybridOffer frame = new HybridOffer(session.sealer.receiver, entry.index, local.ciphers.bits(),
-                peer.keypairs.hasFormer(), Bytes.copyOf(key.getPublicKey()));
+                peer.keypairs.hasFormer(), content);
         offered = new Offered(session, frame, key, entry, nowNanos, 0);
         send(nowNanos, session, frame, out);
     }
@@ -122,6 +156,7 @@ final class HybridExchange {
         if (isLast || peer.keypairs.current() != open.session) {
             seemsUnsupported |= isLast && !hasAnswered;
             abandon();
+            setChain(null);
             return;
         }
         offered = new Offered(open.session, open.frame, open.key, open.entry, open.sinceNanos, open.copies + 1);
@@ -154,20 +189,45 @@ final class HybridExchange {
         }
         Keypair session = session(offer.session(), false);
         CipherSuite suite = local.ciphers.choose(offer.suites());
-        MLKEMPublicKeyParameters key = key(offer);
-        SessionSecret secret = session == null || suite == null || key == null || !local.offersHybridKeys
-                ? null
-                : session.takeSecret();
-        if (session == null || suite == null || key == null || secret == null) {
+        if (session == null || suite == null || !local.offersHybridKeys) {
+            return false;
+        }
+        if (offer.isChained() && !continuesChain(offer)) {
+            send(nowNanos, session, new HybridAnswer(session.sealer.receiver, 0, 0, Bytes.EMPTY, offer.key()), out);
+            return true;
+        }
+        MLKEMPublicKeyParameters key = offer.isChained() ? null : key(offer);
+        SessionSecret secret = key == null && !offer.isChained() ? null : session.takeSecret();
+        if (secret == null) {
             return false;
         }
         if (!offer.hasFormer()) {
             peer.keypairs.forgetFormer();
         }
-        HybridAnswer answer = answer(session, secret, suite, offer, key);
+        HybridAnswer answer = answer(nowNanos, session, secret, suite, offer, key);
         answered = new Answered(session, offer, answer, nowNanos, 1, 0);
         send(nowNanos, session, answer, out);
         return true;
+    }
+
+    private boolean continuesChain(HybridOffer offer) {
+        return chain != null && chain.last.confirmation.equals(offer.key());
+    }
+
+    /** Returns a copy of the input for a chained agreement. */
+    private byte[] chainedSecret() {
+        return Objects.requireNonNull(chain).last.next.clone();
+    }
+
+    private void agreed(long nowNanos, HybridOffer offer, HybridKeys keys, Keypair used) {
+        setChain(new Chain(keys, used, offer.isChained() && chain != null ? chain.sinceNanos : nowNanos));
+    }
+
+    private void setChain(@Nullable Chain newer) {
+        if (chain != null) {
+            Arrays.fill(chain.last.next, (byte) 0);
+        }
+        chain = newer;
     }
 
     private static @Nullable MLKEMPublicKeyParameters key(HybridOffer offer) {
@@ -179,20 +239,28 @@ final class HybridExchange {
         }
     }
 
-    private HybridAnswer answer(Keypair session, SessionSecret secret, CipherSuite suite, HybridOffer offer,
-            MLKEMPublicKeyParameters key) {
+    private HybridAnswer answer(long nowNanos, Keypair session, SessionSecret secret, CipherSuite suite,
+            HybridOffer offer, @Nullable MLKEMPublicKeyParameters key) {
+        SecretWithEncapsulation encapsulated = key == null ? null : encapsulate(key);
+        IndexTable.Entry entry = local.indices.reserve(peer);
+        HybridAnswer answer = new HybridAnswer(session.sealer.receiver, entry.index, suite.bit(),
+                encapsulated == null ? Bytes.EMPTY : Bytes.copyOf(encapsulated.getEncapsulation()),
+                Bytes.copyOf(new byte[HybridAnswer.CONFIRMATION_BYTES]));
+        HybridKeys keys = HybridKeys.derive(secret, suite, offer, answer,
+                encapsulated == null ? chainedSecret() : encapsulated.getSecret());
+        secret.wipe();
+        Keypair hybrid = install(session, entry, new Keypair.Sealer(keys.fromResponder, offer.receiver(), session.createdNanos),
+                new Keypair.Opener(keys.fromInitiator, session.createdNanos));
+        agreed(nowNanos, offer, keys, hybrid);
+        return new HybridAnswer(answer.session(), answer.receiver(), answer.suite(), answer.ciphertext(),
+                keys.confirmation);
+    }
+
+    private SecretWithEncapsulation encapsulate(MLKEMPublicKeyParameters key) {
         byte[] random = local.randomBytes(RANDOM_BYTES);
         SecretWithEncapsulation encapsulated = MLKEMGenerator.internalGenerateEncapsulated(key, random);
         Arrays.fill(random, (byte) 0);
-        IndexTable.Entry entry = local.indices.reserve(peer);
-        HybridAnswer answer = new HybridAnswer(session.sealer.receiver, entry.index, suite.bit(),
-                Bytes.copyOf(encapsulated.getEncapsulation()), Bytes.copyOf(new byte[HybridAnswer.CONFIRMATION_BYTES]));
-        HybridKeys keys = HybridKeys.derive(secret, suite, offer, answer, encapsulated.getSecret());
-        secret.wipe();
-        var _ = install(session, entry, new Keypair.Sealer(keys.fromResponder, offer.receiver(), session.createdNanos),
-                new Keypair.Opener(keys.fromInitiator, session.createdNanos));
-        return new HybridAnswer(answer.session(), answer.receiver(), answer.suite(), answer.ciphertext(),
-                keys.confirmation);
+        return encapsulated;
     }
 
     /** Handles the answer to an offer. Returns false if there is no such offer. */
@@ -200,6 +268,16 @@ final class HybridExchange {
         Offered open = offered;
         if (open == null || answer.session() != open.session.localIndex) {
             return handleCopy(nowNanos, answer, out);
+        }
+        if (answer.isChained() != open.frame.isChained()) {
+            // A copy of the refusal to which the present offer replies.
+            return answer.isChained();
+        }
+        if (answer.isChained() && (answer.suite() == 0 || !continuesChain(open.frame))) {
+            // The ends have different chains, as after handshakes that crossed.
+            setChain(null);
+            begin(nowNanos, open.session, out);
+            return true;
         }
         CipherSuite suite = PacketCiphers.chosen(answer.suite(), open.frame.suites());
         SessionSecret secret = open.session.takeSecret();
@@ -210,7 +288,9 @@ final class HybridExchange {
             abandon();
             return false;
         }
-        byte[] shared = new MLKEMExtractor(open.key).extractSecret(answer.ciphertext().toArray());
+        byte[] shared = open.key == null
+                ? chainedSecret()
+                : new MLKEMExtractor(open.key).extractSecret(answer.ciphertext().toArray());
         HybridKeys keys = HybridKeys.derive(secret, suite, open.frame, answer, shared);
         secret.wipe();
         if (!MessageDigest.isEqual(keys.confirmation.toArray(), answer.confirmation().toArray())) {
@@ -218,7 +298,7 @@ final class HybridExchange {
             abandon();
             return false;
         }
-        open.key.destroy();
+        open.destroyKey();
         offered = null;
         hasAnswered = true;
         seemsUnsupported = false;
@@ -226,6 +306,7 @@ final class HybridExchange {
                 new Keypair.Sealer(keys.fromInitiator, answer.receiver(), open.session.createdNanos),
                 new Keypair.Opener(keys.fromResponder, open.session.createdNanos));
         hybrid.markShared();
+        agreed(nowNanos, open.frame, keys, hybrid);
         staged.flushOrKeepalive(nowNanos, out);
         return true;
     }
@@ -261,15 +342,16 @@ final class HybridExchange {
     void abandon() {
         Offered open = offered;
         if (open != null) {
-            open.key.destroy();
+            open.destroyKey();
             local.indices.release(open.entry.index);
             offered = null;
         }
     }
 
-    /** Discards the offer and the answer when the peer's sessions end. */
+    /** Discards the offer, the answer and the chain when the peer's sessions end. */
     void close() {
         abandon();
+        setChain(null);
         answered = null;
     }
 }

@@ -20,14 +20,18 @@ import org.bouncycastle.crypto.params.HKDFParameters;
  */
 final class HybridKeys {
     private static final byte[] LABEL = "meshd hybrid v1".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] CHAINED_LABEL = "meshd chained v1".getBytes(StandardCharsets.US_ASCII);
     private static final int FIXED_BYTES = 2 * Integer.BYTES + Byte.BYTES;
 
     final SessionKey fromInitiator;
     final SessionKey fromResponder;
     /** Proves to the initiator that the responder has the same keys. */
     final Bytes confirmation;
+    /** The input of a chained agreement after this one. It tells nothing about these keys. */
+    final byte[] next;
 
-    private HybridKeys(SessionKey fromInitiator, SessionKey fromResponder, Bytes confirmation) {
+    private HybridKeys(SessionKey fromInitiator, SessionKey fromResponder, Bytes confirmation, byte[] next) {
+        this.next = next;
         this.fromInitiator = fromInitiator;
         this.fromResponder = fromResponder;
         this.confirmation = confirmation;
@@ -37,24 +41,26 @@ final class HybridKeys {
      * Derives the keys.
      *
      * @param answer its confirmation is ignored
-     * @param shared the encapsulated secret, which this method wipes
+     * @param shared the encapsulated secret or {@link #next} of the previous agreement, which this method wipes
      */
     static HybridKeys derive(SessionSecret session, CipherSuite suite, HybridOffer offer, HybridAnswer answer,
             byte[] shared) {
         HKDFBytesGenerator generator = new HKDFBytesGenerator(new SHA256Digest());
         generator.init(new HKDFParameters(shared, session.exporter,
-                Blake2s.concat(LABEL, session.transcript, digest(offer, answer))));
+                Blake2s.concat(offer.isChained() ? CHAINED_LABEL : LABEL, session.transcript, digest(offer, answer))));
         byte[] first = new byte[SessionKey.BYTES];
         byte[] second = new byte[SessionKey.BYTES];
         byte[] confirmation = new byte[HybridAnswer.CONFIRMATION_BYTES];
         generator.generateBytes(first, 0, first.length);
         generator.generateBytes(second, 0, second.length);
         generator.generateBytes(confirmation, 0, confirmation.length);
+        byte[] next = new byte[SessionKey.BYTES];
+        generator.generateBytes(next, 0, next.length);
         Arrays.fill(shared, (byte) 0);
-        return new HybridKeys(new SessionKey(suite, first), new SessionKey(suite, second), Bytes.copyOf(confirmation));
+        return new HybridKeys(new SessionKey(suite, first), new SessionKey(suite, second), Bytes.copyOf(confirmation), next);
     }
 
-    /** Hashes all fields of both frames up to the confirmation. Each has a fixed length. */
+    /** Hashes all fields of both frames up to the confirmation. Each has a fixed length under one label. */
     private static byte[] digest(HybridOffer offer, HybridAnswer answer) {
         SHA256Digest digest = new SHA256Digest();
         update(digest, offer.session(), offer.receiver(), offer.suites(), offer.key());
@@ -75,5 +81,6 @@ final class HybridKeys {
     void wipe() {
         fromInitiator.destroy();
         fromResponder.destroy();
+        Arrays.fill(next, (byte) 0);
     }
 }

@@ -59,6 +59,8 @@ public final class Peer {
     private final AtomicReference<PeerEndpoint> peerEndpoint = new AtomicReference<>(PeerEndpoint.UNKNOWN);
     private volatile List<Endpoint> otherEndpoints = List.of();
     private volatile int mtuBytes = MTU_BYTES_DEFAULT;
+    /** See {@link #setChainsKeys}. */
+    boolean chainsKeys;
     private volatile long endpointHeardNanos = Deadlines.NEVER;
     private volatile long lastHandshakeNanos = Deadlines.NEVER;
     private volatile long ignoredUntilNanos = Deadlines.NEVER;
@@ -169,6 +171,11 @@ public final class Peer {
     /** Sets the MTU of the tunnel to this peer. Node thread. */
     public void setMtuBytes(int bytes) {
         mtuBytes = bytes;
+    }
+
+    /** Sets whether the peer accepts chained offers of hybrid keys. Node thread. */
+    public void setChainsKeys(boolean accepts) {
+        chainsKeys = accepts;
     }
 
     /** Whether there is a session with which data can be sent now. */

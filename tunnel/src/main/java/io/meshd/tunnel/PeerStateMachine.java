@@ -359,10 +359,14 @@ final class PeerStateMachine extends DeadlineHeap.Member {
         peer.proved(proves ? from : null);
         peer.activity.received(nowNanos, Response.BYTES, false);
         sessionDerived(nowNanos);
-        handshakeComplete(nowNanos, from, true, out);
-        // The responder may not send until a packet has arrived: a waiting one, or an empty one if none waits.
-        if (peer.keypairs.hasFormer()) {
+        // The responder may not send until a packet has arrived: a waiting one, or an empty one if none waits. With the
+        // former keys in use it must come first, or the responder takes the hello for a repeated one.
+        boolean hasFormer = peer.keypairs.hasFormer();
+        if (hasFormer) {
             staged.keepalive(nowNanos, keypair, out);
+        }
+        handshakeComplete(nowNanos, from, true, out);
+        if (hasFormer) {
             staged.flush(nowNanos, out);
         } else {
             staged.flushOrKeepalive(nowNanos, out);

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.identity.Bytes;
 import io.meshd.protocol.Decoded;
 import io.meshd.protocol.DropReason;
+import io.meshd.protocol.Frame;
 import io.meshd.protocol.Frame.HybridAnswer;
 import io.meshd.protocol.Frame.HybridOffer;
-import io.meshd.protocol.Frame;
 import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.Reassembler;
 import io.meshd.protocol.ReassemblyResult;
@@ -28,6 +28,7 @@ import org.bouncycastle.crypto.params.MLKEMPrivateKeyParameters;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class HybridExchangeTest {
@@ -254,6 +255,54 @@ class HybridExchangeTest {
         assertThat(a.sent(1).size() + b.sent(1).size()).isGreaterThanOrEqualTo(4);
         assertThat(a.delivered).hasSize(402);
         assertThat(b.delivered).hasSize(402);
+        assertThat(dataUnderFirstKeys()).isZero();
+    }
+
+    private void idle(int minutes) {
+        for (int i = 0; i < minutes * 6; i++) {
+            a.send(b);
+            b.send(a);
+            tunnelSimulation.run(10 * SECONDS);
+        }
+    }
+
+    /** An answer with a ciphertext is the only datagram of this size. */
+    private long encapsulations() {
+        return b.sent(4).stream().filter(datagram -> datagram.bytes.length > HybridAnswer.CIPHERTEXT_BYTES).count();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1, 2", "false, 25, 35"})
+    void idleSessionsAreChainedForAnHourIfThePeerCan(boolean can, long least, long most) {
+        tunnelSimulation.connect(a, b);
+        a.peer(b).setChainsKeys(can);
+        talk(2);
+        idle(55);
+        assertThat(encapsulations()).isBetween(least, can ? least : most);
+        idle(10);
+        assertThat(encapsulations()).isBetween(least + 1, most);
+        assertThat(a.delivered).hasSize(2 + 65 * 6);
+        assertThat(dataUnderFirstKeys()).isZero();
+    }
+
+    @Test
+    void busySessionsAreNotChained() {
+        tunnelSimulation.connect(a, b);
+        a.peer(b).setChainsKeys(true);
+        talk(100);
+        idle(3);
+        assertThat(encapsulations()).isEqualTo(2);
+    }
+
+    @Test
+    void peerThatHasLostItsChainGetsANewEncapsulation() {
+        tunnelSimulation.connect(a, b);
+        a.peer(b).setChainsKeys(true);
+        talk(2);
+        b.peer(a).machine.exchange.close();
+        idle(3);
+        assertThat(encapsulations()).isEqualTo(2);
+        assertThat(hybridOf(b, a)).isNotNull();
         assertThat(dataUnderFirstKeys()).isZero();
     }
 

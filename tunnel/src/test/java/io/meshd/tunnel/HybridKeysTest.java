@@ -41,13 +41,14 @@ class HybridKeysTest {
         info.writeBytes(filled(32, 0x22));
         info.writeBytes(MessageDigest.getInstance("SHA-256").digest(frames.toByteArray()));
         byte[] expected = KDF.getInstance("HKDF-SHA256").deriveData(HKDFParameterSpec.ofExtract()
-                .addSalt(filled(32, 0x11)).addIKM(filled(32, 0x33)).thenExpand(info.toByteArray(), 80));
+                .addSalt(filled(32, 0x11)).addIKM(filled(32, 0x33)).thenExpand(info.toByteArray(), 112));
 
         HybridKeys keys = derive(0x11, 0x22, 3, 0x33);
 
         assertThat(keys.fromInitiator.getEncoded()).isEqualTo(Arrays.copyOf(expected, 32));
         assertThat(keys.fromResponder.getEncoded()).isEqualTo(Arrays.copyOfRange(expected, 32, 64));
         assertThat(keys.confirmation.toArray()).isEqualTo(Arrays.copyOfRange(expected, 64, 80));
+        assertThat(keys.next).isEqualTo(Arrays.copyOfRange(expected, 80, 112));
     }
 
     @Test

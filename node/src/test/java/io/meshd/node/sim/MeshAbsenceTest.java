@@ -5,23 +5,26 @@ import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.MemberState;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Members that are switched off cost little and are found again; members whose packets arrive stay. */
 class MeshAbsenceTest {
     private static final long MINUTE = 60 * SECOND;
     private static final long DAY_MINUTES = 24 * 60;
-    private static final long MEASURED_MINUTES = 5;
+    private static final long MEASURED_MINUTES = 60;
 
-    /** Returns the megabytes a day that a host sends to these hosts, with the headers of IP and UDP. */
-    private static double megabytesADay(SimulatedNetwork network, SimulatedHost from, List<SimulatedHost> to) {
+    /** Returns the megabytes a day that an address sends and receives, with the headers of IP and UDP. */
+    private static double megabytesADay(SimulatedNetwork network, InetAddress line) {
         AtomicLong bytes = new AtomicLong();
         network.wiretap(datagram -> {
-            if (from.addresses().contains(datagram.from())
-                    && to.stream().anyMatch(host -> host.addresses().contains(datagram.to()))) {
+            if (datagram.from().getAddress().equals(line) || datagram.to().getAddress().equals(line)) {
                 bytes.addAndGet(datagram.packetBytes());
             }
         });
@@ -29,32 +32,68 @@ class MeshAbsenceTest {
         return bytes.get() * DAY_MINUTES / (double) MEASURED_MINUTES / 1e6;
     }
 
+    /** Switches the second half of ten hosts off for an hour, and then one of them on. */
+    private static void assertIdleHostCostsLittle(SimulatedNetwork network, InetAddress line) {
+        List<SimulatedHost> hosts = network.hosts();
+        network.formMesh(30 * SECOND);
+        network.run(MINUTE);
+        hosts.subList(5, 8).forEach(SimulatedHost::crash);
+        hosts.subList(8, 10).forEach(SimulatedHost::leave);
+        network.run(60 * MINUTE);
+
+        assertThat(megabytesADay(network, line)).isBetween(1.0, 10.0);
+
+        for (SimulatedHost back : List.of(hosts.get(5), hosts.get(9))) {
+            back.start();
+            network.run(4 * SECOND);
+            assertThat(hosts.get(1).reaches(back, SECOND)).as("%s is reached", back).isTrue();
+        }
+    }
+
     @Test
     @Tag("long")
-    void absentMembersCostLittleAndAreReachedWhenTheyReturn() {
-        Simulation.run("absent", 1, network -> {
-            List<SimulatedHost> hosts = network.mesh(10);
-            network.formMesh(10 * SECOND);
-            hosts.subList(5, 8).forEach(SimulatedHost::crash);
-            hosts.subList(8, 10).forEach(SimulatedHost::leave);
-            network.run(16 * MINUTE);
+    void idleServerCostsLittleBesideAbsentOnes() {
+        Simulation.run("absent-servers", 1, network -> assertIdleHostCostsLittle(network,
+                network.mesh(10).get(1).addresses().getFirst().getAddress()));
+    }
 
-            assertThat(megabytesADay(network, hosts.get(1), hosts.subList(5, 10))).isBetween(1.0, 3.5);
+    @Test
+    @Tag("long")
+    void idleHostBehindANatCostsLittleBesideAbsentOnes() {
+        Simulation.run("absent-laptops", 1, network -> {
+            SimulatedHost hub = network.host("hub");
+            List<NatBox> nats = IntStream.range(1, 10)
+                    .mapToObj(i -> network.nat("nat" + i, NatBoxBehaviour.PORT_RESTRICTED)).toList();
+            SimulatedHost[] others = IntStream.range(0, 9).mapToObj(i -> network.host("home" + i, nats.get(i).inside()))
+                    .toArray(SimulatedHost[]::new);
+            network.trustAll();
+            RelayedMesh.serve(hub, others);
+            assertIdleHostCostsLittle(network, nats.getFirst().address());
+        });
+    }
 
-            hosts.get(5).start();
-            assertThat(hosts.get(1).reaches(hosts.get(5), 5 * SECOND)).isTrue();
+    @ParameterizedTest
+    @CsvSource({"false, 70", "true, 12"})
+    void crashOfAnIdleMemberIsNoticedAndSoonerIfPacketsWait(boolean sends, long seconds) {
+        Simulation.run("idle-crash", 2, network -> {
+            List<SimulatedHost> hosts = network.settledMesh(3);
+            network.run(4 * MINUTE + network.random.nextLong(MINUTE));
+            hosts.get(1).crash();
+            if (sends) {
+                hosts.get(0).send(hosts.get(1));
+            }
+            network.await(seconds * SECOND, "it is dead", () -> hosts.get(0).stateOf(hosts.get(1)) == MemberState.DEAD);
         });
     }
 
     @Test
     @Tag("long")
-    void longPartitionHealsWithinAMinute() {
+    void partitionOfADayHealsWithinAMinute() {
         Simulation.run("long-partition", 1, network -> {
             List<SimulatedHost> hosts = network.settledMesh(4);
             hosts.forEach(SimulatedHost::forgetSeeds);
             network.partition(hosts.subList(0, 2));
-            // Nothing changes after the first quarter of an hour.
-            network.run(17 * MINUTE + network.random.nextLong(MINUTE));
+            network.run(DAY_MINUTES * MINUTE + network.random.nextLong(MINUTE));
 
             network.mendAll();
 
