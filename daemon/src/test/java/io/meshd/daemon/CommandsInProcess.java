@@ -8,8 +8,7 @@ import io.meshd.operator.cli.Cli;
 import io.meshd.operator.cli.CommandEnvironment;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Runs commands in the process of the test if they use nothing of a host except its files and the control socket of its
  * daemon.
  */
-public final class CommandsInProcess implements MeshdHost.Shortcut {
+public final class CommandsInProcess {
     private static final Set<String> COMMANDS = Set.of("identity", "export", "trust");
     /** Without a daemon they look at the host, or change it. */
     private static final Set<String> COMMANDS_WITH_DAEMON = Set.of("status", "peers", "routes", "sessions", "counters",
@@ -37,8 +36,10 @@ public final class CommandsInProcess implements MeshdHost.Shortcut {
     /** The position of the first word after {@code --home} and its directory. */
     private static final int FIRST_WORD = 2;
 
-    @Override
-    public SystemCommands.@Nullable Result run(List<String> arguments) {
+    private CommandsInProcess() {}
+
+    /** Returns null for a command that needs the program. */
+    public static SystemCommands.@Nullable Result run(List<String> arguments) {
         String command = arguments.get(FIRST_WORD);
         Home home = Home.at(Path.of(arguments.get(1)));
         boolean isForHost = arguments.stream().anyMatch(FOR_HOST::contains);

@@ -4,8 +4,8 @@ import static io.meshd.daemon.lab.LabAssertions.assertFails;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.MeshdHost;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.MeshdHost;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -5,11 +5,11 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.NatKind;
-import io.meshd.operator.lab.Router;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.NatKind;
+import io.meshd.daemon.lab.Router;
 import io.meshd.protocol.PathClass;
 import java.io.IOException;
 import java.nio.file.Files;

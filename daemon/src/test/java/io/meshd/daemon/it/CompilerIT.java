@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.MeshdHost;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.MeshdHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

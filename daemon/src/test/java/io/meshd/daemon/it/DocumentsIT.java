@@ -3,12 +3,12 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Walkthrough;
 import io.meshd.operator.docs.NotTyped;
 import io.meshd.operator.docs.Page;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.NatKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

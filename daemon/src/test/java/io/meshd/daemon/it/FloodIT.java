@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MemberFlood;
+import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.control.PeersReport;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

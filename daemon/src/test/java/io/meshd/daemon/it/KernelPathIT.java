@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.meshd.daemon.CommandsInProcess;
 import io.meshd.identity.Identity;
 import io.meshd.identity.TunnelPrivateKey;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ class KernelPathIT {
     private String run(String name, String... arguments) {
         List<String> words = new ArrayList<>(List.of("--home", homes.resolve(name).toString()));
         words.addAll(List.of(arguments));
-        return Objects.requireNonNull(new CommandsInProcess().run(words)).orThrow().out().strip();
+        return Objects.requireNonNull(CommandsInProcess.run(words)).orThrow().out().strip();
     }
 
     /** All hosts trust each other, and gamma is a relay. */

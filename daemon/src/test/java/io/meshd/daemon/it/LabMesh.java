@@ -3,10 +3,10 @@ package io.meshd.daemon.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.Waits;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;

@@ -2,7 +2,7 @@ package io.meshd.daemon.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

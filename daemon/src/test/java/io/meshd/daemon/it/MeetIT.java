@@ -5,11 +5,11 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.lab.Coturn;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.NatKind;
 import io.meshd.identity.HostPort;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.NatKind;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.MeetingAnswer;
 import java.io.IOException;

@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.NameServer;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.NamespaceCall;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.NamespaceCall;
+import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;

@@ -3,9 +3,9 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.it.LabMesh.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.operator.demo.SystemCommands;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.MatchResult;

@@ -7,15 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatObject;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.MultiHost;
 import io.meshd.daemon.lab.Walkthrough;
 import io.meshd.operator.control.PeersReport;
+import io.meshd.operator.demo.Flow;
 import io.meshd.operator.docs.NotTyped;
 import io.meshd.operator.docs.Page;
-import io.meshd.operator.lab.Flow;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.MultiHost;
 import io.meshd.protocol.PathClass;
 import java.time.Duration;
 import java.util.List;
@@ -44,7 +44,7 @@ class MultiHostIT {
 
     @AutoClose
     private final Lab lab = Lab.open(MultiHost.OUTSIDE);
-    private final MultiHost network = new MultiHost(lab, true);
+    private final MultiHost network = new MultiHost(lab);
     private final MeshdHost alpha = network.alpha();
     private final MeshdHost beta = network.beta();
     private final MeshdHost gamma = network.gamma();
@@ -121,7 +121,7 @@ class MultiHostIT {
     void cutDirectPathFallsBackToTheRelayAndReturnsWithoutAnyChangeOfPrefixes() {
         Set<String> before = routes();
         JsonNode counted = alpha.json("counters");
-        try (Flow flow = Flow.start(alpha.host(), MultiHost.address(alpha), beta.host(), MultiHost.address(beta))) {
+        try (Flow flow = Flow.start(alpha.host().namespace(), MultiHost.address(alpha), beta.host().namespace(), MultiHost.address(beta))) {
             await(SETTLED_WITHIN, "flows", () -> assertThat(flow.mark()).isGreaterThan(3 * Flow.PER_SECOND));
 
             int cut = flow.mark();

@@ -4,13 +4,13 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.NatKind;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.NameServer;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.NamespaceCall;
-import io.meshd.operator.lab.NatKind;
+import io.meshd.operator.demo.NamespaceCall;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;

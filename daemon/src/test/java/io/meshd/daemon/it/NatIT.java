@@ -6,11 +6,11 @@ import static io.meshd.daemon.lab.Waits.assertStays;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.NatKind;
-import io.meshd.operator.lab.Router;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.NatKind;
+import io.meshd.daemon.lab.Router;
+import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.PathClass;
 import java.time.Duration;
 import java.util.ArrayList;

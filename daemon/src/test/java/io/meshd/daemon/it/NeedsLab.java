@@ -1,6 +1,6 @@
 package io.meshd.daemon.it;
 
-import io.meshd.operator.lab.Lab;
+import io.meshd.daemon.lab.Lab;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;

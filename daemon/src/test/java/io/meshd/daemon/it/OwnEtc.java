@@ -1,7 +1,7 @@
 package io.meshd.daemon.it;
 
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.meshd.daemon.lab.FakeServiceManager;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MinimalDebian;
 import io.meshd.daemon.lab.StoppedThread;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

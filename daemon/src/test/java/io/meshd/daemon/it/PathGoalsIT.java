@@ -6,16 +6,16 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.NatKind;
+import io.meshd.daemon.lab.Router;
 import io.meshd.daemon.lab.Transfer;
 import io.meshd.daemon.lab.Waits;
 import io.meshd.operator.control.PeersReport;
-import io.meshd.operator.lab.Flow;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.NatKind;
-import io.meshd.operator.lab.Router;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.Flow;
+import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.PathClass;
 import java.io.IOException;
 import java.time.Duration;
@@ -78,7 +78,7 @@ class PathGoalsIT {
     }
 
     private Flow flow() {
-        return Flow.start(alpha.host(), addressA, beta.host(), addressB);
+        return Flow.start(alpha.host().namespace(), addressA, beta.host().namespace(), addressB);
     }
 
     private void assertStraight() {

@@ -5,10 +5,10 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.control.PeersReport;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.MeshdHost;
 import io.meshd.protocol.PathClass;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -6,10 +6,10 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.ReleasedMeshd;
 import io.meshd.daemon.lab.Transfer;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.MeshdHost;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;

@@ -11,6 +11,9 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.config.KeySpec;
 import io.meshd.config.KeySpecs;
 import io.meshd.config.files.Home;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.NetworkImpairment;
 import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.daemon.lab.StoppedThread;
 import io.meshd.daemon.lab.Waits;
@@ -23,11 +26,8 @@ import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.InviteReport;
 import io.meshd.operator.control.InviteRequest;
 import io.meshd.operator.control.ReloadReport;
-import io.meshd.operator.lab.Flow;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.NetworkImpairment;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.Flow;
+import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -376,8 +376,8 @@ class ReloadIT {
         await(EFFECT, () -> assertSucceeds(phone.host().run("ping", "-c", "1", "-W", "1", alpha.overlay(false))));
         Process device = phone.host().start("ping.log", "ping", "-n", "-q", "-i", "0.05", "-c", "180", "-W", "2",
                 alpha.overlay(false));
-        try (Flow straight = Flow.start(alpha.host(), alpha.overlay(true), beta.host(), beta.overlay(true));
-                Flow relayed = Flow.start(gamma.host(), gamma.overlay(true), beta.host(), beta.overlay(true))) {
+        try (Flow straight = Flow.start(alpha.host().namespace(), alpha.overlay(true), beta.host().namespace(), beta.overlay(true));
+                Flow relayed = Flow.start(gamma.host().namespace(), gamma.overlay(true), beta.host().namespace(), beta.overlay(true))) {
             await(FLOW, "straight", () -> assertThat(straight.rate()).isGreaterThan(50));
             await(FLOW, "relayed", () -> assertThat(relayed.rate()).isGreaterThan(50));
             int straightMark = straight.mark();

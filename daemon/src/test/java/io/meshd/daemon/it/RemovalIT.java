@@ -3,7 +3,7 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.it.LabMesh.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.operator.lab.MeshdHost;
+import io.meshd.daemon.lab.MeshdHost;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.MeshdHost;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.MeshdHost;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;

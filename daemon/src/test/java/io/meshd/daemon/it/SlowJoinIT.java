@@ -2,9 +2,9 @@ package io.meshd.daemon.it;
 
 import static io.meshd.daemon.it.LabMesh.LIMIT;
 
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.NatKind;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.NatKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Attack;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.StockWireGuard;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;

@@ -1,12 +1,12 @@
 package io.meshd.daemon.it;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.operator.control.StatusReport;
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;

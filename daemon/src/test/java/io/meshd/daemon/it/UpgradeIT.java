@@ -3,9 +3,9 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.it.LabMesh.LIMIT;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.ReleasedMeshd;
 import io.meshd.daemon.lab.ReleasedMeshd.Version;
-import io.meshd.operator.lab.MeshdHost;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

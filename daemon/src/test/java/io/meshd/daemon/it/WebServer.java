@@ -1,6 +1,6 @@
 package io.meshd.daemon.it;
 
-import io.meshd.operator.lab.LabHost;
+import io.meshd.daemon.lab.LabHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

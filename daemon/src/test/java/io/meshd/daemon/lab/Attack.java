@@ -1,6 +1,5 @@
 package io.meshd.daemon.lab;
 
-import io.meshd.operator.lab.MeshdHost;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

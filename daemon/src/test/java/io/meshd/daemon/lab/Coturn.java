@@ -3,7 +3,6 @@ package io.meshd.daemon.lab;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.operator.lab.LabHost;
 import java.time.Duration;
 
 /** A public STUN server with two addresses (RFC 5780): coturn on its own host. */

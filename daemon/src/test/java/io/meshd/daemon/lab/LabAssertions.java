@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.StatusReport;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.PathClass;
 import java.util.List;
 

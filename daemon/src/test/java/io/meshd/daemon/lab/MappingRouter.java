@@ -3,9 +3,6 @@ package io.meshd.daemon.lab;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.Miniupnpd;
 import java.time.Duration;
 
 /**

@@ -12,7 +12,6 @@ import io.meshd.netio.UdpSender;
 import io.meshd.netio.UdpSettings;
 import io.meshd.netio.UdpSocket;
 import io.meshd.netio.UdpTarget;
-import io.meshd.operator.lab.MeshdHost;
 import io.meshd.protocol.DatagramKind;
 import io.meshd.protocol.Decoded;
 import io.meshd.protocol.Endpoint;

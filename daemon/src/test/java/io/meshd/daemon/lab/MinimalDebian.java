@@ -1,6 +1,6 @@
 package io.meshd.daemon.lab;
 
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

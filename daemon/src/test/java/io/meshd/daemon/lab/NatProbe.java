@@ -3,7 +3,6 @@ package io.meshd.daemon.lab;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.operator.lab.LabHost;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

@@ -1,8 +1,6 @@
 package io.meshd.daemon.lab;
 
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,7 +1,6 @@
 package io.meshd.daemon.lab;
 
-import io.meshd.operator.lab.LabHost;
-import io.meshd.operator.lab.NamespaceCall;
+import io.meshd.operator.demo.NamespaceCall;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

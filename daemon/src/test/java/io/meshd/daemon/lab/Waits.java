@@ -1,6 +1,5 @@
 package io.meshd.daemon.lab;
 
-import io.meshd.operator.lab.LabHost;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;

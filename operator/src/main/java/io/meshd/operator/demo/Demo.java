@@ -1,12 +1,7 @@
 package io.meshd.operator.demo;
 
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.Miniupnpd;
-import io.meshd.operator.lab.MultiHost;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Demo {
     private final DemoScreen screen;
-    private final Lab lab;
+    private final Namespaces namespaces;
 
-    private Demo(DemoScreen screen, Lab lab) {
+    private Demo(DemoScreen screen, Namespaces namespaces) {
         this.screen = screen;
-        this.lab = lab;
+        this.namespaces = namespaces;
     }
 
     /**
@@ -32,14 +27,14 @@ public final class Demo {
      * @return 0 if every step worked, else 1
      */
     public static int run(PrintStream out, boolean isTerminal, boolean keep) {
-        if (!Lab.possible()) {
+        if (!Namespaces.arePossible()) {
             out.println("meshd demo needs root, /dev/net/tun, network namespaces and the program ip");
             return 1;
         }
         long begunNanos = System.nanoTime();
         DemoScreen screen = new DemoScreen(out, isTerminal);
-        try (Lab lab = Lab.open(MultiHost.OUTSIDE)) {
-            boolean worked = new Demo(screen, lab).run(keep);
+        try (Namespaces namespaces = new Namespaces()) {
+            boolean worked = new Demo(screen, namespaces).run(keep);
             screen.say("%s (%.0f s)".formatted(worked
                     ? screen.paint(DemoScreen.Ink.GOOD, "Everything above worked.")
                     : screen.paint(DemoScreen.Ink.BAD, "At least one step failed."),
@@ -52,27 +47,26 @@ public final class Demo {
         DemoScript demoScript = null;
         boolean worked = false;
         try {
-            demoScript = new DemoScript(screen, new MultiHost(lab, Miniupnpd.isInstalled()), Miniupnpd.isInstalled());
+            demoScript = new DemoScript(screen, new DemoNetwork(namespaces));
             worked = demoScript.play();
             if (!keep) {
                 worked &= demoScript.leave();
             }
         } catch (IllegalStateException | UncheckedIOException e) {
             // If a signal ends the demo, its network is removed and all commands fail.
-            if (!lab.isClosed()) {
+            if (!namespaces.isClosed()) {
                 screen.settle();
                 screen.verdict(false, String.valueOf(e.getMessage()));
             }
         }
-        if (lab.isClosed()) {
+        if (namespaces.isClosed()) {
             screen.settle();
             screen.print("Interrupted. The demo removes all that it has set up.");
             return false;
         }
         summary(demoScript);
         if (keep && demoScript != null) {
-            lab.keep();
-            explainKeeping(demoScript.network());
+            explainKeeping(demoScript.network(), namespaces.keep());
         }
         return worked;
     }
@@ -85,17 +79,14 @@ public final class Demo {
         }
     }
 
-    private void explainKeeping(MultiHost network) {
+    private void explainKeeping(DemoNetwork network, String removal) {
         screen.say("The hosts keep running. To see the sessions of a host, run as root:");
-        for (MeshdHost host : network.hosts()) {
-            screen.say("ip netns exec " + host.host().namespace() + " "
-                    + String.join(" ", host.command("sessions")));
+        for (DemoHost host : network.hosts()) {
+            screen.say(String.join(" ", host.command("sessions")));
         }
         screen.say("Instead of sessions, try why beta, netcheck, status, peers, routes or help.");
         screen.say("To remove all hosts, run as root:");
-        List<String> namespaces = lab.namespaces();
-        screen.say("for n in " + String.join(" ", namespaces)
-                + "; do ip netns pids $n | xargs -r kill -9; ip netns delete $n; done; rm -r " + lab.folder());
+        screen.say(removal);
         screen.print("");
     }
 }

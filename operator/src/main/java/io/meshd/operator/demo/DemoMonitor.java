@@ -2,9 +2,6 @@ package io.meshd.operator.demo;
 
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.RoutesReport;
-import io.meshd.operator.lab.Flow;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.MultiHost;
 import io.meshd.protocol.PathClass;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,18 +25,18 @@ final class DemoMonitor {
     private static final double SILENT_MS = 150;
 
     private final DemoScreen screen;
-    private final List<MeshdHost> hosts;
+    private final List<DemoHost> hosts;
     private final List<WatchedPair> links;
     private final RoundTrips roundTrips;
     private final Map<WatchedPair, PathClass> classes = new HashMap<>();
     private final Map<WatchedPair, Integer> marks = new HashMap<>();
-    private Map<MeshdHost, PeersReport> peers = Map.of();
+    private Map<DemoHost, PeersReport> peers = Map.of();
     private SortedSet<String> prefixes = new TreeSet<>();
     private SortedSet<String> prefixesBefore = new TreeSet<>();
     private boolean prefixesStay = true;
     private long sinceNanos = System.nanoTime();
 
-    DemoMonitor(DemoScreen screen, List<MeshdHost> hosts, List<WatchedPair> links) {
+    DemoMonitor(DemoScreen screen, List<DemoHost> hosts, List<WatchedPair> links) {
         this.screen = screen;
         this.hosts = hosts;
         this.links = links;
@@ -107,15 +104,15 @@ final class DemoMonitor {
     }
 
     /** Whether a host reports a path of this class to another. */
-    boolean isOf(MeshdHost from, MeshdHost to, PathClass pathClass) {
+    boolean isOf(DemoHost from, DemoHost to, PathClass pathClass) {
         return path(from, to).pathClass() == pathClass;
     }
 
     /** Queries all hosts, without showing the result. */
     void look() {
-        Map<MeshdHost, PeersReport> seen = new ConcurrentHashMap<>();
+        Map<DemoHost, PeersReport> seen = new ConcurrentHashMap<>();
         SortedSet<String> owned = new ConcurrentSkipListSet<>();
-        MultiHost.together(hosts, host -> {
+        DemoHost.together(hosts, host -> {
             PeersReport answer = host.look("peers", PeersReport.class);
             if (answer != null) {
                 seen.put(host, answer);
@@ -128,7 +125,7 @@ final class DemoMonitor {
         roundTrips.measure();
     }
 
-    private static List<String> prefixes(MeshdHost host) {
+    private static List<String> prefixes(DemoHost host) {
         RoutesReport report = host.look("routes", RoutesReport.class);
         return report == null
                 ? List.of()
@@ -156,7 +153,7 @@ final class DemoMonitor {
         }
     }
 
-    private PeersReport.Path path(MeshdHost from, MeshdHost to) {
+    private PeersReport.Path path(DemoHost from, DemoHost to) {
         PeersReport report = peers.get(from);
         return report == null
                 ? PeersReport.Path.NONE
@@ -189,7 +186,7 @@ final class DemoMonitor {
         StringBuilder head = new StringBuilder("%-7s".formatted("from/to"));
         hosts.forEach(to -> head.append("  %-15s".formatted(to.name())));
         lines.add(screen.paint(DemoScreen.Ink.FAINT, head.toString().stripTrailing()));
-        for (MeshdHost from : hosts) {
+        for (DemoHost from : hosts) {
             StringBuilder line = new StringBuilder("%-7s".formatted(from.name()));
             hosts.forEach(to -> line.append("  ").append(from == to ? "%-15s".formatted("") : cell(from, to)));
             lines.add(line.toString().stripTrailing());
@@ -203,7 +200,7 @@ final class DemoMonitor {
         return lines;
     }
 
-    private String cell(MeshdHost from, MeshdHost to) {
+    private String cell(DemoHost from, DemoHost to) {
         PathClass pathClass = path(from, to).pathClass();
         String kind = switch (pathClass) {
             case DIRECT -> "direct";
@@ -230,11 +227,11 @@ final class DemoMonitor {
     private static final class RoundTrips {
         private static final long PAUSE_NANOS = 1_000_000_000L;
 
-        private final List<MeshdHost> hosts;
+        private final List<DemoHost> hosts;
         private final Map<String, Double> millis = new ConcurrentHashMap<>();
         private long nextNanos = System.nanoTime();
 
-        RoundTrips(List<MeshdHost> hosts) {
+        RoundTrips(List<DemoHost> hosts) {
             this.hosts = hosts;
         }
 
@@ -244,13 +241,13 @@ final class DemoMonitor {
                 return;
             }
             nextNanos = System.nanoTime() + PAUSE_NANOS;
-            for (MeshdHost from : hosts) {
+            for (DemoHost from : hosts) {
                 hosts.stream().filter(to -> to != from)
                         .forEach(to -> Thread.startVirtualThread(() -> measure(from, to)));
             }
         }
 
-        private void measure(MeshdHost from, MeshdHost to) {
+        private void measure(DemoHost from, DemoHost to) {
             Double rtt = from.echo(to);
             if (rtt == null) {
                 millis.remove(pair(from, to));
@@ -259,12 +256,12 @@ final class DemoMonitor {
             }
         }
 
-        private static String pair(MeshdHost from, MeshdHost to) {
+        private static String pair(DemoHost from, DemoHost to) {
             return from.name() + ">" + to.name();
         }
 
         /** Returns the last round trip time, or blanks if the last echo was lost. */
-        String text(MeshdHost from, MeshdHost to) {
+        String text(DemoHost from, DemoHost to) {
             @Nullable
             Double last = millis.get(pair(from, to));
             return "%8s".formatted(last == null ? "" : String.format(Locale.ROOT, "%.1f ms", last));

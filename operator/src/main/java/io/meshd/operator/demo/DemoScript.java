@@ -1,13 +1,6 @@
 package io.meshd.operator.demo;
 
-import static io.meshd.operator.lab.LabHost.await;
-
 import com.fasterxml.jackson.databind.JsonNode;
-import io.meshd.operator.lab.Flow;
-import io.meshd.operator.lab.MeshdHost;
-import io.meshd.operator.lab.MultiHost;
-import io.meshd.operator.lab.Router;
-import io.meshd.operator.lab.SystemCommands;
 import io.meshd.protocol.PathClass;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +28,7 @@ final class DemoScript {
     private static final Pattern BITRATE = Pattern.compile("([0-9.]+ [KMG]bits/sec).*receiver");
 
     private final DemoScreen screen;
-    private final MultiHost network;
+    private final DemoNetwork network;
     private final boolean mapsByItself;
     private final WatchedPair direct;
     private final WatchedPair punched;
@@ -46,18 +39,18 @@ final class DemoScript {
     private Set<String> prefixes = Set.of();
     private int step;
 
-    DemoScript(DemoScreen screen, MultiHost network, boolean mapsByItself) {
+    DemoScript(DemoScreen screen, DemoNetwork network) {
         this.screen = screen;
         this.network = network;
-        this.mapsByItself = mapsByItself;
-        this.direct = new WatchedPair(network.beta(), network.alpha(), PathClass.DIRECT);
-        this.punched = new WatchedPair(network.gamma(), network.beta(), PathClass.SIGNALING_THEN_DIRECT);
-        this.relayed = new WatchedPair(network.gamma(), network.alpha(), PathClass.RELAY);
+        this.mapsByItself = network.mapsByItself;
+        this.direct = new WatchedPair(network.beta, network.alpha, PathClass.DIRECT);
+        this.punched = new WatchedPair(network.gamma, network.beta, PathClass.SIGNALING_THEN_DIRECT);
+        this.relayed = new WatchedPair(network.gamma, network.alpha, PathClass.RELAY);
         this.links = List.of(direct, punched, relayed);
         this.demoMonitor = new DemoMonitor(screen, network.hosts(), links);
     }
 
-    MultiHost network() {
+    DemoNetwork network() {
         return network;
     }
 
@@ -107,9 +100,9 @@ final class DemoScript {
     }
 
     private void picture() {
-        List<String> outside = network.routers().stream().map(Router::address).toList();
-        List<String> inside = List.of(network.alpha().host().address(), network.beta().host().address(),
-                network.gamma().host().address());
+        List<String> outside = network.routers.stream().map(DemoHost::address).toList();
+        List<String> inside = List.of(network.alpha.address(), network.beta.address(),
+                network.gamma.address());
         screen.print("");
         screen.print(screen.paint(DemoScreen.Ink.STRONG, "Four hosts in four networks, simulated on this machine"));
         screen.say("""
@@ -126,7 +119,7 @@ final class DemoScript {
                 alpha owns 10.42.0.0/24, beta 10.42.1.0/24, gamma 10.42.2.0/24, and
                 relay 10.42.254.0/24. The NATs accept only replies. No UDP passes between the
                 routers of gamma and alpha.
-                """.formatted(network.relay().host().address(), outside.get(0), outside.get(1), outside.get(2),
+                """.formatted(network.relay.address(), outside.get(0), outside.get(1), outside.get(2),
                 mapsByItself ? "maps ports when asked" : "one port is forwarded", inside.get(0), inside.get(1),
                 inside.get(2)));
     }
@@ -136,7 +129,7 @@ final class DemoScript {
                 "alpha$ meshd trust 'ssh-ed25519 AAAA... beta' --prefix 10.42.1.0/24",
                 "alpha$ meshd trust 'ssh-ed25519 AAAA... relay' --prefix 10.42.254.0/24 --relay");
         network.enrol();
-        for (MeshdHost host : network.hosts()) {
+        for (DemoHost host : network.hosts()) {
             screen.say("%-6s %s".formatted(host.name(), host.meshd("identity", "fingerprint").orThrow().out()));
         }
         return end(true, "hosts trust each other", "after " + seconds(demoMonitor.seconds()));
@@ -176,8 +169,8 @@ final class DemoScript {
         if (!mapsByItself) {
             return true;
         }
-        boolean mapped = await(MAPPED_WITHIN, () -> {
-            JsonNode status = network.alpha().json("status");
+        boolean mapped = demoMonitor.until(MAPPED_WITHIN, () -> {
+            JsonNode status = network.alpha.json("status");
             return status.get("nat").get("port_mapped").asBoolean()
                     && status.get("public_endpoints").toString().contains(network.mappedEndpoint());
         });
@@ -216,19 +209,19 @@ final class DemoScript {
         begin("iperf3 measures the throughput of TCP for two seconds each",
                 "alpha sends to beta directly, and gamma to alpha by relay.",
                 "This machine does the work of all hosts and routers.");
-        network.beta().host().start("iperf3.log", "iperf3", "-s");
-        network.alpha().host().start("iperf3.log", "iperf3", "-s");
-        String straight = bitrate(network.alpha(), network.beta());
-        String byRelay = bitrate(network.gamma(), network.alpha());
+        network.beta.start("iperf3 -s");
+        network.alpha.start("iperf3 -s");
+        String straight = bitrate(network.alpha, network.beta);
+        String byRelay = bitrate(network.gamma, network.alpha);
         boolean worked = !straight.isEmpty() && !byRelay.isEmpty();
         return end(worked, "throughput", worked
                 ? straight + " direct, " + byRelay + " relayed"
                 : "no result: check that iperf3 is installed");
     }
 
-    private static String bitrate(MeshdHost from, MeshdHost to) {
-        await(Duration.ofSeconds(3), () -> to.host().run("ss", "-tln").out().contains(":5201"));
-        SystemCommands.Result result = from.host().run("iperf3", "-c", MultiHost.address(to), "-O", "1", "-t", "2");
+    private String bitrate(DemoHost from, DemoHost to) {
+        demoMonitor.until(Duration.ofSeconds(3), () -> to.run("ss", "-tln").out().contains(":5201"));
+        SystemCommands.Result result = from.run("iperf3", "-c", to.meshAddress(), "-O", "1", "-t", "2");
         Matcher bitrate = BITRATE.matcher(result.out());
         return bitrate.find() ? bitrate.group(1).replace("bits/sec", "bit/s") : "";
     }
@@ -271,8 +264,8 @@ final class DemoScript {
     private boolean restart() {
         begin("gamma's daemon is killed (kill -9) and starts again",
                 "Expected: it remembers the address of beta, and soon reaches both peers.");
-        network.gamma().kill9();
-        network.gamma().up();
+        network.gamma.kill();
+        network.gamma.up();
         screen.say(at() + "gamma is ready again");
         boolean back = demoMonitor.until(PATHS_FOUND_WITHIN, () -> demoMonitor.allFlow() && isStraightWherePossible());
         double found = demoMonitor.seconds();
@@ -284,12 +277,12 @@ final class DemoScript {
     private boolean bookkeeping() {
         begin("alpha shows its routes, and how often paths have changed",
                 "Expected: the routes are the same as at the beginning.");
-        JsonNode counters = network.alpha().json("counters");
+        JsonNode counters = network.alpha.json("counters");
         long falls = counters.get("fallback_transitions").asLong();
         long climbs = counters.get("upgrade_transitions").asLong();
         boolean whole = prefixes.size() == PREFIXES_SEEN && demoMonitor.prefixes().equals(prefixes);
         screen.say("alpha$ meshd routes");
-        network.alpha().meshd("routes").orThrow().out().lines().forEach(screen::say);
+        network.alpha.meshd("routes").orThrow().out().lines().forEach(screen::say);
         screen.say("");
         screen.say("paths fallen back: %d, paths upgraded: %d, packets by relay: %d".formatted(falls, climbs,
                 counters.get("relay_usage").asLong()));
@@ -304,9 +297,9 @@ final class DemoScript {
         begin("meshd down stops the daemon on each host",
                 "Expected: it tells the peers, and removes the interface and the routes.");
         List<String> unclean = new ArrayList<>();
-        MultiHost.together(network.hosts(), host -> {
+        DemoHost.together(network.hosts(), host -> {
             boolean clean = host.meshd("down").status() == 0
-                    && host.host().run("ip", "link", "show", "mesh0").status() != 0;
+                    && host.run("ip", "link", "show", "mesh0").status() != 0;
             if (!clean) {
                 synchronized (unclean) {
                     unclean.add(host.name());

@@ -1,4 +1,4 @@
-package io.meshd.operator.lab;
+package io.meshd.operator.demo;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,8 +55,8 @@ public final class Flow implements AutoCloseable {
         this.target = target;
     }
 
-    /** Starts a flow between the overlay addresses of two hosts. The addresses must exist; a route need not. */
-    public static Flow start(LabHost from, String fromAddress, LabHost to, String toAddress) {
+    /** Starts a flow between addresses in two namespaces. The addresses must exist; a route need not. */
+    public static Flow start(String from, String fromAddress, String to, String toAddress) {
         try {
             DatagramChannel mirror = open(to, toAddress);
             DatagramChannel sender = open(from, fromAddress);
@@ -70,8 +70,8 @@ public final class Flow implements AutoCloseable {
         }
     }
 
-    private static DatagramChannel open(LabHost host, String address) throws IOException {
-        return NamespaceCall.in(host.namespace(), () -> DatagramChannel
+    private static DatagramChannel open(String namespace, String address) throws IOException {
+        return NamespaceCall.in(namespace, () -> DatagramChannel
                 .open(address.contains(":") ? StandardProtocolFamily.INET6 : StandardProtocolFamily.INET)
                 .bind(new InetSocketAddress(address, 0)));
     }

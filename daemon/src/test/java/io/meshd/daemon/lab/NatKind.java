@@ -1,4 +1,4 @@
-package io.meshd.operator.lab;
+package io.meshd.daemon.lab;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.meshd.operator.lab;
+package io.meshd.operator.demo;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,4 +1,4 @@
-package io.meshd.operator.lab;
+package io.meshd.operator.demo;
 
 import com.sun.jna.Native;
 import com.sun.jna.NativeLibrary;

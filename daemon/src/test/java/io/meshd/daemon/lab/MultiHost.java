@@ -1,4 +1,4 @@
-package io.meshd.operator.lab;
+package io.meshd.daemon.lab;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,31 +40,22 @@ public final class MultiHost {
     private final MeshdHost beta;
     private final MeshdHost gamma;
     private final MeshdHost relay;
-    private final List<Router> routers;
-    private final boolean mapsByItself;
 
     /**
      * Builds the network, without setting anything up on the hosts.
      *
      * @param lab          opened with {@link #OUTSIDE}
-     * @param mapsByItself whether alpha's router runs miniupnpd; otherwise it has a fixed port forwarding
      */
-    public MultiHost(Lab lab, boolean mapsByItself) {
-        this.mapsByItself = mapsByItself;
+    public MultiHost(Lab lab) {
         relay = new MeshdHost(lab.host("relay"));
         routerOfAlpha = lab.router("ra", NatKind.MASQUERADE);
         routerOfBeta = lab.router("rb", NatKind.PORT_RESTRICTED);
         Router routerOfGamma = lab.router("rg", NatKind.PORT_RESTRICTED);
-        routers = List.of(routerOfAlpha, routerOfBeta, routerOfGamma);
         alpha = new MeshdHost(routerOfAlpha.host("alpha"));
         beta = new MeshdHost(routerOfBeta.host("beta"));
         gamma = new MeshdHost(routerOfGamma.host("gamma"));
         routerOfGamma.impairment().blockUdp(routerOfAlpha.address());
-        if (mapsByItself) {
-            routerOfAlpha.miniupnpd("enable_natpmp=yes\nenable_upnp=yes").start();
-        } else {
-            routerOfAlpha.forward(PORT, alpha.host(), PORT);
-        }
+        routerOfAlpha.miniupnpd("enable_natpmp=yes\nenable_upnp=yes").start();
     }
 
     public MeshdHost alpha() {
@@ -86,11 +77,6 @@ public final class MultiHost {
     /** All four hosts, relay last. */
     public List<MeshdHost> hosts() {
         return List.of(alpha, beta, gamma, relay);
-    }
-
-    /** The routers of alpha, beta and gamma. */
-    public List<Router> routers() {
-        return routers;
     }
 
     /** The address and port at which alpha's router forwards to alpha. */
@@ -142,9 +128,6 @@ public final class MultiHost {
         List<String> words = new ArrayList<>(List.of("trust", key, "--prefix", prefix(other)));
         if (other == relay) {
             words.add("--relay");
-        }
-        if (other == alpha && !mapsByItself) {
-            words.addAll(List.of("--seed", mappedEndpoint()));
         }
         return words.toArray(String[]::new);
     }

@@ -1,16 +1,18 @@
-package io.meshd.operator.lab;
+package io.meshd.daemon.lab;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
+import io.meshd.daemon.CommandsInProcess;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.PingReport;
 import io.meshd.operator.control.PingRequest;
 import io.meshd.operator.control.StatusReport;
+import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -20,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,21 +32,11 @@ public final class MeshdHost {
     private static final Set<String> REPORTS = Set.of("status", "peers", "routes", "sessions", "counters", "snapshot",
             "netcheck");
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final @Nullable Shortcut SHORTCUT = ServiceLoader.load(Shortcut.class).findFirst().orElse(null);
     /** The log of a daemon in the background. */
     private static final String LOG = "state/meshd.log";
     private static final Duration READY_MAX = Duration.ofSeconds(30);
 
     private final LabHost host;
-
-    /**
-     * Runs commands without starting the program. This saves time in tests, which set up hundreds of hosts. If there is
-     * no implementation, as in the demo, each step starts the program.
-     */
-    public interface Shortcut {
-        /** Runs a command that only reads and writes files; returns null for all other commands. */
-        SystemCommands.@Nullable Result run(List<String> arguments);
-    }
 
     /**
      * Sets up meshd on this host with a new identity. {@code extraConfig} is TOML, or empty for no configuration file.
@@ -94,7 +85,7 @@ public final class MeshdHost {
     /** Runs {@code meshd ARGUMENTS} on this host and waits for its end. */
     public SystemCommands.Result meshd(String... arguments) {
         List<String> command = command(arguments);
-        SystemCommands.Result result = SHORTCUT == null ? null : SHORTCUT.run(command.subList(1, command.size()));
+        SystemCommands.Result result = CommandsInProcess.run(command.subList(1, command.size()));
         return result == null ? host.run(command.toArray(String[]::new)) : result;
     }
 
@@ -185,18 +176,12 @@ public final class MeshdHost {
 
     /** Starts the daemon and waits until it is ready. */
     public void up(String... options) {
-        if (SHORTCUT != null) {
-            makeStateDirectory();
-            Process daemon = host.startDetached(LOG, foreground(options));
-            boolean isReady = LabHost.await(READY_MAX, () -> isRunning() || !daemon.isAlive()) && isRunning();
-            if (!isReady) {
-                throw new IllegalStateException("meshd up failed on " + name() + ": " + host.log(LOG));
-            }
-            return;
+        makeStateDirectory();
+        Process daemon = host.startDetached(LOG, foreground(options));
+        boolean isReady = LabHost.await(READY_MAX, () -> isRunning() || !daemon.isAlive()) && isRunning();
+        if (!isReady) {
+            throw new IllegalStateException("meshd up failed on " + name() + ": " + host.log(LOG));
         }
-        List<String> arguments = new ArrayList<>(List.of("up", "--detach"));
-        arguments.addAll(List.of(options));
-        meshd(arguments.toArray(String[]::new)).orThrow();
     }
 
     private void makeStateDirectory() {

@@ -1,4 +1,4 @@
-package io.meshd.operator.lab;
+package io.meshd.daemon.lab;
 
 import org.jspecify.annotations.Nullable;
 

@@ -1,15 +1,13 @@
-package io.meshd.operator.lab;
+package io.meshd.daemon.lab;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.meshd.operator.demo.Namespaces;
+import io.meshd.operator.demo.SystemCommands;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * A test network of hosts in network namespaces. They are connected to one switch, the outside network, or are behind
@@ -26,57 +24,19 @@ public final class Lab implements AutoCloseable {
     static final String RANGE_V4 = "198.18.0.0/15";
     static final String RANGE_V6 = "fdaa:18::/32";
     private static final int GATEWAY_NUMBER = 254;
-    /** Two digits in base 36. The names of hosts are appended, and the result must stay short. */
-    private static final int IDS = 1_296;
 
-    private final String id = claim();
-    private final Path folder;
+    private final Namespaces namespaces = new Namespaces();
     private final Map<String, LabHost> hosts = new LinkedHashMap<>();
-    private final List<String> namespaces = new ArrayList<>();
     private final Switch outside;
     private int routers;
-    private boolean kept;
-    private boolean closed;
 
-    private Lab(Path folder, String network4) {
-        this.folder = folder;
-        // Close the lab whenever this program ends, except by SIGKILL.
-        Runtime.getRuntime().addShutdownHook(new Thread(this::close));
-        String namespace = switchOf(id);
-        this.outside = new Switch(prepared(namespace), "br0", network4, NETWORK_V6, GATEWAY_NUMBER, null);
-    }
-
-    /**
-     * Reserves the prefix of all namespace names by creating the namespace of the switch, because other processes may
-     * create labs at the same time.
-     */
-    private static String claim() {
-        String process = "md" + Long.toString(ProcessHandle.current().pid() % 46_656, 36);
-        long from = System.nanoTime();
-        String refused = "";
-        for (int i = 0; i < IDS; i++) {
-            String id = process + Long.toString(Math.floorMod(from + i, IDS), 36);
-            SystemCommands.Result made = SystemCommands.run(List.of("ip", "netns", "add", switchOf(id)));
-            if (made.status() == 0) {
-                return id;
-            }
-            refused = made.err();
-            if (!refused.contains("File exists")) {
-                break;
-            }
-        }
-        throw new IllegalStateException("cannot create a network namespace: " + refused);
-    }
-
-    private static String switchOf(String id) {
-        return id + "sw";
+    private Lab(String network4) {
+        this.outside = new Switch(namespaces.ofSwitch(), "br0", network4, NETWORK_V6, GATEWAY_NUMBER, null);
     }
 
     /** Whether this machine can run a lab: it needs root, the TUN device and the ip tool. */
     public static boolean possible() {
-        return "root".equals(System.getProperty("user.name"))
-                && Files.isReadable(Path.of("/dev/net/tun"))
-                && SystemCommands.run(List.of("ip", "netns", "list")).status() == 0;
+        return Namespaces.arePossible();
     }
 
     /** Creates an empty lab with a switch. */
@@ -89,11 +49,7 @@ public final class Lab implements AutoCloseable {
      * dot.
      */
     public static Lab open(String network4) {
-        try {
-            return new Lab(Files.createTempDirectory("meshd-lab-" + ProcessHandle.current().pid() + "-"), network4);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return new Lab(network4);
     }
 
     /**
@@ -115,9 +71,9 @@ public final class Lab implements AutoCloseable {
     }
 
     private synchronized LabHost machine(String name) {
-        LabHost machine = new LabHost(name, id + name, folder.resolve(name));
+        LabHost machine = new LabHost(name, namespaces.add(name), folder().resolve(name));
         hosts.put(name, machine);
-        addNamespace(machine.namespace());
+        
         return machine;
     }
 
@@ -165,23 +121,7 @@ public final class Lab implements AutoCloseable {
 
     /** The folder with the files of this lab. */
     public Path folder() {
-        return folder;
-    }
-
-    private synchronized void addNamespace(String namespace) {
-        if (closed) {
-            throw new IllegalStateException("the laboratory is closed");
-        }
-        ip("netns", "add", namespace);
-        prepared(namespace);
-    }
-
-    private synchronized String prepared(String namespace) {
-        namespaces.add(namespace);
-        ip("-n", namespace, "link", "set", "lo", "up");
-        // Nobody else has these addresses. The check for duplicates would delay IPv6 by a second.
-        setting(namespace, "net.ipv6.conf.default.accept_dad", 0);
-        return namespace;
+        return namespaces.folder();
     }
 
     static SystemCommands.Result ip(String... arguments) {
@@ -190,49 +130,9 @@ public final class Lab implements AutoCloseable {
         return SystemCommands.run(command).orThrow();
     }
 
-    /** Makes {@link #close()} leave everything as it is. */
-    public synchronized void keep() {
-        kept = true;
-    }
-
-    /** Whether the lab is closed or being closed. */
-    public synchronized boolean isClosed() {
-        return closed;
-    }
-
-    /** The namespaces, that of the switch first. */
-    public synchronized List<String> namespaces() {
-        return List.copyOf(namespaces);
-    }
-
     @Override
     public synchronized void close() {
-        if (kept || closed) {
-            return;
-        }
-        closed = true;
         hosts.values().forEach(LabHost::stop);
-        removeNamespaces();
-        deleteFolder();
-    }
-
-    private void removeNamespaces() {
-        for (String namespace : namespaces) {
-            String pids = SystemCommands.run(List.of("ip", "netns", "pids", namespace)).out();
-            pids.lines().map(String::strip).filter(pid -> !pid.isEmpty())
-                    .forEach(pid -> ProcessHandle.of(Long.parseLong(pid)).ifPresent(ProcessHandle::destroyForcibly));
-            SystemCommands.run(List.of("ip", "netns", "delete", namespace));
-        }
-        namespaces.clear();
-    }
-
-    private void deleteFolder() {
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException("cannot remove " + folder, e);
-        }
+        namespaces.close();
     }
 }
