@@ -11,6 +11,8 @@ import com.sun.jna.NativeLibrary;
  * After a result of -1, {@link Errno#last()} has the reason.
  */
 final class Libc {
+    static final int AF_INET = 2;
+    static final int AF_INET6 = 10;
     static {
         // The process has already loaded the C library. A search by file name would depend on which C library it is.
         Native.register(Libc.class, NativeLibrary.getProcess());

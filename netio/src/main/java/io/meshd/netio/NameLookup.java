@@ -72,7 +72,7 @@ public final class NameLookup {
         List<InetAddress> addresses = new ArrayList<>();
         for (long at = first; at != 0 && addresses.size() < ADDRESSES_MAX; at = new Pointer(at).getLong(NEXT)) {
             Pointer info = new Pointer(at);
-            boolean isV6 = info.getInt(FAMILY) == Rtnetlink.AF_INET6;
+            boolean isV6 = info.getInt(FAMILY) == Libc.AF_INET6;
             ByteBuffer address = new Pointer(info.getLong(ADDRESS))
                     .getByteBuffer(0, isV6 ? SocketAddresses.V6_SIZE : SocketAddresses.V4_SIZE)
                     .order(ByteOrder.nativeOrder());

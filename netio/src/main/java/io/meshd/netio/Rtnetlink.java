@@ -2,8 +2,8 @@ package io.meshd.netio;
 
 /** Constants of netlink and rtnetlink (linux/netlink.h, rtnetlink.h, if_link.h, if_addr.h, fib_rules.h). */
 final class Rtnetlink {
-    static final int AF_INET = 2;
-    static final int AF_INET6 = 10;
+    static final int AF_INET = Libc.AF_INET;
+    static final int AF_INET6 = Libc.AF_INET6;
     static final int AF_NETLINK = 16;
 
     /** NETLINK_ROUTE. */

@@ -39,7 +39,7 @@ final class SocketAddresses {
 
     /** Writes a socket address at {@code at} and returns its size. */
     static int write(ByteBuffer out, int at, boolean isV6, long high, long low, int port, int scope) {
-        out.putShort(at, (short) (isV6 ? Rtnetlink.AF_INET6 : Rtnetlink.AF_INET));
+        out.putShort(at, (short) (isV6 ? Libc.AF_INET6 : Libc.AF_INET));
         out.putShort(at + PORT, networkOrder((short) port));
         if (isV6) {
             out.putInt(at + 4, 0);

@@ -30,6 +30,8 @@ import io.meshd.identity.TrafficOptions;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
+import io.meshd.netio.dns.DnsServer;
+import io.meshd.netio.dns.ForwardingServer;
 import io.meshd.node.NodePlan;
 import io.meshd.node.NodeSettings;
 import io.meshd.node.PeerGrant;
@@ -143,12 +145,12 @@ final class ConfigurationSources implements AutoCloseable {
         config.warnings().forEach(warning -> warnings.add(warning.toString()));
         Set<PublicKey> ended = open ? ended(setup, reading.trust(), warnings) : null;
         Trust trust = ended == null ? reading.trust() : joined(setup, reading.trust(), ended, warnings);
-        List<RouteKeeper.Overlay> overlays = config.interfaceAddresses(setup.identity().publicKey()).stream()
-                .map(address -> new RouteKeeper.Overlay(address.address(), address.length())).toList();
+        List<Overlay> overlays = config.interfaceAddresses(setup.identity().publicKey()).stream()
+                .map(address -> new Overlay(address.address(), address.length())).toList();
         warnings.addAll(Setup.untrustedSeedWarnings(config, trust));
         NameConflicts.find(config.names().domain(), config.node().name(), setup.identity().publicKey(), trust)
                 .forEach(conflict -> warnings.add(conflict.text()));
-        boolean isExit = PeerQueries.isExit(trust.ownPrefixes());
+        boolean isExit = trust.ownPrefixes().stream().anyMatch(Prefix::isDefaultRoute);
         List<PeerGrant> grants = new ArrayList<>();
         for (TrustedPeer peer : trust.peers()) {
             List<Prefix> prefixes = Stream.concat(peer.prefixes().stream(),
@@ -165,7 +167,7 @@ final class ConfigurationSources implements AutoCloseable {
             grants.addAll(expected(setup, trust, ended));
         }
         NodeSettings settings = new NodeSettings(config.node().name(), config.node().networkId(),
-                overlays.stream().map(RouteKeeper.Overlay::address).toList(),
+                overlays.stream().map(Overlay::address).toList(),
                 claims(trust, config.tun().deriveFrom(), warnings),
                 config.tun().mtu(),
                 capabilities(config),
@@ -203,6 +205,18 @@ final class ConfigurationSources implements AutoCloseable {
             }
         }
         return claims;
+    }
+
+    /** Returns rules that also allow queries to the {@link ForwardingServer} if they allow DNS queries at all. */
+    static ServiceRules acceptingQueries(ServiceRules rules) {
+        ServiceRules accepted = rules;
+        for (ServiceRules.Protocol protocol : List.of(ServiceRules.Protocol.UDP, ServiceRules.Protocol.TCP)) {
+            if (rules.allows(protocol, DnsServer.PORT)) {
+                accepted = accepted.with(
+                        new ServiceRules.Rule(true, protocol, ForwardingServer.PORT, ForwardingServer.PORT));
+            }
+        }
+        return accepted;
     }
 
     private static long capabilities(Config config) {
@@ -267,7 +281,7 @@ final class ConfigurationSources implements AutoCloseable {
         }
         TrafficOptions traffic = peer.entry().traffic();
         ServiceRules given = traffic.accept() == null ? accepted : traffic.accept();
-        ServiceRules accept = isExit ? PeerQueries.accepting(given) : given;
+        ServiceRules accept = isExit ? acceptingQueries(given) : given;
         try {
             return new PeerGrant(peer.name(), peer.key(), peer.tunnelKey(), prefixes,
                     traffic.accepting(accept.allowsEverything() ? null : accept), peer.relay(),

@@ -203,7 +203,7 @@ final class ControlHandler implements NodeControl {
     }
 
     private RoutesReport routes(MeshNode node, ReportBuilder reportBuilder) {
-        return reportBuilder.routes(node.routes(), node.neighbours(reportBuilder.nowNanos()), daemon::routeProblem);
+        return reportBuilder.routes(node.routes(), node.neighbours(reportBuilder.nowNanos()), daemon.host()::problem);
     }
 
     private ExitsReport exits(MeshNode node, ReportBuilder reportBuilder) {

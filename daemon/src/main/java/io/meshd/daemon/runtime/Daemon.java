@@ -6,18 +6,14 @@ import io.meshd.config.ConfigLoader;
 import io.meshd.config.ExitGrants;
 import io.meshd.config.Revocations;
 import io.meshd.config.files.Home;
-import io.meshd.config.files.Owner;
 import io.meshd.config.files.PidFile;
 import io.meshd.daemon.log.LogFile;
 import io.meshd.daemon.log.LogOutput;
 import io.meshd.daemon.log.Logging;
 import io.meshd.netio.BootClock;
-import io.meshd.netio.Capabilities;
 import io.meshd.netio.EventLoops;
 import io.meshd.netio.Netlink;
-import io.meshd.netio.TunException;
-import io.meshd.netio.TunSettings;
-import io.meshd.netio.exit.InternetAccess;
+import io.meshd.netio.RoutingRule;
 import io.meshd.operator.cli.CommandException;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ReloadReport;
@@ -77,7 +73,7 @@ final class Daemon {
         try {
             RunningDaemon made = start();
             running = made;
-            ready.accept(ReadyLine.of(made.snapshot(), made.device(), made.port().number()));
+            ready.accept(ReadyLine.of(made.snapshot(), made.host().device(), made.port().number()));
             made.phase(StatusReport.Phase.RUNNING);
             made.further().beginAll();
             LogFile log = new LogFile(context.home().log());
@@ -115,39 +111,19 @@ final class Daemon {
         PidFile pidFile = PidFile.acquire(context.home());
         cleanup.add(pidFile::close);
         context.state().begin();
-        Privileges.check(config);
+        LinuxHost.checkPrivileges(config);
         Netlink netlink = Netlink.open();
         cleanup.add(netlink::close);
-        RouteKeeper keeper = new RouteKeeper(netlink, context.log(), context.state());
         // With an exit node, even a start that fails must not leave the way beside it open.
         boolean isExitFirst = !snapshot.exits().equals(ExitGrants.NONE);
-        MeshInterface device = isExitFirst ? bringUp(snapshot, keeper) : null;
+        HostSetup host = isExitFirst ? LinuxHost.open(context, snapshot, netlink) : HostSetup.NONE;
         SharedPort port = shared == null ? openPort(config) : shared;
         if (!isExitFirst) {
-            device = bringUp(snapshot, keeper);
+            host = LinuxHost.open(context, snapshot, netlink);
         }
-        RunningDaemon made = new RunningDaemon(context, snapshot, port, netlink, keeper, device);
+        RunningDaemon made = new RunningDaemon(context, snapshot, port, netlink, host);
         made.start();
         return made;
-    }
-
-    private @Nullable MeshInterface bringUp(Snapshot snapshot, RouteKeeper keeper)
-            throws CommandException, IOException {
-        MeshInterface device = openInterface(snapshot.config());
-        if (device != null) {
-            cleanup.add(keeper::tearDown);
-            keeper.follow(snapshot);
-            keeper.bringUp(device, snapshot.overlays());
-        } else if (context.state().hadExits()) {
-            // Without an interface, this host can have no exit node any more.
-            try {
-                boolean _ = InternetAccess.open();
-                context.state().writeExits(ExitGrants.NONE);
-            } catch (IOException e) {
-                context.log().warning("the internet is still closed for an exit node: " + e.getMessage());
-            }
-        }
-        return device;
     }
 
     private SharedPort openPort(Config config) throws CommandException, IOException {
@@ -168,7 +144,7 @@ final class Daemon {
         int number = config.node().listenPort();
         MovableUdpPort port;
         try {
-            port = MovableUdpPort.open(number, config.tun().enabled() ? RouteKeeper.MARK : 0, group);
+            port = MovableUdpPort.open(number, config.tun().enabled() ? RoutingRule.OWN_MARK : 0, group);
         } catch (BindException _) {
             throw CommandException.failed("UDP port " + number + " is used by another process: stop it, or change "
                     + "node.listen_port");
@@ -181,20 +157,6 @@ final class Daemon {
             LOG.log(System.Logger.Level.INFO, "{0}; the mesh works over IPv4", ipv6Problem);
         }
         return port;
-    }
-
-    private @Nullable MeshInterface openInterface(Config config) throws CommandException, IOException {
-        if (!config.tun().enabled()) {
-            return null;
-        }
-        MeshInterface device;
-        try {
-            device = MeshInterface.open(new TunSettings(config.tun().name(), config.tun().mtu(), true));
-        } catch (TunException e) {
-            throw CommandException.failed(e.getMessage() + MeshInterface.whatToDo(e.reason()));
-        }
-        cleanup.add(device::close);
-        return device;
     }
 
     /** Ends {@link #run}. Any thread. */
@@ -246,40 +208,12 @@ final class Daemon {
         private ReadyLine() {}
 
         static String of(Snapshot snapshot, @Nullable MeshInterface device, int port) {
-            String addresses = snapshot.overlays().stream().map(RouteKeeper.Overlay::toString)
+            String addresses = snapshot.overlays().stream().map(Overlay::toString)
                     .collect(Collectors.joining(", "));
             String where = device == null
                     ? "without interface"
                     : "on " + device.name() + (addresses.isEmpty() ? " without address" : " with " + addresses);
             return "meshd is ready: " + snapshot.config().node().name() + " " + where + ", UDP port " + port;
-        }
-    }
-
-    /** Checks that this process has the rights that it needs. */
-    private static final class Privileges {
-        /** Set by the launcher of a package. */
-        private static final String PACKAGED = "meshd.packaged";
-        private static final String LACKING = "CAP_NET_ADMIN is missing, which the interface needs: ";
-
-        private Privileges() {}
-
-        /** Whether systemd started this process (systemd.exec(5)). Other programs may inherit the variable. */
-        private static boolean isService() {
-            return Long.toString(ProcessHandle.current().pid()).equals(System.getenv("SYSTEMD_EXEC_PID"));
-        }
-
-        /** Fails without the one right that the interface needs, and says how to get it. */
-        static void check(Config config) throws CommandException, IOException {
-            if (!config.tun().enabled() || Capabilities.hasNetAdmin()) {
-                return;
-            }
-            if (Owner.ofThisProcess().isRoot() || isService()) {
-                throw CommandException.failed(LACKING + "start this container with it");
-            }
-            throw CommandException.failed(LACKING + (Boolean.getBoolean(PACKAGED)
-                    ? "start the service (sudo systemctl start meshd), or run as root"
-                    : "run as root, or grant it: sudo setpriv --reuid $USER --regid $(id -g) --init-groups --inh-caps "
-                            + "+net_admin --ambient-caps +net_admin ./meshd up"));
         }
     }
 }

@@ -2,6 +2,7 @@ package io.meshd.daemon.runtime;
 
 import io.meshd.identity.Prefix;
 import io.meshd.netio.NftSets;
+import io.meshd.netio.RoutingRule;
 import io.meshd.netio.exit.InternetAccess;
 import io.meshd.netio.host.DropMeter;
 import io.meshd.netio.host.Firewall;
@@ -86,7 +87,7 @@ final class ExitForwarding {
 
     /** Destination NAT has priority -100, and source NAT of other programs comes first. */
     private static String rules(String device, List<String> toInternet) {
-        String mark = "0x" + Integer.toHexString(RouteKeeper.MARK);
+        String mark = "0x" + Integer.toHexString(RoutingRule.OWN_MARK);
         return Firewall.chain("answers", "filter hook prerouting priority -90", List.of(
                 "ct direction original ct status dnat iifname != \"" + device + "\" ct mark 0 ct mark set " + mark,
                 "ct direction reply ct mark " + mark + " meta mark set " + mark))

@@ -1,6 +1,7 @@
 package io.meshd.daemon.runtime;
 
 import io.meshd.identity.IpAddress;
+import io.meshd.netio.RoutingRule;
 import io.meshd.netio.dns.ForwardingServer;
 import io.meshd.netio.exit.InternetAccess;
 import io.meshd.netio.host.Firewall;
@@ -41,7 +42,7 @@ record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits,
         String other = others.isEmpty() ? "" : family(isV6) + " daddr " + Firewall.set(others);
         // An interface-bound socket, which a link-local server needs, cannot send into the mesh.
         String bound = isV6 ? "ip6 daddr fe80::/10 accept" : "";
-        String own = "meta mark 0x" + Integer.toHexString(RouteKeeper.MARK) + " accept";
+        String own = "meta mark 0x" + Integer.toHexString(RoutingRule.OWN_MARK) + " accept";
         return new Firewall.Table(family(isV6), InternetAccess.QUERIES_TABLE,
                 Firewall.chain("own", "nat hook output priority -90",
                         List.of(own, bound, redirect(out, exit), redirect(other, exit)))

@@ -33,7 +33,7 @@ final class KernelOffload implements Part {
      * @param mesh      the interface of the mesh
      * @return whether it is used; it then needs the host's routers
      */
-    boolean begin(Snapshot snapshot, List<RouteKeeper.Overlay> addresses, MeshInterface mesh,
+    boolean begin(Snapshot snapshot, List<Overlay> addresses, MeshInterface mesh,
             NodeThread node) throws IOException {
         Config config = snapshot.config();
         if (!config.tunnel().kernel()) {
@@ -77,7 +77,7 @@ final class KernelOffload implements Part {
     }
 
     /** Gives the kernel's interface the addresses and the MTU of the mesh's interface. */
-    void change(List<RouteKeeper.Overlay> addresses, int mtu) throws IOException {
+    void change(List<Overlay> addresses, int mtu) throws IOException {
         KernelPath now = path;
         if (now != null) {
             now.change(addresses, mtu);

@@ -12,6 +12,7 @@ import io.meshd.netio.Netlink;
 import io.meshd.netio.NetlinkException;
 import io.meshd.netio.NftSets;
 import io.meshd.netio.Route;
+import io.meshd.netio.RoutingRule;
 import io.meshd.node.Destinations;
 import io.meshd.node.MeshNode;
 import io.meshd.node.OffloadView;
@@ -68,7 +69,7 @@ final class KernelPath implements AutoCloseable {
     private volatile int port;
     /** Why the kernel does not have the port that it should have; null if it has. */
     private @Nullable String portProblem;
-    private List<RouteKeeper.Overlay> addresses;
+    private List<Overlay> addresses;
     private int mtu;
     private final NodeThread node;
     private final Inbox inbox;
@@ -93,7 +94,7 @@ final class KernelPath implements AutoCloseable {
     private final Semaphore woken = new Semaphore(0);
     private volatile boolean closed;
 
-    private KernelPath(KernelWireGuard device, Snapshot snapshot, List<RouteKeeper.Overlay> addresses,
+    private KernelPath(KernelWireGuard device, Snapshot snapshot, List<Overlay> addresses,
             int port, MeshInterface mesh, NodeThread node, DaemonContext context) throws IOException {
         this.device = device;
         this.alias = KernelRemains.alias(context.home());
@@ -122,7 +123,7 @@ final class KernelPath implements AutoCloseable {
      * @param mesh      the interface of the mesh
      * @return null if this kernel cannot do it
      */
-    static @Nullable KernelPath begin(Snapshot snapshot, List<RouteKeeper.Overlay> addresses, int port,
+    static @Nullable KernelPath begin(Snapshot snapshot, List<Overlay> addresses, int port,
             MeshInterface mesh, NodeThread node, DaemonContext context) {
         String name = KernelWireGuard.nameBeside(mesh.name());
         KernelWireGuard device = null;
@@ -165,7 +166,7 @@ final class KernelPath implements AutoCloseable {
     }
 
     private static KernelWireGuard create(String name, String alias, int mtu, Identity identity,
-            List<RouteKeeper.Overlay> addresses, int port) throws IOException {
+            List<Overlay> addresses, int port) throws IOException {
         KernelWireGuard device = KernelWireGuard.open(name, mtu, alias);
         try (Netlink netlink = Netlink.open()) {
             setPort(device, identity, port);
@@ -186,15 +187,15 @@ final class KernelPath implements AutoCloseable {
         }
         TunnelPrivateKey key = identity.tunnelPrivateKey();
         try {
-            device.configure(key, port, RouteKeeper.MARK);
+            device.configure(key, port, RoutingRule.OWN_MARK);
         } finally {
             key.destroy();
         }
     }
 
-    private static void addAddresses(Netlink netlink, KernelWireGuard device, List<RouteKeeper.Overlay> addresses)
+    private static void addAddresses(Netlink netlink, KernelWireGuard device, List<Overlay> addresses)
             throws IOException {
-        for (RouteKeeper.Overlay overlay : addresses) {
+        for (Overlay overlay : addresses) {
             IpAddress address = overlay.address();
             try {
                 netlink.addAddress(device.index(), address.toInetAddress(), address.bits(), false);
@@ -207,7 +208,7 @@ final class KernelPath implements AutoCloseable {
     }
 
     /** Changes the addresses and the MTU of the interface. The sessions with peers stay. Any thread. */
-    synchronized void change(List<RouteKeeper.Overlay> now, int mtuBytes) throws IOException {
+    synchronized void change(List<Overlay> now, int mtuBytes) throws IOException {
         if (closed) {
             return;
         }
@@ -221,7 +222,7 @@ final class KernelPath implements AutoCloseable {
         if (now.equals(addresses)) {
             return;
         }
-        for (RouteKeeper.Overlay old : addresses) {
+        for (Overlay old : addresses) {
             netlink.deleteAddress(device.index(), old.address().toInetAddress(), old.address().bits());
         }
         addAddresses(netlink, device, now);
@@ -418,7 +419,7 @@ final class KernelPath implements AutoCloseable {
             destinationPrefixes = destinations.prefixes();
         }
         return new KernelRules(device.name(), device.index(), mesh.index(), port,
-                addresses.stream().map(RouteKeeper.Overlay::address).toList(), destinationPrefixes, owners);
+                addresses.stream().map(Overlay::address).toList(), destinationPrefixes, owners);
     }
 
     private static List<KernelCarriers.Candidate> candidates(MeshNode running, long now) {

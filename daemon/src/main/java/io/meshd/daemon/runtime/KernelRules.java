@@ -3,6 +3,7 @@ package io.meshd.daemon.runtime;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TunnelKey;
+import io.meshd.netio.RoutingRule;
 import io.meshd.protocol.InternetChecksum;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -118,7 +119,7 @@ record KernelRules(String device, int received, int mesh, int port, List<IpAddre
                 """.formatted(table(device), set(token), OPEN_SECONDS, mesh, PROTOCOL, token, received,
                 Family.V4.onlyTo(destinations), Family.V6.onlyTo(destinations),
                 Family.V4.errors(own, destinations, parts), Family.V6.errors(own, destinations, parts),
-                port - 1, port, RouteKeeper.MARK);
+                port - 1, port, RoutingRule.OWN_MARK);
     }
 
     /** The words of nft for a family, and where an ICMP error has the addresses of the packet that it quotes. */

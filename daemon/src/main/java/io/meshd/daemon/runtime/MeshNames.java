@@ -45,7 +45,7 @@ final class MeshNames implements Part, AutoCloseable {
     private final Faults faults;
     private final EventLoopGroup loop;
     private final ResolverRegistration resolver;
-    private final UnaryOperator<List<RouteKeeper.Overlay>> accepted;
+    private final UnaryOperator<List<Overlay>> accepted;
     private final String device;
     private final IntSupplier deviceIndex;
     private final NamePort namePort;
@@ -74,7 +74,7 @@ final class MeshNames implements Part, AutoCloseable {
      * @param port        where the server listens if that does not work: 53, except in tests
      */
     MeshNames(EventLog log, Faults faults, EventLoopGroup loop, ResolverRegistration resolver,
-            UnaryOperator<List<RouteKeeper.Overlay>> accepted, String device, IntSupplier deviceIndex,
+            UnaryOperator<List<Overlay>> accepted, String device, IntSupplier deviceIndex,
             NamePort namePort,
             int port) {
         this.log = log;
@@ -89,7 +89,7 @@ final class MeshNames implements Part, AutoCloseable {
     }
 
     /** Serves the names on this interface of the host. */
-    static MeshNames of(DaemonContext context, EventLoopGroup loop, UnaryOperator<List<RouteKeeper.Overlay>> accepted,
+    static MeshNames of(DaemonContext context, EventLoopGroup loop, UnaryOperator<List<Overlay>> accepted,
             MeshInterface device) {
         return new MeshNames(context.log(), context.faults(), loop,
                 new ResolverRegistration(ResolverProgram::ofThisHost, HostProgram::run,
@@ -104,16 +104,16 @@ final class MeshNames implements Part, AutoCloseable {
      *
      * @param own this host's addresses, without those that the host refuses
      */
-    static @Nullable MeshZone zone(Snapshot snapshot, List<RouteKeeper.Overlay> own) {
+    static @Nullable MeshZone zone(Snapshot snapshot, List<Overlay> own) {
         Config config = snapshot.config();
         if (!config.names().enabled()) {
             return null;
         }
         List<Prefix> ranges = Stream.concat(
                 Stream.of(config.tun().deriveFrom().v4(), config.tun().deriveFrom().v6()).filter(Objects::nonNull),
-                own.stream().map(RouteKeeper.Overlay::range)).toList();
+                own.stream().map(Overlay::range)).toList();
         return new MeshZone(config.names().domain(),
-                new MeshZone.Host(config.node().name(), own.stream().map(RouteKeeper.Overlay::address).toList()),
+                new MeshZone.Host(config.node().name(), own.stream().map(Overlay::address).toList()),
                 peers(snapshot), ranges);
     }
 

@@ -46,7 +46,7 @@ final class NetworkWatch implements Part {
     private static final int SUBNETS_MAX = 2;
 
     private final Netlink netlink;
-    private final RouteKeeper keeper;
+    private final HostSetup setup;
     private volatile int port;
     private volatile List<Prefix> overlayRanges;
     private final Listener listener;
@@ -113,14 +113,12 @@ final class NetworkWatch implements Part {
         /** The host's addresses outside the mesh, with the lengths of their networks, and its default routers. */
         default void attached(List<HostAddress> addresses, List<Gateway> routers) {}
 
-        /** Missing addresses or routes of the daemon were restored. */
-        void restored();
     }
 
-    NetworkWatch(Netlink netlink, RouteKeeper keeper, int port, List<Prefix> overlayRanges, Listener listener,
+    NetworkWatch(Netlink netlink, HostSetup setup, int port, List<Prefix> overlayRanges, Listener listener,
             EventLog log, Faults faults) throws IOException {
         this.netlink = netlink;
-        this.keeper = keeper;
+        this.setup = setup;
         this.port = port;
         this.overlayRanges = List.copyOf(overlayRanges);
         this.listener = listener;
@@ -262,7 +260,7 @@ final class NetworkWatch implements Part {
         try {
             lookAtAll();
         } finally {
-            if (keeper.hasExitNode()) {
+            if (setup.hasExitNode()) {
                 // Each check also restores rules of nftables and settings of the resolver, whose loss is not reported.
                 boolean _ = schedule.alert(System.nanoTime());
             }
@@ -272,8 +270,9 @@ final class NetworkWatch implements Part {
 
     private void lookAtAll() throws IOException {
         int index = listener.interfaceIndex();
-        if (index != 0 && keeper.restore(index)) {
-            listener.restored();
+        if (setup.restore()) {
+            LOG.log(System.Logger.Level.WARNING,
+                    "another program removed addresses or routes of the mesh, which were restored");
         }
         Set<Integer> mesh = listener.meshInterfaces();
         List<HostAddress> hosts = HostAddresses.endpoints(netlink, mesh).stream()
@@ -308,7 +307,7 @@ final class NetworkWatch implements Part {
 
     /** Whether the kernel sends packets for a prefix with a route to the mesh there. */
     private boolean isUsed(Prefix prefix, int index) {
-        if (keeper.problem(prefix) != null) {
+        if (setup.problem(prefix) != null) {
             return false;
         }
         if (overlayRanges.stream().noneMatch(prefix::overlaps)) {

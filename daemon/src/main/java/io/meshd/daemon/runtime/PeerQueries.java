@@ -3,8 +3,6 @@ package io.meshd.daemon.runtime;
 import io.meshd.config.Config;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
-import io.meshd.identity.ServiceRules;
-import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.ForwardingServer;
 import io.meshd.netio.dns.MeshZone;
 import io.netty.channel.EventLoopGroup;
@@ -29,7 +27,7 @@ final class PeerQueries implements Part, AutoCloseable {
     private final EventLog log;
     private final Faults faults;
     private final EventLoopGroup loop;
-    private final UnaryOperator<List<RouteKeeper.Overlay>> accepted;
+    private final UnaryOperator<List<Overlay>> accepted;
     private final Map<IpAddress, ForwardingServer> servers = new HashMap<>();
     private volatile Set<IpAddress> peers = Set.of();
     private volatile @Nullable MeshZone zone;
@@ -40,39 +38,22 @@ final class PeerQueries implements Part, AutoCloseable {
 
     /** {@code accepted} returns this host's addresses without those that the host refuses. */
     PeerQueries(EventLog log, Faults faults, EventLoopGroup loop,
-            UnaryOperator<List<RouteKeeper.Overlay>> accepted) {
+            UnaryOperator<List<Overlay>> accepted) {
         this.log = log;
         this.faults = faults;
         this.loop = loop;
         this.accepted = accepted;
     }
 
-    /** Whether a node with these prefixes lets peers use its connection to the internet. */
-    static boolean isExit(List<Prefix> prefixes) {
-        return prefixes.stream().anyMatch(Prefix::isDefaultRoute);
-    }
-
-    /** Returns rules that also allow queries to the {@link ForwardingServer} if they allow DNS queries at all. */
-    static ServiceRules accepting(ServiceRules rules) {
-        ServiceRules accepted = rules;
-        for (ServiceRules.Protocol protocol : List.of(ServiceRules.Protocol.UDP, ServiceRules.Protocol.TCP)) {
-            if (rules.allows(protocol, DnsServer.PORT)) {
-                accepted = accepted.with(
-                        new ServiceRules.Rule(true, protocol, ForwardingServer.PORT, ForwardingServer.PORT));
-            }
-        }
-        return accepted;
-    }
-
     @Override
     public void follow(Snapshot snapshot) {
         Config config = snapshot.config();
-        List<RouteKeeper.Overlay> own = accepted.apply(snapshot.overlays());
+        List<Overlay> own = accepted.apply(snapshot.overlays());
         peers = snapshot.trust().peers().stream().flatMap(peer -> config.addressesOf(peer).stream())
                 .collect(Collectors.toUnmodifiableSet());
         zone = MeshNames.zone(snapshot, own);
-        wanted = isExit(snapshot.node().settings().prefixes())
-                ? own.stream().map(RouteKeeper.Overlay::address).toList()
+        wanted = snapshot.node().settings().prefixes().stream().anyMatch(Prefix::isDefaultRoute)
+                ? own.stream().map(Overlay::address).toList()
                 : List.of();
         begin();
     }

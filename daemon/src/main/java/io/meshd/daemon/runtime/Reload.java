@@ -169,8 +169,7 @@ final class Reload {
         if (!made.watch().settle(PATIENCE_MILLIS)) {
             LOG.log(System.Logger.Level.WARNING, "the interface does not have its new addresses yet");
         }
-        GatewayKeeper gateway = made.gateway();
-        if (gateway != null && !gateway.settle(PATIENCE_MILLIS)) {
+        if (!made.host().settle(PATIENCE_MILLIS)) {
             LOG.log(System.Logger.Level.INFO, "the host's firewall takes long to change");
         }
     }

@@ -7,7 +7,6 @@ import io.meshd.netio.Netlink;
 import io.meshd.netio.NetlinkException;
 import io.meshd.netio.Route;
 import io.meshd.netio.RouteFilter;
-import io.meshd.netio.RoutingRule;
 import io.meshd.node.RouteView;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -34,7 +33,6 @@ import org.jspecify.annotations.Nullable;
  * packets reach the node anyway, which answers. One thread at a time.
  */
 final class RouteKeeper implements Part {
-    static final int MARK = RoutingRule.OWN_MARK;
     /** Worse than what network tools give to routes of local networks, which therefore win against a peer's prefix. */
     static final int METRIC = 9_000;
     /** The metric of the kernel's own route for an address. */
@@ -80,23 +78,6 @@ final class RouteKeeper implements Part {
 
     /** The key of a warning that packets for a peer's prefix take another route. */
     private record OverriddenRoute(Prefix prefix) {}
-
-    /**
-     * An address of this host in the mesh.
-     *
-     * @param address the address
-     * @param length  prefix length of the range that is on link
-     */
-    record Overlay(IpAddress address, int length) {
-        Prefix range() {
-            return Prefix.around(address, length);
-        }
-
-        @Override
-        public String toString() {
-            return address + "/" + length;
-        }
-    }
 
     /** {@code state} stores which prefixes had routes, for the start after a crash. */
     RouteKeeper(Netlink netlink, EventLog log, StateFiles state) throws IOException {

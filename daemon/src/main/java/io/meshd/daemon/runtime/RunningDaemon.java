@@ -14,6 +14,7 @@ import io.meshd.netio.BootClock;
 import io.meshd.netio.HostAddress;
 import io.meshd.netio.Netlink;
 import io.meshd.netio.PromptThreads;
+import io.meshd.netio.RoutingRule;
 import io.meshd.netio.TunDevice;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.node.HostRoutes;
@@ -58,7 +59,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
     private final DaemonContext context;
     private final SharedPort port;
-    private final RouteKeeper keeper;
+    private final HostSetup host;
     private final @Nullable MeshInterface device;
     private final Pings pings = new Pings();
     private final ExtraSockets extras = new ExtraSockets();
@@ -84,12 +85,6 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private final MetricsPort metrics;
     private final FurtherNetworks further;
     private final KernelOffload offload;
-    /** Null for a daemon without an interface. */
-    private final @Nullable MeshNames names;
-    /** Null for a daemon without an interface. */
-    private final @Nullable PeerQueries queries;
-    /** Null for a daemon without an interface. */
-    private final @Nullable GatewayKeeper gateway;
     private final List<Part> parts;
     private final List<RouteView> firstRoutes;
     private final long startedNanos;
@@ -102,18 +97,13 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     /** Used only by the node thread. */
     private long rememberNanos;
 
-    /**
-     * Creates all parts.
-     *
-     * @param device null for a daemon without an interface
-     */
-    RunningDaemon(DaemonContext context, Snapshot first, SharedPort port, Netlink netlink,
-            RouteKeeper keeper, @Nullable MeshInterface device) throws IOException {
+    RunningDaemon(DaemonContext context, Snapshot first, SharedPort port, Netlink netlink, HostSetup host)
+            throws IOException {
         this.context = context;
         this.snapshot = first;
         this.port = port;
-        this.keeper = keeper;
-        this.device = device;
+        this.host = host;
+        this.device = host.device();
         BootClock bootClock = context.bootClock();
         CleanupStack cleanup = context.cleanup();
         EventLog log = context.log();
@@ -154,7 +144,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         this.nodeFactory = new NodeFactory(context.state(), context.clock(), bootClock, hostIo);
         MeshNode node = nodeFactory.first(first);
         this.firstRoutes = RouteView.ofHost(node.routes());
-        this.watch = new NetworkWatch(netlink, keeper, port.number(), first.overlayRanges(), this, log, faults);
+        this.watch = new NetworkWatch(netlink, host, port.number(), first.overlayRanges(), this, log, faults);
         cleanup.add(watch::close);
         this.overload = new OverloadWarning(log);
         this.thread = new NodeThread(node, new Successor(), this::doHousekeeping, inbox, bootClock, faults);
@@ -164,51 +154,25 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         this.metrics = new MetricsPort(log, group, control::reading);
         cleanup.add(metrics::close);
         this.further = new FurtherNetworks(context, port, context.sources().isWithoutTun());
-        this.names = device == null
-                ? null
-                : MeshNames.of(context, group, keeper::accepted, device);
-        if (names != null) {
-            names.answer(MeshNames.zone(first, addresses()));
-            cleanup.add(names::close);
-        }
-        this.queries = device == null ? null : new PeerQueries(log, faults, group, keeper::accepted);
-        if (queries != null) {
-            cleanup.add(queries::close);
-        }
-        this.gateway = device == null
-                ? null
-                : new GatewayKeeper(device.name(), this::interfaces, port::interfaces, log, context.state(), faults);
-        if (gateway != null) {
-            cleanup.add(gateway::close);
-        }
+        host.connect(first, port, watch, offload, this::interfaces);
         this.parts = parts();
     }
 
     /** The parts that follow the operator's decisions, in this order. */
     private List<Part> parts() {
-        List<Part> all = new ArrayList<>(List.of(updates, context.log(), newcomers, trust));
+        List<Part> all = new ArrayList<>(List.of(updates, context.log(), newcomers, trust, host));
         List<Part> configured = new ArrayList<>(List.of(ciphers, lan, metrics, streams, offload, watch));
         if (isFirst()) {
             configured.addFirst(now -> context.logging().configure(now.config().log()));
             configured.add(port.mapper());
         }
-        if (device != null) {
-            all.add(now -> watch.later(() -> keeper.follow(now)));
-            all.add(Objects.requireNonNull(names));
-            all.add(Objects.requireNonNull(queries));
-            configured.add(new InterfaceSettings(device, keeper, offload, watch, context.log()));
-        }
         configured.add(context.sources()::adopt);
         configured.stream().map(Part::ofConfiguration).forEach(all::add);
-        if (gateway != null) {
-            // Looks at the interfaces, which other parts may change.
-            all.add(gateway);
-        }
         return List.copyOf(all);
     }
 
     private int mark() {
-        return snapshot.config().tun().enabled() ? RouteKeeper.MARK : 0;
+        return snapshot.config().tun().enabled() ? RoutingRule.OWN_MARK : 0;
     }
 
     /** Starts all parts. */
@@ -221,7 +185,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         follow(snapshot);
         invitations.begin();
         renewals.begin();
-        watch.later(() -> keeper.apply(firstRoutes));
+        watch.later(() -> host.apply(firstRoutes));
         ReaderThreads readers = new ReaderThreads(prompt, thread::dataPlane, context.inbox(), context.bootClock(),
                 stickySources, hostIo, port, isFirst(), extras, streams, device, this, context.log(),
                 context.faults());
@@ -244,13 +208,6 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         cleanup.add(context.sources()::close);
         context.sources().watchNames(updates::loadSoon);
         context.sources().decidedGrants().listen(updates::loadSoon);
-    }
-
-    /** Updates this host's lookup of mesh names after a change of the configuration or the interface. */
-    void announceNames() {
-        if (names != null) {
-            names.begin();
-        }
     }
 
     private void closeQuietly() {
@@ -325,9 +282,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
             offload.followPort();
         }
         trust.tick(saves);
-        if (saves && names != null) {
-            names.lookAgain();
-        }
+        
         context.logging().flushSuppressed();
         streams.tryAgain();
     }
@@ -408,10 +363,8 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         return watch;
     }
 
-    /** The interface; null for a daemon without one. */
-    @Nullable
-    MeshInterface device() {
-        return device;
+    HostSetup host() {
+        return host;
     }
 
     HistoryKeeper history() {
@@ -436,12 +389,6 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
     KernelOffload offload() {
         return offload;
-    }
-
-    /** Null for a daemon without an interface. */
-    @Nullable
-    GatewayKeeper gateway() {
-        return gateway;
     }
 
     /** The further networks of the process; these have none themselves. */
@@ -490,11 +437,6 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         }
     }
 
-    @Nullable
-    String routeProblem(Prefix prefix) {
-        return device == null ? "there is no interface" : keeper.problem(prefix);
-    }
-
     StatusReport.Program program() {
         return new StatusReport.Program(Version.text(), phase, ProcessHandle.current().pid());
     }
@@ -504,7 +446,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         Config config = snapshot.config();
         return new StatusReport.Node(config.node().name(), config.node().networkId(),
                 snapshot.identity().publicKey().peerId(), device == null ? null : device.nameNow(),
-                addresses().stream().map(RouteKeeper.Overlay::toString).toList(), names == null ? null : names.domain(),
+                addresses().stream().map(Overlay::toString).toList(), host.domain(),
                 port.number());
     }
 
@@ -529,8 +471,8 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     }
 
     /** This host's addresses in the mesh, without those that the host refuses. */
-    private List<RouteKeeper.Overlay> addresses() {
-        return keeper.accepted(snapshot.overlays());
+    private List<Overlay> addresses() {
+        return host.accepted(snapshot.overlays());
     }
 
     // Events from the parts.
@@ -542,7 +484,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private void routes(List<RouteView> wanted) {
         if (wantedRoutes.getAndSet(wanted) == null) {
             watch.later(() -> {
-                if (keeper.apply(Objects.requireNonNull(wantedRoutes.getAndSet(null)))) {
+                if (host.apply(Objects.requireNonNull(wantedRoutes.getAndSet(null)))) {
                     watch.lookAgain();
                 }
             });
@@ -551,11 +493,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
     @Override
     public void interfaceGone(TunDevice gone) throws IOException {
-        if (device != null && device.reopen(gone)) {
-            context.log().warning("another program removed the interface " + device.name()
-                    + ", and meshd created it again: exclude it in your network tools");
-            announceNames();
-        }
+        host.reopen(gone);
     }
 
     @Override
@@ -632,9 +570,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
     @Override
     public void hostRoutes(HostRoutes routes) {
-        if (gateway != null) {
-            gateway.lookAgain();
-        }
+        host.lookAgain();
         boolean _ = context.inbox().offer((node, now) -> node.hostRoutes(now, routes));
     }
 
@@ -658,11 +594,5 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
                     .forEach(prefix -> LOG.log(System.Logger.Level.INFO,
                             "this host has a way to {0} again, and claims it again", prefix));
         }
-    }
-
-    @Override
-    public void restored() {
-        LOG.log(System.Logger.Level.WARNING,
-                "another program removed addresses or routes of the mesh, which were restored");
     }
 }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param exits    the default routes that the operator grants
  * @param warnings problems that the operator should know
  */
-record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan node, List<RouteKeeper.Overlay> overlays,
+record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan node, List<Overlay> overlays,
         ExitGrants exits, List<String> warnings) {
     Snapshot {
         overlays = List.copyOf(overlays);
@@ -86,7 +86,7 @@ record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan node, L
 
     /** The mesh's address ranges, at which a host cannot be reached from outside the mesh. */
     List<Prefix> overlayRanges() {
-        return overlays.stream().map(RouteKeeper.Overlay::range).toList();
+        return overlays.stream().map(Overlay::range).toList();
     }
 
     /** The peers whose names also mean other hosts. */

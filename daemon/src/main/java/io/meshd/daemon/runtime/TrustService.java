@@ -270,7 +270,7 @@ final class TrustService implements Part {
                 new Facts(self, config.node().name(), prefixes.distinct().limit(NodeRecord.PREFIXES_MAX).toList(),
                         config.relay().serve(), null),
                 config.node().networkId(), config.names().domain(), config.self(self),
-                () -> outside.networks.beside(now.overlays().stream().map(RouteKeeper.Overlay::address).toList()),
+                () -> outside.networks.beside(now.overlays().stream().map(Overlay::address).toList()),
                 capabilities,
                 all.stream().map(Invited::use).filter(Objects::nonNull).map(Invited.Use::key)
                         .collect(Collectors.toSet()),

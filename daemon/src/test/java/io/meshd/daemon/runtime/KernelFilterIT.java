@@ -3,6 +3,7 @@ package io.meshd.daemon.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.meshd.daemon.lab.Lab;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
@@ -12,8 +13,7 @@ import io.meshd.netio.NftSets;
 import io.meshd.netio.PacketBatch;
 import io.meshd.netio.TunDevice;
 import io.meshd.netio.TunSettings;
-import io.meshd.operator.lab.Lab;
-import io.meshd.operator.lab.SystemCommands;
+import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.InternetChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;

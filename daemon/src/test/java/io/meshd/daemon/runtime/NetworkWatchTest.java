@@ -8,18 +8,14 @@ import io.meshd.nat.mapping.Gateway;
 import io.meshd.netio.Netlink;
 import io.meshd.node.HostRoutes;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests notifications and tables of the kernel, which every user may read. */
 class NetworkWatchTest {
-    @TempDir
-    Path state;
 
     private static final class Heard implements NetworkWatch.Listener {
         private final CompletableFuture<List<InetSocketAddress>> endpoints = new CompletableFuture<>();
@@ -91,19 +87,13 @@ class NetworkWatchTest {
         public void hostRoutes(HostRoutes routes) {
             hostRoutes.complete(routes);
         }
-
-        @Override
-        public void restored() {
-            throw new AssertionError("there is nothing to put back");
-        }
     }
 
     private final EventLog log = new EventLog();
     private final Faults faults = new Faults(log);
 
     private NetworkWatch watch(Netlink netlink, Heard heard) throws Exception {
-        RouteKeeper keeper = new RouteKeeper(netlink, new EventLog(), new StateFiles(state, new EventLog()));
-        return new NetworkWatch(netlink, keeper, 51_821, List.of(), heard, log, faults);
+        return new NetworkWatch(netlink, HostSetup.NONE, 51_821, List.of(), heard, log, faults);
     }
 
     @Test

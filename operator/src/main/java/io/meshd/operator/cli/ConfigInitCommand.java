@@ -70,7 +70,7 @@ final class ConfigInitCommand implements Command {
     private static @Nullable IpAddress address(Invocation invocation)
             throws CommandException {
         String text = invocation.value(ADDRESS);
-        return text == null ? null : TrustCommand.option(invocation, ADDRESS, text, IpAddress::parse);
+        return text == null ? null : invocation.parsed(ADDRESS, text, IpAddress::parse);
     }
 
     private static String hostName() {

@@ -7,7 +7,7 @@ import java.time.Instant;
 final class CounterText {
     private CounterText() {}
 
-    static String counters(CountersReport report, ReportCommand.Paint paint, Instant now) {
+    static String counters(CountersReport report, Paint paint, Instant now) {
         return counts(report).text() + "\n" + paint.in(Colour.BOLD, "rejected claims") + "\n"
                 + rejected(report.rejectedClaims()).text() + "\n" + paint.in(Colour.BOLD, "dropped") + "\n"
                 + drops(report.drops()).text() + "\n" + paint.in(Colour.BOLD, "stun") + "\n"

@@ -66,7 +66,7 @@ final class DeviceOutput {
     private List<Prefix> allowed() throws CommandException {
         List<Prefix> allowed = new ArrayList<>();
         for (String list : invocation.values(ALLOWED)) {
-            allowed.addAll(TrustCommand.option(invocation, ALLOWED, list, Prefix::parseList));
+            allowed.addAll(invocation.parsed(ALLOWED, list, Prefix::parseList));
         }
         return allowed;
     }
@@ -74,7 +74,7 @@ final class DeviceOutput {
     private @Nullable String endpoint(String option) throws CommandException {
         String given = invocation.value(option);
         if (given != null) {
-            return TrustCommand.option(invocation, option, given, HostPort::parse).toString();
+            return invocation.parsed(option, given, HostPort::parse).toString();
         }
         NodeEndpoint endpoint = NodeEndpoint.find(invocation, node, option);
         if (endpoint == null) {

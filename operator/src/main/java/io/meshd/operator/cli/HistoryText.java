@@ -30,12 +30,12 @@ final class HistoryText {
     private static final long DAY = 86_400;
 
     private final HistoryReport report;
-    private final ReportCommand.Paint paint;
+    private final Paint paint;
     private final String bars;
     private final ZoneId zone;
     private final StringBuilder text = new StringBuilder();
 
-    HistoryText(HistoryReport report, ReportCommand.Paint paint, boolean isUnicode, ZoneId zone) {
+    HistoryText(HistoryReport report, Paint paint, boolean isUnicode, ZoneId zone) {
         this.report = report;
         this.paint = paint;
         this.bars = isUnicode ? "▁▂▃▄▅▆▇█" : "_.,-=+*#";

@@ -116,11 +116,11 @@ final class InviteCommand implements Command {
         List<Prefix> prefixes = invocation.prefixes(PREFIX);
         List<HostPort> endpoints = new ArrayList<>();
         for (String text : invocation.values(ENDPOINT)) {
-            endpoints.add(TrustCommand.option(invocation, ENDPOINT, text, HostPort::parse));
+            endpoints.add(invocation.parsed(ENDPOINT, text, HostPort::parse));
         }
         List<HostPort> servers = new ArrayList<>();
         for (String text : invocation.values(STUN)) {
-            servers.add(TrustCommand.option(invocation, STUN, text, HostPort::parse));
+            servers.add(invocation.parsed(STUN, text, HostPort::parse));
         }
         if (!servers.isEmpty() && !invocation.has(MEET)) {
             throw invocation.usage("option --stun needs --meet");

@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.commons.cli.CommandLine;
 import org.jspecify.annotations.Nullable;
@@ -411,8 +412,8 @@ final class Invocation {
     }
 
     /** How reports are formatted for the output of this command. */
-    ReportCommand.Paint paint() {
-        return new ReportCommand.Paint() {
+    Paint paint() {
+        return new Paint() {
             @Override
             public String in(Colour colour, String text) {
                 return coloured(colour, text);
@@ -428,5 +429,13 @@ final class Invocation {
     /** The streams, environment variables and clock of the program. */
     CommandEnvironment environment() {
         return environment;
+    }
+
+    /** Reads the value of an option. */
+    <T> T parsed(String option, String text, Function<String, Parsed<T>> parser) throws CommandException {
+        return switch (parser.apply(text)) {
+            case Parsed.Valid<T>(var value) -> value;
+            case Parsed.Invalid<T> invalid -> throw usage("option --" + option + ": " + invalid.message());
+        };
     }
 }

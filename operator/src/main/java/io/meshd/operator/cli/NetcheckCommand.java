@@ -31,7 +31,7 @@ final class NetcheckCommand implements Command {
         return ExitStatus.DONE;
     }
 
-    private static String text(NetcheckReport report, ReportCommand.Paint paint) {
+    private static String text(NetcheckReport report, Paint paint) {
         StringBuilder text = new StringBuilder();
         for (NetcheckReport.Family family : report.families()) {
             text.append(family(family, paint));
@@ -65,7 +65,7 @@ final class NetcheckCommand implements Command {
         return text.append(orNobody(paths, report.paths().isEmpty(), "no session")).toString();
     }
 
-    private static String title(String text, ReportCommand.Paint paint) {
+    private static String title(String text, Paint paint) {
         return "\n" + paint.in(Colour.BOLD, text) + "\n";
     }
 
@@ -73,7 +73,7 @@ final class NetcheckCommand implements Command {
         return isEmpty ? "  " + nobody + "\n" : table.text();
     }
 
-    private static String family(NetcheckReport.Family family, ReportCommand.Paint paint) {
+    private static String family(NetcheckReport.Family family, Paint paint) {
         String name = family.family().equals("ipv4") ? "IPv4" : "IPv6";
         String route = !family.defaultRoute()
                 ? "no default route"

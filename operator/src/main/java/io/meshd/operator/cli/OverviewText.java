@@ -14,7 +14,7 @@ final class OverviewText {
     private OverviewText() {}
 
     /** The lines, and an empty one; nothing if there is nothing to say. */
-    static String of(StatusReport report, ReportCommand.Paint paint, Instant now) {
+    static String of(StatusReport report, Paint paint, Instant now) {
         Overview overview = report.overview();
         if (overview == null) {
             return "";
@@ -52,7 +52,7 @@ final class OverviewText {
         return text.isEmpty() ? "" : text + "\n";
     }
 
-    private static String names(List<String> names, ReportCommand.Paint paint, Colour colour) {
+    private static String names(List<String> names, Paint paint, Colour colour) {
         return names.stream().limit(NAMES_MAX).map(name -> paint.in(colour, name)).collect(Collectors.joining(", "))
                 + (names.size() > NAMES_MAX
                         ? " and " + (names.size() - NAMES_MAX) + " more: see `meshd peers`"

@@ -161,7 +161,7 @@ final class PeerAddCommand implements Command {
         List<Prefix> prefixes = given.isEmpty() && before != null ? before.prefixes() : given;
         String endpoint = invocation.value(ENDPOINT);
         HostPort place = endpoint != null
-                ? TrustCommand.option(invocation, ENDPOINT, endpoint, HostPort::parse)
+                ? invocation.parsed(ENDPOINT, endpoint, HostPort::parse)
                 : before == null ? null : before.endpoint();
         int formerKeepalive = before == null ? 0 : before.persistentKeepaliveSeconds();
         int keepalive = "off".equals(invocation.value(KEEPALIVE))

@@ -46,18 +46,6 @@ final class ReportCommand<R> implements Command {
         String text(R report, Paint paint, Instant now);
     }
 
-    /** Colours text if results are coloured, and knows the width of the terminal. */
-    @FunctionalInterface
-    interface Paint {
-        /** Returns the text in this colour, or unchanged. */
-        String in(Colour colour, String text);
-
-        /** The width of the terminal; 0 if the output is not a terminal, so that nothing is left out. */
-        default int columns() {
-            return 0;
-        }
-    }
-
     @Override
     public CommandSpec spec() {
         return spec;
@@ -109,7 +97,7 @@ final class ReportCommand<R> implements Command {
                     .example("meshd " + name + " --json", "as JSON");
         }
 
-        private static String snapshot(SnapshotReport report, ReportCommand.Paint paint, Instant now) {
+        private static String snapshot(SnapshotReport report, Paint paint, Instant now) {
             return paint.in(Colour.BOLD, "STATUS") + "\n" + ReportText.status(report.status(), paint, now)
                     + "\n" + paint.in(Colour.BOLD, "PEERS") + "\n" + ReportText.peers(report.peers(), paint, now)
                     + "\n" + paint.in(Colour.BOLD, "ROUTES") + "\n" + ReportText.routes(report.routes(), paint, now)

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 final class ReportText {
     private ReportText() {}
 
-    static String status(StatusReport report, ReportCommand.Paint paint, Instant now) {
+    static String status(StatusReport report, Paint paint, Instant now) {
         Colour phase = switch (report.daemon().phase()) {
             case STARTING -> Colour.YELLOW;
             case RUNNING -> Colour.GREEN;
@@ -57,7 +57,7 @@ final class ReportText {
         return text.toString();
     }
 
-    static String peers(PeersReport report, ReportCommand.Paint paint, Instant now) {
+    static String peers(PeersReport report, Paint paint, Instant now) {
         if (report.peers().isEmpty()) {
             return "no trusted peers: add one with `meshd trust` or `meshd invite`\n";
         }
@@ -95,7 +95,7 @@ final class ReportText {
         return Texts.orDash(own.stream().min(Comparator.comparing(address -> address.contains(":"))).orElse(null));
     }
 
-    static String routes(RoutesReport report, ReportCommand.Paint paint, Instant now) {
+    static String routes(RoutesReport report, Paint paint, Instant now) {
         if (report.routes().isEmpty()) {
             return "no routes: no trusted peer has a prefix\n";
         }
@@ -107,7 +107,7 @@ final class ReportText {
         return table.text(paint.columns());
     }
 
-    static String sessions(SessionsReport report, ReportCommand.Paint paint, Instant now) {
+    static String sessions(SessionsReport report, Paint paint, Instant now) {
         SessionsReport.ByClass by = report.byClass();
         StringBuilder text = new StringBuilder(Texts.count(report.configuredPeers(), "trusted peer") + ", "
                 + Texts.count(report.sessions().size(), "session") + ": " + by.direct() + " direct, "

@@ -30,7 +30,7 @@ final class TopView {
             "h, ?             this help",
             "q                quit; on another page: back");
 
-    private final ReportCommand.Paint paint;
+    private final Paint paint;
     private final boolean unicode;
 
     /**
@@ -39,7 +39,7 @@ final class TopView {
      * @param paint   colours text, or returns it unchanged
      * @param unicode whether the terminal shows more than ASCII
      */
-    TopView(ReportCommand.Paint paint, boolean unicode) {
+    TopView(Paint paint, boolean unicode) {
         this.paint = paint;
         this.unicode = unicode;
     }

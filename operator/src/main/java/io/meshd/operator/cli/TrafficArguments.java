@@ -25,11 +25,11 @@ final class TrafficArguments {
         String as = invocation.value(AS_NAME);
         List<PrefixMapping> mappings = as == null
                 ? List.of()
-                : TrustCommand.option(invocation, AS_NAME, as, text -> PrefixMapping.parseList(text, prefixes));
+                : invocation.parsed(AS_NAME, as, text -> PrefixMapping.parseList(text, prefixes));
         String accept = invocation.value(ACCEPT_NAME);
         return new TrafficOptions(mappings, metric, accept == null
                 ? otherwise
-                : TrustCommand.option(invocation, ACCEPT_NAME, accept, ServiceRules::parse));
+                : invocation.parsed(ACCEPT_NAME, accept, ServiceRules::parse));
     }
 
     /** The value of {@code --as} for these options; null if they have no other addresses. */

@@ -8,7 +8,6 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Expiry;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.NodeName;
-import io.meshd.identity.Parsed;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PrefixMapping;
 import io.meshd.identity.PublicKey;
@@ -30,7 +29,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -273,7 +271,7 @@ final class TrustCommand implements Command {
                 prefixes, TrafficArguments.read(invocation, prefixes, metric, accept(given, files)),
                 invocation.has(RELAY), invocation.has(INTRODUCER),
                 end(invocation, expires, file, files.now()),
-                seed != null ? option(invocation, SEED, seed, HostPort::parse) : file == null ? null : file.seed(),
+                seed != null ? invocation.parsed(SEED, seed, HostPort::parse) : file == null ? null : file.seed(),
                 null, given.recognised().comment());
         if (!invocation.has(ADD)) {
             return files.keeping(wanted);
@@ -312,7 +310,7 @@ final class TrustCommand implements Command {
         }
         return ExpiryOption.isNever(typed)
                 ? null
-                : option(invocation, EXPIRES, typed, text -> ExpiryOption.parse(text, now));
+                : invocation.parsed(EXPIRES, typed, text -> ExpiryOption.parse(text, now));
     }
 
     /**
@@ -377,14 +375,6 @@ final class TrustCommand implements Command {
         return fitted.equals(NodeName.FALLBACK)
                 ? given.recognised().key().peerId().substring(0, NAME_DEFAULT_LENGTH)
                 : fitted;
-    }
-
-    static <T> T option(Invocation invocation, String option, String text, Function<String, Parsed<T>> parser)
-            throws CommandException {
-        return switch (parser.apply(text)) {
-            case Parsed.Valid<T>(var value) -> value;
-            case Parsed.Invalid<T> invalid -> throw invocation.usage("option --" + option + ": " + invalid.message());
-        };
     }
 
     private static void show(Invocation invocation, AuthorizedKey.Member entry, PublicKeyText.Form form, Path file) {

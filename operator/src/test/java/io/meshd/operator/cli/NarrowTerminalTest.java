@@ -28,14 +28,14 @@ final class NarrowTerminalTest {
     private static final List<String> NAMES = List.of("berlin-office-gateway-01", "nas", "maria-lehmann-thinkpad-x1",
             "backup.frankfurt.example", "raspberry-pi-greenhouse", "build-runner-arm64-03", "phone", "relay",
             "printer-second-floor", "home-assistant");
-    private static final ReportCommand.Paint PIPE = (_, text) -> text;
-    private static final ReportCommand.Paint TERMINAL = terminal(COLUMNS);
+    private static final Paint PIPE = (_, text) -> text;
+    private static final Paint TERMINAL = terminal(COLUMNS);
 
     @TempDir
     private Path directory;
 
-    private static ReportCommand.Paint terminal(int columns) {
-        return new ReportCommand.Paint() {
+    private static Paint terminal(int columns) {
+        return new Paint() {
             @Override
             public String in(Colour colour, String text) {
                 return colour.paint(text);
