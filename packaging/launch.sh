@@ -22,31 +22,33 @@ daemon_flags="-Xms16m -Xmn4m -Xmx256m -XX:MinHeapFreeRatio=5 -XX:MaxHeapFreeRati
 # Set by choose_compiler. docs/architecture.md, "The compiler", has the reasons.
 compiler_flags=
 # The classes that every packet passes, and the digest that every handshake message passes.
-packet_classes="io.meshd.daemon.runtime.ReaderThreads* io.meshd.daemon.runtime.InboundBatch
-    io.meshd.daemon.runtime.OutboundBatch io.meshd.node.PacketForwarder io.meshd.node.ServiceFilter*
-    io.meshd.tunnel.DataPath io.meshd.tunnel.Keypair* io.meshd.netio.TunDevice io.meshd.netio.TunWriter
-    io.meshd.netio.UdpSocket io.meshd.netio.UdpSender io.meshd.netio.Datagram* io.meshd.netio.DescriptorPoll
-    io.meshd.netio.Packet* io.meshd.netio.BootClock io.meshd.netio.NativeCipher io.meshd.netio.OpenSsl*
-    io.meshd.netio.Segmenter io.meshd.netio.Coalescer org.bouncycastle.crypto.digests.Blake2sDigest"
+packet_classes="io.meshd.daemon.packets.ReaderThreads* io.meshd.daemon.packets.InboundBatch
+    io.meshd.daemon.packets.OutboundBatch io.meshd.node.forwarding.PacketForwarder
+    io.meshd.node.forwarding.ServiceFilter* io.meshd.tunnel.DataPath io.meshd.tunnel.Keypair*
+    io.meshd.netio.tun.TunDevice io.meshd.netio.tun.TunWriter io.meshd.netio.UdpSocket io.meshd.netio.UdpSender
+    io.meshd.netio.Datagram* io.meshd.netio.DescriptorPoll io.meshd.netio.PacketIo io.meshd.netio.tun.Packet*
+    io.meshd.netio.BootClock io.meshd.netio.NativeCipher io.meshd.netio.OpenSsl* io.meshd.netio.tun.Segmenter
+    io.meshd.netio.tun.Coalescer org.bouncycastle.crypto.digests.Blake2sDigest"
 # Their methods that run once for a session, a socket or a thread, and those for the node's own messages. C2 takes them
 # after some dozen joins, and would need up to 12 MB. A pattern that ends in a star also matches the classes of lambdas.
 # The last two are for packets that a transfer has few of, so that C2 would take them at any time.
-rare_methods="*::lambda* *\$\$Lambda*::* *::new* *::close io.meshd.daemon.runtime.ReaderThreads::run
-    io.meshd.daemon.runtime.ReaderThreads::startExtras io.meshd.daemon.runtime.ReaderThreads::readExtras
-    io.meshd.daemon.runtime.InboundBatch::handshake io.meshd.daemon.runtime.InboundBatch::frames
-    io.meshd.daemon.runtime.InboundBatch::stun io.meshd.node.PacketForwarder::admit io.meshd.node.PacketForwarder::stun
-    io.meshd.tunnel.Keypairs::* io.meshd.netio.UdpSocket::configure io.meshd.netio.UdpSocket::owning
-    io.meshd.netio.OpenSsl*::function* io.meshd.netio.Coalescer::writeSingle io.meshd.netio.Segmenter::emitWhole"
+rare_methods="*::lambda* *\$\$Lambda*::* *::new* *::close io.meshd.daemon.packets.ReaderThreads::run
+    io.meshd.daemon.packets.ReaderThreads::startExtras io.meshd.daemon.packets.ReaderThreads::readExtras
+    io.meshd.daemon.packets.InboundBatch::handshake io.meshd.daemon.packets.InboundBatch::frames
+    io.meshd.daemon.packets.InboundBatch::stun io.meshd.node.forwarding.PacketForwarder::admit
+    io.meshd.node.forwarding.PacketForwarder::stun io.meshd.tunnel.Keypairs::* io.meshd.netio.UdpSocket::configure
+    io.meshd.netio.UdpSocket::owning io.meshd.netio.OpenSsl*::function* io.meshd.netio.tun.Coalescer::writeSingle
+    io.meshd.netio.tun.Segmenter::emitWhole"
 # Methods of other classes that run for each packet, and that C2 does not always inline.
 packet_helpers="io.meshd.tunnel.Peer::note* io.meshd.tunnel.Activity::* io.meshd.protocol.Endpoint\$Direct::equals
-    io.meshd.protocol.Endpoint\$Direct::hashCode io.meshd.daemon.runtime.StickySources::heard
-    io.meshd.daemon.runtime.StickySources::to io.meshd.daemon.runtime.NetworkDemultiplexer::*
-    io.meshd.daemon.runtime.PortSender::send io.meshd.daemon.runtime.NodeThread::dataPlane io.meshd.node.DataPlane::note
-    io.meshd.node.DataPlane::wantsCollect io.meshd.protocol.PacketFlow::* io.meshd.protocol.UpperLayer::find
-    io.meshd.protocol.TcpMss::clamp io.meshd.protocol.IcmpQuote::find io.meshd.netio.ControlMessages::*
-    io.meshd.netio.SuperPacket::* io.meshd.netio.NativeFd::acquire io.meshd.netio.NativeFd::release
-    java.util.concurrent.ConcurrentHashMap::get java.nio.DirectByteBuffer::put* java.nio.ByteBuffer::putArray
-    java.nio.ByteBuffer::getArray"
+    io.meshd.protocol.Endpoint\$Direct::hashCode io.meshd.daemon.packets.StickySources::heard
+    io.meshd.daemon.packets.StickySources::to io.meshd.daemon.packets.NetworkDemultiplexer::*
+    io.meshd.daemon.packets.PortSender::send io.meshd.daemon.core.NodeThread::dataPlane
+    io.meshd.node.forwarding.DataPlane::note io.meshd.node.forwarding.DataPlane::wantsCollect
+    io.meshd.protocol.ip.PacketFlow::* io.meshd.protocol.ip.UpperLayer::find io.meshd.protocol.ip.TcpMss::clamp
+    io.meshd.protocol.ip.IcmpQuote::find io.meshd.netio.ControlMessages::* io.meshd.netio.tun.SuperPacket::*
+    io.meshd.netio.NativeFd::acquire io.meshd.netio.NativeFd::release java.util.concurrent.ConcurrentHashMap::get
+    java.nio.DirectByteBuffer::put* java.nio.ByteBuffer::putArray java.nio.ByteBuffer::getArray"
 
 # compile_packets_at SHARE: C2 takes a method after 131,072 calls and may use 1 MB for it. It takes those of packet_classes
 # after this share of the calls, and without a limit except for rare_methods.

@@ -10,7 +10,7 @@ import io.meshd.config.files.StateFileReader;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
-import io.meshd.protocol.RecoveryLine;
+import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.KeySuccession;
 import io.meshd.trust.TrustDisk;
 import io.meshd.trust.TrustFile;

@@ -3,7 +3,7 @@ package io.meshd.daemon;
 import io.meshd.daemon.log.LogOutput;
 import io.meshd.daemon.runtime.DaemonRunner;
 import io.meshd.operator.cli.Cli;
-import io.meshd.operator.cli.CommandEnvironment;
+import io.meshd.operator.cli.common.CommandEnvironment;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -4,7 +4,7 @@ import io.meshd.config.files.Home;
 import io.meshd.daemon.log.LogOutput;
 import io.meshd.daemon.runtime.DaemonRunner;
 import io.meshd.operator.cli.Cli;
-import io.meshd.operator.cli.CommandEnvironment;
+import io.meshd.operator.cli.common.CommandEnvironment;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import java.io.ByteArrayOutputStream;

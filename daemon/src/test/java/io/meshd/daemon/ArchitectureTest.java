@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Checks rules of the code that no compiler knows. Maven keeps the modules apart. */
@@ -37,7 +38,8 @@ final class ArchitectureTest {
     private static final String[] JDK_AND_ANNOTATIONS = {"java..", "org.jspecify.."};
     /** Packages without input and output. Callers pass in time, randomness and packets; effects go to an outbox. */
     private static final String[] PURE = {"io.meshd.identity..", "io.meshd.protocol..", "io.meshd.tunnel..",
-            "io.meshd.nat..", "io.meshd.discovery..", "io.meshd.trust..", "io.meshd.node"};
+            "io.meshd.nat..", "io.meshd.discovery..", "io.meshd.trust..", "io.meshd.node", "io.meshd.node.forwarding",
+            "io.meshd.node.guests", "io.meshd.node.decisions", "io.meshd.node.diagnosis"};
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
             // ArchUnit's own option does not know the folder that "./test quick" uses. The -tests.jar files contain
@@ -55,7 +57,7 @@ final class ArchitectureTest {
 
     @Test
     void nodeDoesNotKnowWhoDrivesIt() {
-        check(noClasses().that().resideInAPackage("io.meshd.node").should().dependOnClassesThat()
+        check(noClasses().that().resideInAnyPackage(PURE).should().dependOnClassesThat()
                 .resideInAPackage("io.meshd.node.embed.."));
     }
 
@@ -70,7 +72,20 @@ final class ArchitectureTest {
     @Test
     void packagesHaveNoCycles() {
         check(slices().matching("io.meshd.daemon.(*)..").should().beFreeOfCycles());
-        check(slices().matching("io.meshd.operator.(*)..").should().beFreeOfCycles());
+        check(slices().matching("io.meshd.operator.(**)").should().beFreeOfCycles());
+    }
+
+    @Test
+    void noPackageHasMoreThanFiftyFiles() {
+        assertThat(CLASSES.stream().filter(JavaClass::isTopLevelClass)
+                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting())))
+                .allSatisfy((name, files) -> assertThat(files).as(name).isLessThanOrEqualTo(50));
+    }
+
+    @Test
+    void onlyTheRuntimeKnowsWhatChangesTheHost() {
+        check(noClasses().that().resideOutsideOfPackages("io.meshd.daemon.runtime", "io.meshd.daemon.host").should()
+                .dependOnClassesThat().resideInAPackage("io.meshd.daemon.host"));
     }
 
     @Test

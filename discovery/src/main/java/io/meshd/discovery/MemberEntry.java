@@ -2,9 +2,9 @@ package io.meshd.discovery;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Capability;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.time.Deadlines;
 import io.scalecube.cluster.Member;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.meshd.discovery;
 
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.MemberState;
+import io.meshd.protocol.time.Deadlines;
 import java.util.List;
 import java.util.random.RandomGenerator;
 

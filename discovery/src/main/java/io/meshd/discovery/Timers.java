@@ -1,6 +1,6 @@
 package io.meshd.discovery;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.PriorityQueue;

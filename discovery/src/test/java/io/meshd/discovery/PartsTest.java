@@ -30,7 +30,8 @@ class PartsTest {
         assertThat(List.of(1, 8, 9, 10, 99, 100, 999, 1000).stream().map(GossipHistory::limit))
                 .containsExactly(4, 4, 4, 8, 8, 12, 12, 16);
         GossipHistory history = new GossipHistory();
-        ProbeTargets alone = new ProbeTargets(A, new MemberTable(A, () -> 0, _ -> {}), () -> false, new SplittableRandom(3));
+        ProbeTargets alone = new ProbeTargets(A, new MemberTable(A, () -> 0, _ -> {}), () -> false,
+                new SplittableRandom(3));
         SignedStatement.Alive statement = new CheapSignatures(A).alive(A, 1, 2, 3);
         history.noteHolder(statement, B);
         assertThat(history.mayPassOn(statement, B, alone)).isFalse();

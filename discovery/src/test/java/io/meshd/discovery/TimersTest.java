@@ -2,7 +2,7 @@ package io.meshd.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;

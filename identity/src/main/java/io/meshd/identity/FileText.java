@@ -98,16 +98,6 @@ public final class FileText {
         return value;
     }
 
-    /**
-     * The text without any white space or invisible characters. Use it for values that contain none, but may have been
-     * broken into lines.
-     */
-    public static String withoutBlanks(String text) {
-        StringBuilder kept = new StringBuilder(text.length());
-        text.chars().filter(c -> !isBlank((char) c)).forEach(c -> kept.append((char) c));
-        return kept.toString();
-    }
-
     /** Whether this is white space or an invisible character. */
     static boolean isBlank(char c) {
         return Character.isWhitespace(c) || INVISIBLE.indexOf(c) >= 0;

@@ -1,11 +1,11 @@
 package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.DeadlineMap;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.SignalCandidate;
+import io.meshd.protocol.time.DeadlineMap;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.meshd.nat;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 
 /** What is known of how long the NATs of one network remember an idle path. */
 final class BindingTimeouts {

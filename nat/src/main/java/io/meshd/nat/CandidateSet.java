@@ -1,7 +1,7 @@
 package io.meshd.nat;
 
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

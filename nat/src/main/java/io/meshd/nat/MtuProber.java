@@ -1,13 +1,13 @@
 package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.RelayHeader;
-import io.meshd.protocol.TokenBucket;
 import io.meshd.protocol.TransportHeader;
+import io.meshd.protocol.time.Deadlines;
+import io.meshd.protocol.time.TokenBucket;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.AmplificationLimit;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.time.AmplificationLimit;
+import io.meshd.protocol.time.Deadlines;
 import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
@@ -33,6 +33,8 @@ final class Path {
     private boolean hasArrived;
     private boolean isWithheld;
     private PathState state = PathState.UNPROVEN;
+    /** When it last answered after it was dead. */
+    private long revivedNanos = Deadlines.NEVER;
     /** Whether all information about this path came through a third peer. */
     private boolean signaled = true;
     private @Nullable PublicKey signaler;
@@ -198,6 +200,7 @@ final class Path {
     void answered(long nowNanos, boolean isChosen) {
         heardNanos = nowNanos;
         answeredNanos = nowNanos;
+        revivedNanos = state == PathState.DEAD ? nowNanos : revivedNanos;
         if (state == PathState.DEAD && !isChosen && !wasLossy) {
             onProbation = true;
             probes.restartLossCount();
@@ -441,7 +444,9 @@ final class Path {
         int settled = probes.settled(nowNanos, Long.MAX_VALUE);
         Double rtt = roundTrip.samples() == 0 ? null : roundTrip.smoothedNanos() / MILLI;
         // A path that works is probed seldom, so the probes of an outage would count for hours.
-        long withinNanos = state == PathState.ALIVE ? PathTimings.LOSS_WINDOW_NANOS : Long.MAX_VALUE;
+        long withinNanos = state == PathState.ALIVE
+                ? Math.min(PathTimings.LOSS_WINDOW_NANOS, PathTimings.since(revivedNanos, nowNanos))
+                : Long.MAX_VALUE;
         Double loss = settled == 0
                 ? null
                 : probes.lost(nowNanos, withinNanos) / (double) Math.max(1, probes.settled(nowNanos, withinNanos));

@@ -1,6 +1,6 @@
 package io.meshd.nat;
 
-import io.meshd.protocol.DeadlineHeap;
+import io.meshd.protocol.time.DeadlineHeap;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.meshd.nat;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -39,12 +39,20 @@ final class PathMtu {
      */
     private static final long CONFIRM_NANOS = 30 * SECOND_NANOS;
 
+    /**
+     * A search without any answer is repeated this often, each time after this pause, because a peer that has just
+     * started or is busy answers nothing in time.
+     */
+    private static final int SILENT_SEARCHES = 3;
+    private static final long SILENT_PAUSE_NANOS = 3 * SECOND_NANOS;
+
     private final List<Trial> trials = new ArrayList<>();
     private int cap = BASE_BYTES;
     private int low = BASE_BYTES;
     private int high = BASE_BYTES;
     private boolean isAssumed = true;
     private boolean isSearching;
+    private int silentSearches;
     private long foundNanos = Deadlines.NEVER;
     private long confirmedNanos = Deadlines.NEVER;
 
@@ -73,6 +81,7 @@ final class PathMtu {
         trials.clear();
         isSearching = false;
         isAssumed = true;
+        silentSearches = 0;
         low = BASE_BYTES;
         foundNanos = Deadlines.NEVER;
         confirmedNanos = Deadlines.NEVER;
@@ -107,7 +116,11 @@ final class PathMtu {
             long raise = low < cap ? foundNanos + RAISE_NANOS : Deadlines.NEVER;
             next = Deadlines.earlier(raise, confirmedNanos + CONFIRM_NANOS);
         }
-        return next;
+        return trials.isEmpty() && wasSilent() ? Deadlines.earlier(next, foundNanos + SILENT_PAUSE_NANOS) : next;
+    }
+
+    private boolean wasSilent() {
+        return low == BASE_BYTES && low < cap && silentSearches < SILENT_SEARCHES;
     }
 
     /**
@@ -149,6 +162,9 @@ final class PathMtu {
 
     private void begin(long nowNanos, boolean isActive) {
         if (foundNanos == Deadlines.NEVER) {
+            search(cap);
+        } else if (wasSilent() && Deadlines.isDue(foundNanos + SILENT_PAUSE_NANOS, nowNanos)) {
+            silentSearches++;
             search(cap);
         } else if (isActive && Deadlines.isDue(confirmedNanos + CONFIRM_NANOS, nowNanos)) {
             isSearching = false;

@@ -1,13 +1,13 @@
 package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.AmplificationLimit;
-import io.meshd.protocol.DeadlineHeap;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.time.AmplificationLimit;
+import io.meshd.protocol.time.DeadlineHeap;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.function.IntSupplier;

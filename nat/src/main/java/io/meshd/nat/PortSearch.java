@@ -1,12 +1,12 @@
 package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.PortSearchMessage;
 import io.meshd.protocol.SignalCandidate;
+import io.meshd.protocol.time.Deadlines;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

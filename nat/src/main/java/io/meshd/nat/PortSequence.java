@@ -9,9 +9,9 @@ import java.util.TreeMap;
  * The outside ports that a NAT assigned to this node, in the order in which it created the mappings. They allow a guess
  * at the next port.
  */
-final class PortSequence {
+public final class PortSequence {
     /** More ports than any measurement gives. Older ones say nothing about the next. */
-    static final int PORTS_MAX = 16;
+    public static final int PORTS_MAX = 16;
     /** Largest step that counts as an order. Between two mappings of this node, the NAT makes some for other hosts. */
     static final int STEP_MAX = 64;
 
@@ -21,7 +21,7 @@ final class PortSequence {
     private final NavigableMap<Long, Integer> byQuestion = new TreeMap<>();
 
     /** Records the port that an observer saw. A port that was seen before is no new mapping. */
-    void seen(long question, int port) {
+    public void seen(long question, int port) {
         if (!byQuestion.containsValue(port)) {
             byQuestion.put(question, port);
             if (byQuestion.size() > PORTS_MAX) {
@@ -30,17 +30,17 @@ final class PortSequence {
         }
     }
 
-    void clear() {
+    public void clear() {
         byQuestion.clear();
     }
 
     /** Returns the ports, the newest last. */
-    List<Integer> ports() {
+    public List<Integer> ports() {
         return List.copyOf(byQuestion.values());
     }
 
     /** Returns the median step from one port to the next if all steps are small and in the same direction; else 0. */
-    int step() {
+    public int step() {
         List<Integer> ports = ports();
         List<Integer> steps = new ArrayList<>();
         for (int i = 1; i < ports.size(); i++) {

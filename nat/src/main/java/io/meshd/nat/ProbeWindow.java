@@ -1,6 +1,6 @@
 package io.meshd.nat;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.util.Arrays;
 
 /**

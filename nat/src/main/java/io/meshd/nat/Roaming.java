@@ -8,7 +8,7 @@ import io.meshd.protocol.Outbox;
  *
  * <p>Usually probes decide which of both paths is used. But if the chosen path has been silent for three round trips,
  * the new one is used at once, although it is unproven, and examined. Until the peer has answered there, the address
- * gets at most three times the bytes that came from it ({@link io.meshd.protocol.AmplificationLimit}), and the previous
+ * gets at most three times the bytes that came from it ({@link io.meshd.protocol.time.AmplificationLimit}), and the previous
  * path gets copies.
  */
 final class Roaming {

@@ -1,11 +1,11 @@
 package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.PortSearchMessage;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

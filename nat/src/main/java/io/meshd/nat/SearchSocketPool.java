@@ -1,8 +1,8 @@
 package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;

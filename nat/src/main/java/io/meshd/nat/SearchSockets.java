@@ -1,8 +1,8 @@
 package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.time.Deadlines;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -2,15 +2,15 @@ package io.meshd.nat;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.DeadlineMap;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.PortSearchMessage;
 import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.SignalStatement;
-import io.meshd.protocol.TokenBucket;
+import io.meshd.protocol.time.DeadlineMap;
+import io.meshd.protocol.time.Deadlines;
+import io.meshd.protocol.time.TokenBucket;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

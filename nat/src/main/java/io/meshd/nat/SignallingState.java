@@ -1,8 +1,8 @@
 package io.meshd.nat;
 
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.MappingBehaviour;
+import io.meshd.protocol.time.Deadlines;
 
 /** What {@link Signalling} knows of one peer: the rounds of own signals, and the peer's last signal. */
 final class SignallingState {

@@ -3,7 +3,7 @@ package io.meshd.nat;
 import io.meshd.protocol.MappingBehaviour;
 
 /**
- * What {@link Signalling} knows of one peer, for reports. Times are {@link io.meshd.protocol.Deadlines#NEVER} for
+ * What {@link Signalling} knows of one peer, for reports. Times are {@link io.meshd.protocol.time.Deadlines#NEVER} for
  * never.
  *
  * @param calledNanos     when this node last signalled the peer

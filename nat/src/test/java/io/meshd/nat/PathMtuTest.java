@@ -2,7 +2,7 @@ package io.meshd.nat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,6 +67,19 @@ class PathMtuTest {
         run(2 * SECONDS);
 
         assertThat(mtu.bytes(largest)).isBetween(bytes - 15, bytes);
+    }
+
+    @Test
+    void peerThatWasSilentAtFirstIsAskedAgainAlsoWhileIdle() {
+        active = false;
+        loss = 1;
+        run(2 * SECONDS);
+        assertThat(mtu.bytes(largest)).isEqualTo(PathMtu.BASE_BYTES);
+
+        loss = 0;
+        run(3 * SECONDS);
+
+        assertThat(mtu.bytes(largest)).isEqualTo(1_420);
     }
 
     @Test

@@ -3,11 +3,11 @@ package io.meshd.nat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

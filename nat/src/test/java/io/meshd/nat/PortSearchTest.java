@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.MappingBehaviour;
-import io.meshd.protocol.PortSearchMessage.Step;
 import io.meshd.protocol.PortSearchMessage;
+import io.meshd.protocol.PortSearchMessage.Step;
 import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.SignalStatement;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.testing.RecordingOutbox;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

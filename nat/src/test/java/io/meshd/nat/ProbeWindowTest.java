@@ -2,7 +2,7 @@ package io.meshd.nat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

@@ -8,7 +8,7 @@ import java.io.IOException;
  *
  * <p>Only the reader thread may wait; any thread may wake it.
  */
-final class DescriptorPoll implements AutoCloseable {
+public final class DescriptorPoll implements AutoCloseable {
     private static final int EFD_CLOEXEC_NONBLOCK = 0x80800;
     private static final short POLLIN = 1;
     private static final int POLL_FD_SIZE = 8;
@@ -19,7 +19,7 @@ final class DescriptorPoll implements AutoCloseable {
     private final NativeFd watched;
     private final NativeFd event;
 
-    DescriptorPoll(NativeFd watched) throws IOException {
+    public DescriptorPoll(NativeFd watched) throws IOException {
         this.watched = watched;
         int number = Libc.eventfd(0, EFD_CLOEXEC_NONBLOCK);
         if (number < 0) {
@@ -36,7 +36,7 @@ final class DescriptorPoll implements AutoCloseable {
      * @param timeoutMillis -1 for no limit
      * @return true if the descriptor is readable or in error, false after a wakeup or a timeout
      */
-    boolean await(int timeoutMillis) throws IOException {
+    public boolean await(int timeoutMillis) throws IOException {
         event.acquire();
         try {
             memory.buffer.putShort(REVENTS, (short) 0).putShort(POLL_FD_SIZE + REVENTS, (short) 0);

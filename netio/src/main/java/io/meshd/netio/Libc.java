@@ -10,9 +10,9 @@ import com.sun.jna.NativeLibrary;
  * numbers and structure layouts used with it are the same on x86_64 and aarch64 (Linux UAPI headers, asm-generic).
  * After a result of -1, {@link Errno#last()} has the reason.
  */
-final class Libc {
-    static final int AF_INET = 2;
-    static final int AF_INET6 = 10;
+public final class Libc {
+    public static final int AF_INET = 2;
+    public static final int AF_INET6 = 10;
     static {
         // The process has already loaded the C library. A search by file name would depend on which C library it is.
         Native.register(Libc.class, NativeLibrary.getProcess());
@@ -20,7 +20,7 @@ final class Libc {
 
     private Libc() {}
 
-    static native int open(String path, int flags);
+    public static native int open(String path, int flags);
 
     static native int close(int fd);
 
@@ -30,19 +30,19 @@ final class Libc {
 
     static native long write(int fd, long buffer, long count);
 
-    static native int ioctl(int fd, long request, long argument);
+    public static native int ioctl(int fd, long request, long argument);
 
     static native int poll(long pollFds, long count, int timeoutMillis);
 
-    static native int socket(int domain, int type, int protocol);
+    public static native int socket(int domain, int type, int protocol);
 
-    static native int bind(int fd, long address, int length);
+    public static native int bind(int fd, long address, int length);
 
-    static native long recvmsg(int fd, long message, int flags);
+    public static native long recvmsg(int fd, long message, int flags);
 
     static native long sendmsg(int fd, long message, int flags);
 
-    static native long sendto(int fd, long buffer, long length, int flags, long address, int addressLength);
+    public static native long sendto(int fd, long buffer, long length, int flags, long address, int addressLength);
 
     static native int setsockopt(int fd, int level, int name, long value, int length);
 

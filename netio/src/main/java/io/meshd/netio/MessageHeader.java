@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
  * iovlen at 24, control at 32, controllen at 40, flags at 48. The {@code iovec}, the address and the control messages
  * follow.
  */
-final class MessageHeader {
+public final class MessageHeader {
     static final int SIZE = 56;
     static final int NAME_LENGTH = 8;
     static final int CONTROL = 32;
@@ -19,20 +19,20 @@ final class MessageHeader {
     static final int IO_VECTOR = 56;
     static final int IO_LENGTH = 64;
     /** Where the socket address begins, in {@link #buffer()}. */
-    static final int ADDRESS_AT = 72;
+    public static final int ADDRESS_AT = 72;
     static final int ADDRESS_CAPACITY = 32;
     /** Where control messages begin, in {@link #buffer()}. */
     static final int CONTROL_AT = 104;
     static final int CONTROL_CAPACITY = 256;
 
-    static final int MSG_TRUNC = 0x20;
+    public static final int MSG_TRUNC = 0x20;
     static final int MSG_CTRUNC = 0x8;
     static final int MSG_DONTWAIT = 0x40;
 
     private final NativeMemory memory = new NativeMemory(CONTROL_AT + CONTROL_CAPACITY);
 
     /** Creates a header whose only buffer is {@code content}. */
-    MessageHeader(NativeMemory content) {
+    public MessageHeader(NativeMemory content) {
         ByteBuffer buffer = memory.buffer;
         buffer.putLong(0, memory.address + ADDRESS_AT);
         buffer.putLong(16, memory.address + IO_VECTOR);
@@ -42,23 +42,23 @@ final class MessageHeader {
         buffer.putLong(IO_LENGTH, content.size);
     }
 
-    long address() {
+    public long address() {
         return memory.address;
     }
 
-    ByteBuffer buffer() {
+    public ByteBuffer buffer() {
         return memory.buffer;
     }
 
     /** Prepares for the next recvmsg(2), which overwrites these fields. */
-    void beforeReceive() {
+    public void beforeReceive() {
         memory.buffer.putInt(NAME_LENGTH, ADDRESS_CAPACITY);
         memory.buffer.putLong(CONTROL_LENGTH, CONTROL_CAPACITY);
         memory.buffer.putInt(FLAGS, 0);
     }
 
     /** Flags that the kernel set. */
-    int flags() {
+    public int flags() {
         return memory.buffer.getInt(FLAGS);
     }
 

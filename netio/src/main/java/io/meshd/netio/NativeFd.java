@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <p>After a descriptor is closed, the kernel can give its number to another file at once. It must therefore stay open
  * while a system call uses it: the last user closes it.
  */
-final class NativeFd implements AutoCloseable {
+public final class NativeFd implements AutoCloseable {
     private static final int CLOSED = 1;
     private static final int ONE_USER = 2;
 
@@ -25,7 +25,7 @@ final class NativeFd implements AutoCloseable {
     }
 
     /** Takes over a descriptor, which close(2) closes. */
-    static NativeFd owning(int number) {
+    public static NativeFd owning(int number) {
         return new NativeFd(number, () -> Libc.close(number));
     }
 
@@ -43,7 +43,7 @@ final class NativeFd implements AutoCloseable {
     }
 
     /** Returns the number for one or more system calls. The caller must call {@link #release()} after them. */
-    int acquire() throws ClosedChannelException {
+    public int acquire() throws ClosedChannelException {
         if (tryAcquire()) {
             return number;
         }
@@ -51,7 +51,7 @@ final class NativeFd implements AutoCloseable {
     }
 
     /** Like {@link #acquire()}, but returns false instead of throwing an exception. */
-    boolean tryAcquire() {
+    public boolean tryAcquire() {
         for (;;) {
             int seen = state.get();
             if ((seen & CLOSED) != 0) {
@@ -64,18 +64,18 @@ final class NativeFd implements AutoCloseable {
     }
 
     /** The number; valid only between acquire and release. */
-    int number() {
+    public int number() {
         return number;
     }
 
     /** Ends the use that {@link #acquire()} began. */
-    void release() {
+    public void release() {
         if (state.addAndGet(-ONE_USER) == CLOSED) {
             closer.run();
         }
     }
 
-    boolean isClosed() {
+    public boolean isClosed() {
         return (state.get() & CLOSED) != 0;
     }
 

@@ -12,16 +12,16 @@ import java.nio.ByteOrder;
  * <p>The block lives as long as this object is reachable. Every owner must therefore keep it in a field and use it, or
  * the descriptor beside it, again after the call.
  */
-final class NativeMemory {
+public final class NativeMemory {
     /** Blocks of at least this size are not cleared, so that their pages take memory only when they are used. */
     private static final int LARGE_BYTES = 32 * 1024;
 
     /** The content, in the machine's byte order. It is zero at first, but large blocks may contain other values. */
-    final ByteBuffer buffer;
-    final long address;
-    final int size;
+    public final ByteBuffer buffer;
+    public final long address;
+    public final int size;
 
-    NativeMemory(int size) {
+    public NativeMemory(int size) {
         this.size = size;
         buffer = (size < LARGE_BYTES ? ByteBuffer.allocateDirect(size) : new Memory(size).getByteBuffer(0, size))
                 .order(ByteOrder.nativeOrder());

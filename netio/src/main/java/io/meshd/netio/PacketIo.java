@@ -13,7 +13,8 @@ import java.lang.invoke.MethodHandle;
  * reason that {@link NativeCipher} gives. The JDK allocates an object to catch the error number of a call. So a failed
  * call is repeated by {@link Libc} to learn the reason, which does no harm.
  */
-@SuppressWarnings("restricted") // the launcher allows native access
+@SuppressWarnings("restricted")
+public // the launcher allows native access
 final class PacketIo {
     private static final FunctionDescriptor SIGNATURE = FunctionDescriptor.of(ValueLayout.JAVA_LONG,
             ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG);
@@ -33,16 +34,16 @@ final class PacketIo {
     }
 
     /** Returns -1 for every error. */
-    static long read(int fd, long buffer, long count) {
+    public static long read(int fd, long buffer, long count) {
         return call(READ, fd, buffer, count);
     }
 
     /** Repeats a read that failed, to learn why. */
-    static long readAgain(int fd, long buffer, long count) {
+    public static long readAgain(int fd, long buffer, long count) {
         return reason(Libc.read(fd, buffer, count));
     }
 
-    static long write(int fd, long buffer, long count) {
+    public static long write(int fd, long buffer, long count) {
         long done = call(WRITE, fd, buffer, count);
         return done >= 0 ? done : reason(Libc.write(fd, buffer, count));
     }

@@ -14,7 +14,7 @@ import java.nio.ByteOrder;
  * <p>The low long of an IPv4 address has its 32 bits, the high one is 0. Both structures begin with the family in the
  * machine's byte order and the port in network order. The address is at offset 4 for IPv4 and at offset 8 for IPv6.
  */
-final class SocketAddresses {
+public final class SocketAddresses {
     static final int V4_SIZE = 16;
     static final int V6_SIZE = 28;
     private static final int PORT = 2;
@@ -84,7 +84,7 @@ final class SocketAddresses {
         return bytes.length == 4 ? ByteBuffer.wrap(bytes).getInt() & V4_MASK : ByteBuffer.wrap(bytes).getLong(8);
     }
 
-    static boolean isV6(InetAddress address) {
+    public static boolean isV6(InetAddress address) {
         return address instanceof Inet6Address;
     }
 

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.lang.ref.Reference;
 
 /** Calls setsockopt(2) and getsockopt(2) for options of type int. */
-final class SocketOptions {
+public final class SocketOptions {
     static final int SOL_SOCKET = 1;
     static final int SO_SNDBUF = 7;
     static final int SO_RCVBUF = 8;
@@ -38,7 +38,7 @@ final class SocketOptions {
     private SocketOptions() {}
 
     /** Sets an option; returns false if the kernel refuses, and {@link Errno#last()} has the reason. */
-    static boolean trySet(int fd, int level, int name, int value) {
+    public static boolean trySet(int fd, int level, int name, int value) {
         NativeMemory memory = new NativeMemory(INT);
         memory.buffer.putInt(0, value);
         try {
@@ -68,7 +68,7 @@ final class SocketOptions {
      * Sets the size of the receive buffer, or the largest that the process may have. The kernel counts its overhead as
      * part of it.
      */
-    static void receiveBuffer(int fd, int bytes) {
+    public static void receiveBuffer(int fd, int bytes) {
         if (!trySet(fd, SOL_SOCKET, SO_RCVBUFFORCE, bytes)) {
             trySet(fd, SOL_SOCKET, SO_RCVBUF, bytes);
         }

@@ -8,7 +8,7 @@ public final class SystemCallException extends IOException {
 
     private final int errno;
 
-    SystemCallException(String attempted, int errno) {
+    public SystemCallException(String attempted, int errno) {
         super(attempted + ": " + Errno.text(errno));
         this.errno = errno;
     }

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /** A network namespace for a test. {@link #close} removes it; if this JVM is killed, the next test run does. */
-final class Namespace implements AutoCloseable {
+public final class Namespace implements AutoCloseable {
     private static final String PREFIX = "meshd-it-netio-";
     private static final int CLONE_NEWNET = 0x40000000;
 
@@ -35,17 +35,17 @@ final class Namespace implements AutoCloseable {
     }
 
     /** Creates namespaces with numbered names. A factory belongs to one test class. */
-    static final class Factory implements AutoCloseable {
+    public static final class Factory implements AutoCloseable {
         private final AtomicInteger next = new AtomicInteger();
         private final List<Namespace> created = new ArrayList<>();
         private final String label;
 
-        Factory(String label) {
+        public Factory(String label) {
             this.label = label;
         }
 
         /** Creates a namespace with its loopback interface up. */
-        Namespace create() throws IOException {
+        public Namespace create() throws IOException {
             removeLeftOver();
             String name = PREFIX + ProcessHandle.current().pid() + "-" + label + next.incrementAndGet();
             command("ip", "netns", "add", name);
@@ -56,7 +56,7 @@ final class Namespace implements AutoCloseable {
         }
 
         /** Creates two namespaces joined by interfaces veth0 with 10.0.0.1 and .2, fd00::1 and ::2. */
-        List<Namespace> createPair() throws IOException {
+        public List<Namespace> createPair() throws IOException {
             Namespace a = create();
             Namespace b = create();
             a.ip("link add veth0 type veth peer name veth0 netns " + b.name);
@@ -110,14 +110,14 @@ final class Namespace implements AutoCloseable {
     }
 
     /** Runs ip(8) in this namespace; {@code arguments} are separated by spaces. */
-    String ip(String arguments) throws IOException {
+    public String ip(String arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of("ip", "-n", name));
         command.addAll(Arrays.asList(arguments.split(" ", -1)));
         return command(command.toArray(String[]::new));
     }
 
     /** The command line that runs a command in this namespace. */
-    List<String> exec(String... command) {
+    public List<String> exec(String... command) {
         List<String> all = new ArrayList<>(List.of("ip", "netns", "exec", name));
         all.addAll(Arrays.asList(command));
         return all;
@@ -127,7 +127,7 @@ final class Namespace implements AutoCloseable {
      * Runs code on a thread in this namespace. Sockets and TUNs that it opens stay in it, whichever thread uses them
      * later.
      */
-    <T> T call(Callable<T> code) throws Exception {
+    public <T> T call(Callable<T> code) throws Exception {
         FutureTask<T> task = new FutureTask<>(() -> {
             int fd = Libc.open("/run/netns/" + name, 0x80000);
             if (Setns.setns(fd, CLONE_NEWNET) != 0) {
@@ -156,7 +156,7 @@ final class Namespace implements AutoCloseable {
     }
 
     /** Runs a command; returns its output, or throws an exception that contains it. */
-    static String command(String... words) throws IOException {
+    public static String command(String... words) throws IOException {
         Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
         process.getOutputStream().close();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

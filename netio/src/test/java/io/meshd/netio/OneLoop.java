@@ -6,8 +6,8 @@ import io.netty.channel.epoll.EpollIoHandler;
 import java.util.concurrent.TimeUnit;
 
 /** An event loop group that exists for the duration of a test. */
-final class OneLoop implements AutoCloseable {
-    final EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
+public final class OneLoop implements AutoCloseable {
+    public final EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
 
     @Override
     public void close() {

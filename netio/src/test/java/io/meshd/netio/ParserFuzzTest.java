@@ -3,6 +3,12 @@ package io.meshd.netio;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.NetlinkMessage;
+import io.meshd.netio.netlink.NetlinkParser;
+import io.meshd.netio.tun.Coalescer;
+import io.meshd.netio.tun.PacketBatch;
+import io.meshd.netio.tun.Segmenter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -1,44 +1,44 @@
 package io.meshd.netio;
 
-import io.meshd.protocol.DeferredChecksum;
+import io.meshd.protocol.ip.DeferredChecksum;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
 /** Builds IP packets for tests, slowly and exactly as the RFCs describe them. */
-final class TestPackets {
-    static final int FIN = 1;
-    static final int SYN = 2;
-    static final int RST = 4;
-    static final int PSH = 8;
-    static final int ACK = 16;
-    static final int URG = 32;
-    static final int ECE = 64;
-    static final int CWR = 128;
+public final class TestPackets {
+    public static final int FIN = 1;
+    public static final int SYN = 2;
+    public static final int RST = 4;
+    public static final int PSH = 8;
+    public static final int ACK = 16;
+    public static final int URG = 32;
+    public static final int ECE = 64;
+    public static final int CWR = 128;
 
     private TestPackets() {}
 
     /** Builds one packet: set the fields, then call {@link #build()}. */
-    static final class Builder {
-        boolean v6;
-        boolean udp;
-        int tos;
-        int ttl = 64;
-        int id = 1;
-        boolean dontFragment = true;
-        int flowLabel;
-        int source = 1;
-        int destination = 2;
-        int sourcePort = 1000;
-        int destinationPort = 2000;
-        int sequence = 77;
-        int acknowledgement = 99;
-        int flags = ACK;
-        int window = 512;
-        byte[] options = {};
-        byte[] payload = {};
+    public static final class Builder {
+        public boolean v6;
+        public boolean udp;
+        public int tos;
+        public int ttl = 64;
+        public int id = 1;
+        public boolean dontFragment = true;
+        public int flowLabel;
+        public int source = 1;
+        public int destination = 2;
+        public int sourcePort = 1000;
+        public int destinationPort = 2000;
+        public int sequence = 77;
+        public int acknowledgement = 99;
+        public int flags = ACK;
+        public int window = 512;
+        public byte[] options = {};
+        public byte[] payload = {};
 
-        byte[] build() {
+        public byte[] build() {
             byte[] transport = udp ? udpHeader() : tcpHeader();
             int length = transport.length + payload.length;
             byte[] network = v6 ? v6Header(length) : v4Header(length);
@@ -78,7 +78,7 @@ final class TestPackets {
         }
     }
 
-    static byte[] bytes(RandomGenerator random, int length) {
+    public static byte[] bytes(RandomGenerator random, int length) {
         byte[] bytes = new byte[length];
         random.nextBytes(bytes);
         return bytes;
@@ -88,7 +88,7 @@ final class TestPackets {
         return packet[0] >> 4 == 6;
     }
 
-    static int networkLength(byte[] packet) {
+    public static int networkLength(byte[] packet) {
         return isV6(packet) ? 40 : (packet[0] & 0xf) * 4;
     }
 
@@ -96,7 +96,7 @@ final class TestPackets {
         return packet[isV6(packet) ? 6 : 9];
     }
 
-    static int checksumField(byte[] packet) {
+    public static int checksumField(byte[] packet) {
         return networkLength(packet) + (protocol(packet) == 17 ? 6 : 16);
     }
 
@@ -115,17 +115,17 @@ final class TestPackets {
     }
 
     /** Sets the transport checksum as in a packet for checksum offload: to the sum of the pseudo header. */
-    static void makePartial(byte[] packet) {
+    public static void makePartial(byte[] packet) {
         ByteBuffer.wrap(packet).putShort(checksumField(packet), (short) naiveSum(packet, 0, 0, pseudoSum(packet)));
     }
 
     /** Computes the checksum if it was left out. */
-    static byte[] completed(byte[] packet) {
+    public static byte[] completed(byte[] packet) {
         DeferredChecksum.complete(packet, 0, packet.length);
         return packet;
     }
 
-    static boolean checksumsValid(byte[] packet) {
+    public static boolean checksumsValid(byte[] packet) {
         byte[] fixed = packet.clone();
         fixChecksums(fixed);
         return Arrays.equals(fixed, packet);

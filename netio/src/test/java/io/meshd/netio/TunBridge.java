@@ -1,22 +1,26 @@
 package io.meshd.netio;
 
+import io.meshd.netio.tun.PacketBatch;
+import io.meshd.netio.tun.TunDevice;
+import io.meshd.netio.tun.TunSettings;
+import io.meshd.netio.tun.TunWriter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Forwards packets between the TUNs of two namespaces in one JVM, without any cipher, for tests and measurements. */
-final class TunBridge implements AutoCloseable {
+public final class TunBridge implements AutoCloseable {
     static final String NAME = "mesh0";
 
     private final List<Thread> threads = new ArrayList<>();
-    final TunDevice left;
-    final TunDevice right;
-    final LongAdder packets = new LongAdder();
-    final LongAdder reads = new LongAdder();
-    final LongAdder written = new LongAdder();
-    final LongAdder writes = new LongAdder();
-    final LongAdder refused = new LongAdder();
+    public final TunDevice left;
+    public final TunDevice right;
+    public final LongAdder packets = new LongAdder();
+    public final LongAdder reads = new LongAdder();
+    public final LongAdder written = new LongAdder();
+    public final LongAdder writes = new LongAdder();
+    public final LongAdder refused = new LongAdder();
 
     private TunBridge(TunDevice left, TunDevice right) {
         this.left = left;
@@ -24,14 +28,14 @@ final class TunBridge implements AutoCloseable {
     }
 
     /** Creates devices mesh0 with 10.9.0.1 and .2, fd09::1 and ::2, and a thread for each direction. */
-    static TunBridge between(Namespace a, Namespace b, boolean offloadOfA, boolean offloadOfB) throws Exception {
+    public static TunBridge between(Namespace a, Namespace b, boolean offloadOfA, boolean offloadOfB) throws Exception {
         TunBridge bridge = new TunBridge(device(a, 1, offloadOfA), device(b, 2, offloadOfB));
         bridge.threads.add(Thread.ofPlatform().name("bridge-right").start(() -> bridge.run(bridge.left, bridge.right)));
         bridge.threads.add(Thread.ofPlatform().name("bridge-left").start(() -> bridge.run(bridge.right, bridge.left)));
         return bridge;
     }
 
-    static TunDevice device(Namespace namespace, int last, boolean offload) throws Exception {
+    public static TunDevice device(Namespace namespace, int last, boolean offload) throws Exception {
         TunDevice device = namespace.call(() -> TunDevice.open(new TunSettings(NAME, 1420, offload)));
         namespace.ip("addr add 10.9.0." + last + "/24 dev " + NAME);
         namespace.ip("addr add fd09::" + last + "/64 dev " + NAME + " nodad");

@@ -2,7 +2,8 @@ package io.meshd.netio;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.protocol.InternetChecksum;
+import io.meshd.netio.netlink.Netlink;
+import io.meshd.protocol.ip.InternetChecksum;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,6 +1,6 @@
 package io.meshd.node;
 
-import io.meshd.protocol.DeadlineMap;
+import io.meshd.protocol.time.DeadlineMap;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -9,30 +9,30 @@ import java.util.concurrent.atomic.LongAdder;
  * <p>Packets are inner packets, as programs send and receive them.
  */
 public final class Counters {
-    final LongAdder packetsSent = new LongAdder();
-    final LongAdder packetsReceived = new LongAdder();
-    final LongAdder bytesSent = new LongAdder();
-    final LongAdder bytesReceived = new LongAdder();
-    final LongAdder routeMisses = new LongAdder();
+    public final LongAdder packetsSent = new LongAdder();
+    public final LongAdder packetsReceived = new LongAdder();
+    public final LongAdder bytesSent = new LongAdder();
+    public final LongAdder bytesReceived = new LongAdder();
+    public final LongAdder routeMisses = new LongAdder();
     final LongAdder sessionFailures = new LongAdder();
     final LongAdder fallbackTransitions = new LongAdder();
     final LongAdder upgradeTransitions = new LongAdder();
-    final LongAdder relayUsage = new LongAdder();
-    final LongAdder packetsRepeated = new LongAdder();
-    final LongAdder relayedForOthers = new LongAdder();
+    public final LongAdder relayUsage = new LongAdder();
+    public final LongAdder packetsRepeated = new LongAdder();
+    public final LongAdder relayedForOthers = new LongAdder();
     final LongAdder rejectedHandshakes = new LongAdder();
-    final LongAdder claimsNotTrusted = new LongAdder();
-    final LongAdder claimsWrongNetwork = new LongAdder();
+    public final LongAdder claimsNotTrusted = new LongAdder();
+    public final LongAdder claimsWrongNetwork = new LongAdder();
     final LongAdder claimsWrongPrefix = new LongAdder();
     private final LongAdder[] drops = new LongAdder[DropReason.values().length];
 
-    Counters() {
+    public Counters() {
         for (int i = 0; i < drops.length; i++) {
             drops[i] = new LongAdder();
         }
     }
 
-    void dropped(DropReason reason) {
+    public void dropped(DropReason reason) {
         drops[reason.ordinal()].increment();
     }
 

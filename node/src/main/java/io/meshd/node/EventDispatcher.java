@@ -2,6 +2,7 @@ package io.meshd.node;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
+import io.meshd.node.guests.Newcomers;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;

@@ -1,14 +1,15 @@
 package io.meshd.node;
 
+import io.meshd.node.forwarding.RelayForwarder;
 import io.meshd.protocol.Decoded;
 import io.meshd.protocol.DropReason;
-import io.meshd.protocol.Ecn;
 import io.meshd.protocol.Endpoint;
-import io.meshd.protocol.Fragmenter;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.Outbox;
-import io.meshd.protocol.ReassemblyResult;
+import io.meshd.protocol.fragment.Fragmenter;
+import io.meshd.protocol.fragment.ReassemblyResult;
+import io.meshd.protocol.ip.Ecn;
 import io.meshd.tunnel.DataPath;
 import io.meshd.tunnel.Tunnel;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only this class would change if frames used another carrier than meshd's own tunnel.
  */
-final class FrameTransport {
+public final class FrameTransport {
     /**
      * Size limit in bytes of an inner packet that carries frames. Such a packet fits unfragmented into an IPv6 path
      * with an MTU of 1280 bytes, which loses 40 bytes to IPv6, 8 to UDP and 32 to the data message. It also fits
@@ -33,7 +34,7 @@ final class FrameTransport {
     private final DataPath path;
     private final Counters counters;
 
-    FrameTransport(Tunnel tunnel, Counters counters) {
+    public FrameTransport(Tunnel tunnel, Counters counters) {
         this.tunnel = tunnel;
         this.path = tunnel.newDataPath();
         this.counters = counters;
@@ -42,7 +43,7 @@ final class FrameTransport {
     /**
      * Sends a frame by {@code via}, or by the chosen path if that is null. Drops the frame without a session or path.
      */
-    void sendNow(long nowNanos, Neighbour to, @Nullable Endpoint via, Frame frame, Outbox outbox) {
+    public void sendNow(long nowNanos, Neighbour to, @Nullable Endpoint via, Frame frame, Outbox outbox) {
         Endpoint endpoint = via != null ? via : to.chosen();
         if (endpoint == null) {
             endpoint = to.tunnel.endpoint();
@@ -174,7 +175,7 @@ final class FrameTransport {
     }
 
     /** Returns the frames of an inner packet, including those of a fragmented message that the packet completes. */
-    List<Frame> read(long nowNanos, Neighbour from, byte[] packet, PacketTaker taker) {
+    public List<Frame> read(long nowNanos, Neighbour from, byte[] packet, PacketTaker taker) {
         List<Frame> frames = new ArrayList<>();
         for (Frame frame : decode(packet)) {
             if (frame instanceof Frame.Fragment fragment) {
@@ -216,7 +217,7 @@ final class FrameTransport {
     }
 
     /** Takes an IP packet that arrived in fragments. */
-    interface PacketTaker {
+    public interface PacketTaker {
         void take(byte[] packet);
     }
 }

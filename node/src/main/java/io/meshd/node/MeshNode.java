@@ -12,10 +12,20 @@ import io.meshd.identity.TunnelPrivateKey;
 import io.meshd.nat.CandidateKind;
 import io.meshd.nat.Paths;
 import io.meshd.nat.mapping.MappedPort;
+import io.meshd.node.decisions.DecisionExchange;
+import io.meshd.node.decisions.DecisionPeers;
+import io.meshd.node.decisions.Introductions;
+import io.meshd.node.decisions.KeyRenewals;
+import io.meshd.node.decisions.LogPeers;
+import io.meshd.node.diagnosis.PathDiagnosis;
+import io.meshd.node.forwarding.DataPlane;
+import io.meshd.node.forwarding.Destinations;
+import io.meshd.node.forwarding.HostRoutes;
+import io.meshd.node.guests.Contacts;
+import io.meshd.node.guests.Guests;
 import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Contact;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
@@ -24,6 +34,7 @@ import io.meshd.protocol.IntroductionSet;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.MemberDecision;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.trust.LogExchange;
 import io.meshd.trust.earlier.DecisionStore;
 import io.meshd.trust.earlier.EarlierVersions;
@@ -219,7 +230,7 @@ public final class MeshNode {
         traversal.follow(now, plan, outbox);
     }
 
-    /** Handles a handshake message that a {@link PacketForwarder} accepted. */
+    /** Handles a handshake message that a {@code PacketForwarder} accepted. */
     public void handshake(long nowNanos, byte[] datagram, Endpoint from) {
         act(nowNanos, () -> takeHandshake(datagram, from));
     }

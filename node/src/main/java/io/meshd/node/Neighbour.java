@@ -5,18 +5,22 @@ import io.meshd.identity.PublicKey;
 import io.meshd.identity.ServiceRules;
 import io.meshd.nat.PeerPaths;
 import io.meshd.nat.Signalling;
-import io.meshd.protocol.AddressMapping;
-import io.meshd.protocol.AmplificationLimit;
+import io.meshd.node.forwarding.PathLoss;
+import io.meshd.node.forwarding.Refusals;
+import io.meshd.node.forwarding.RelayHop;
+import io.meshd.node.forwarding.RepeatBudget;
 import io.meshd.protocol.Capability;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
-import io.meshd.protocol.Fragmenter;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.PathClass;
-import io.meshd.protocol.Reassembler;
 import io.meshd.protocol.RecordExtension;
-import io.meshd.protocol.TokenBucket;
+import io.meshd.protocol.fragment.Fragmenter;
+import io.meshd.protocol.fragment.Reassembler;
+import io.meshd.protocol.ip.AddressMapping;
+import io.meshd.protocol.time.AmplificationLimit;
+import io.meshd.protocol.time.Deadlines;
+import io.meshd.protocol.time.TokenBucket;
 import io.meshd.tunnel.LossDetector;
 import io.meshd.tunnel.Peer;
 import java.net.InetSocketAddress;
@@ -29,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by the node thread. Reader threads read the volatile fields and add to the counters.
  */
-final class Neighbour {
+public final class Neighbour {
     /** A key pair encrypts nothing after this time (WireGuard paper section 6.2). */
     private static final long SESSION_NANOS = 180_000_000_000L;
     /** Packets must flow for this long before the neighbour counts as busy; a request and its answer do not. */
@@ -38,53 +42,53 @@ final class Neighbour {
     private static final long BUSY_PAUSE_NANOS = 10_000_000_000L;
 
     /** Inner packets. The threads that move them count them, and the node thread collects the numbers. */
-    final LongAdder packetsOut = new LongAdder();
-    final LongAdder packetsIn = new LongAdder();
+    public final LongAdder packetsOut = new LongAdder();
+    public final LongAdder packetsIn = new LongAdder();
     /** Those of {@link #packetsIn} that this node forwarded as a relay. */
-    final LongAdder relayedIn = new LongAdder();
-    /** The neighbour is in the queue of those whose packets the node thread must count; see {@link DataPlane#note}. */
-    volatile boolean isUncounted;
+    public final LongAdder relayedIn = new LongAdder();
+    /** The neighbour is in the queue of those whose packets the node thread must count; see {@code DataPlane.note}. */
+    public volatile boolean isUncounted;
     /** The endpoint that the last inner packet came from. */
-    volatile @Nullable Endpoint lastFrom;
+    public volatile @Nullable Endpoint lastFrom;
     /** The neighbour is of another network or major version, so the node exchanges frames with it, but no packets. */
-    volatile boolean framesOnly;
+    public volatile boolean framesOnly;
     /** Whether it computes the checksums of TCP segments that are left to it. */
-    volatile boolean completesChecksums;
+    public volatile boolean completesChecksums;
     /** The path that gets copies of its packets while the path in use is in doubt. */
-    volatile @Nullable Endpoint standby;
+    public volatile @Nullable Endpoint standby;
     /** The same for the messages of relay channels; see {@link PeerPaths#channelStandby}. */
-    volatile Endpoint.@Nullable Direct channelStandby;
+    public volatile Endpoint.@Nullable Direct channelStandby;
 
     /** The connections and flows that it may begin with this host; null when it may begin all. */
-    volatile @Nullable ServiceRules accept;
+    public volatile @Nullable ServiceRules accept;
     /** The mapping of its networks to other addresses on this host; null when there is none. */
-    volatile @Nullable AddressMapping mapping;
+    public volatile @Nullable AddressMapping mapping;
     /** What it tried to begin against the port rules, such as {@code tcp/8080} or {@code icmp}. */
-    final Refusals refusedServices = new Refusals();
+    public final Refusals refusedServices = new Refusals();
     /** The addresses to which it sent, and which this host does not claim but could reach. */
-    final Refusals refusedAddresses = new Refusals();
+    public final Refusals refusedAddresses = new Refusals();
 
     /**
      * Limits its hellos, because each new one costs a signature check. A node repeats its hello a few times and changes
      * its record rarely.
      */
     final TokenBucket helloLimit = TokenBucket.oneEach(250_000_000L, 40);
-    /** Limits its frames for {@link Contacts}, which cost signatures. Each guest causes two a second. */
-    final TokenBucket contactLimit = new TokenBucket(32, 16);
+    /** Limits its frames for {@code Contacts}, which cost signatures. Each guest causes two a second. */
+    public final TokenBucket contactLimit = new TokenBucket(32, 16);
 
     /** Whether packets to it are lost. */
-    final PathLoss loss = new PathLoss();
+    public final PathLoss loss = new PathLoss();
     final PingTimes pings = new PingTimes();
-    final RepeatBudget repeatBudget = new RepeatBudget();
+    public final RepeatBudget repeatBudget = new RepeatBudget();
     /** Finds its lost messages. Used only by {@link TrafficCollector}. */
     final LossDetector lossDetector;
 
     /** The relays that reach it now. */
     volatile List<RelayHop> hops = List.of();
     /** Bytes of messages that it sent to others through this node. */
-    final LongAdder relayedBytes = new LongAdder();
-    final Peer tunnel;
-    final @Nullable PeerPaths paths;
+    public final LongAdder relayedBytes = new LongAdder();
+    public final Peer tunnel;
+    public final @Nullable PeerPaths paths;
     final Fragmenter fragmenter;
     final Reassembler reassembler;
     long collectedOut;
@@ -104,7 +108,7 @@ final class Neighbour {
     /** Packets that waited for a session and were counted as sent, but not yet as relayed. */
     int stagedPackets;
     /** When the tunnel gave up a handshake since the last session, or {@link Deadlines#NEVER}. */
-    long gaveUpNanos = Deadlines.NEVER;
+    public long gaveUpNanos = Deadlines.NEVER;
     /** It had a session on a direct path when {@link Relaying} last checked. */
     boolean isDirect;
     /** The last path in this session or an earlier one. */
@@ -131,7 +135,7 @@ final class Neighbour {
     private long leftEpoch = -1;
 
     /** Creates the state for a peer that is not, or not yet, a neighbour. */
-    Neighbour(PeerGrant grant, Peer tunnel, @Nullable PeerPaths paths, int firstMessageId) {
+    public Neighbour(PeerGrant grant, Peer tunnel, @Nullable PeerPaths paths, int firstMessageId) {
         this(grant, tunnel, paths, firstMessageId, new ChangedNeighbours());
     }
 
@@ -171,7 +175,7 @@ final class Neighbour {
         changes.add(this);
     }
 
-    boolean wantsSession() {
+    public boolean wantsSession() {
         return wantsSessionNanos != Deadlines.NEVER;
     }
 
@@ -183,7 +187,7 @@ final class Neighbour {
     }
 
     /** Returns how long something has waited for a session; 0 when nothing does. */
-    long waitedNanos(long nowNanos) {
+    public long waitedNanos(long nowNanos) {
         return wantsSession() ? nowNanos - wantsSessionNanos : 0;
     }
 
@@ -193,13 +197,12 @@ final class Neighbour {
     }
 
     /** Returns whether its record has this capability bit; see {@link io.meshd.protocol.Capability}. */
-    boolean hasCapability(long capability) {
+    public boolean hasCapability(long capability) {
         return record != null && (record.capabilities() & capability) != 0;
     }
 
     /** Returns the relay hop with this endpoint; null when it has ended. */
-    @Nullable
-    RelayHop hop(Endpoint.Relayed endpoint) {
+    public @Nullable RelayHop hop(Endpoint.Relayed endpoint) {
         List<RelayHop> now = hops;
         for (int i = 0; i < now.size(); i++) {
             RelayHop hop = now.get(i);
@@ -210,11 +213,11 @@ final class Neighbour {
         return null;
     }
 
-    String name() {
+    public String name() {
         return grant.name();
     }
 
-    PeerGrant grant() {
+    public PeerGrant grant() {
         return grant;
     }
 
@@ -231,18 +234,16 @@ final class Neighbour {
         return grant.traffic().mappings().isEmpty() ? null : new AddressMapping(grant.traffic().mappings());
     }
 
-    boolean isStock() {
+    public boolean isStock() {
         return grant.isStock();
     }
 
-    @Nullable
-    PublicKey key() {
+    public @Nullable PublicKey key() {
         return grant.key();
     }
 
     /** Returns its newest record for this network, or null. */
-    @Nullable
-    NodeRecord record() {
+    public @Nullable NodeRecord record() {
         return record;
     }
 
@@ -256,7 +257,7 @@ final class Neighbour {
     /**
      * Returns whether it is present: it has sent a hello in this session, or membership considers it alive or suspect.
      */
-    boolean isPresent() {
+    public boolean isPresent() {
         return hasSentHello || memberState == MemberState.ALIVE || memberState == MemberState.SUSPECT;
     }
 
@@ -471,8 +472,7 @@ final class Neighbour {
      * Returns the endpoint to which a datagram of this size may be sent, when it is meant for {@code to}. Null if that
      * address has not answered yet and has used up its bytes. Node thread.
      */
-    @Nullable
-    Endpoint wayTo(Endpoint to, int bytes) {
+    public @Nullable Endpoint wayTo(Endpoint to, int bytes) {
         // A session begins with this node's hello, before the paths know the endpoint. The tunnel knows which address
         // its handshake has proven.
         if (paths == null || to.equals(tunnel.endpoint()) || to.equals(tunnel.provenAt())) {
@@ -483,8 +483,7 @@ final class Neighbour {
     }
 
     /** Returns the endpoint that its packets use now: the chosen path, or where a stock device was last heard. */
-    @Nullable
-    Endpoint chosen() {
+    public @Nullable Endpoint chosen() {
         return paths == null ? tunnel.endpoint() : paths.chosen();
     }
 }

@@ -6,9 +6,13 @@ import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
 import io.meshd.nat.Paths;
 import io.meshd.nat.PeerPaths;
-import io.meshd.protocol.AddressMapping;
+import io.meshd.node.forwarding.Destinations;
+import io.meshd.node.forwarding.Forwarding;
+import io.meshd.node.forwarding.HostRoutes;
+import io.meshd.node.guests.Guests;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.ip.AddressMapping;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.PeerSettings;
 import io.meshd.tunnel.Routes;
@@ -27,7 +31,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The trusted peers of a node. Follows every change of trust. Owned by the node thread. */
-final class Neighbours {
+public final class Neighbours {
     private static final int NAMELESS_CHARACTERS = 8;
 
     private final Tunnel tunnel;
@@ -91,7 +95,7 @@ final class Neighbours {
     }
 
     /** Returns all neighbours. Use this only for what concerns all of them, not for each event. */
-    Collection<Neighbour> all() {
+    public Collection<Neighbour> all() {
         visits += byTunnelKey.size();
         return byTunnelKey.values();
     }
@@ -101,13 +105,12 @@ final class Neighbours {
         return byTunnelKey.get(key);
     }
 
-    @Nullable
-    Neighbour of(PublicKey key) {
+    public @Nullable Neighbour of(PublicKey key) {
         return byKey.get(key);
     }
 
     /** Returns the local name of a peer, or the beginning of its key if it is no longer a neighbour. */
-    String name(PublicKey key) {
+    public String name(PublicKey key) {
         Neighbour neighbour = of(key);
         return neighbour == null ? key.peerId().substring(0, NAMELESS_CHARACTERS) : neighbour.name();
     }

@@ -2,9 +2,9 @@ package io.meshd.node;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.CandidateKind;
-import io.meshd.nat.OwnEndpoint;
-import io.meshd.nat.OwnEndpoints;
 import io.meshd.nat.SignallingContext;
+import io.meshd.nat.observed.OwnEndpoint;
+import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.SignalCandidate;

@@ -1,8 +1,8 @@
 package io.meshd.node;
 
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.time.Deadlines;
 import org.jspecify.annotations.Nullable;
 
 /**

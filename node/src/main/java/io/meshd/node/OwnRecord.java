@@ -12,7 +12,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The signed record of this node, made of its settings and endpoints. Node thread. */
-final class OwnRecord {
+public final class OwnRecord {
     private final Identity identity;
     private final long epoch;
     private NodeSettings settings;
@@ -29,7 +29,7 @@ final class OwnRecord {
         this.current = sign(0);
     }
 
-    NodeSettings settings() {
+    public NodeSettings settings() {
         return settings;
     }
 
@@ -37,7 +37,7 @@ final class OwnRecord {
         return endpoints;
     }
 
-    NodeRecord current() {
+    public NodeRecord current() {
         return current;
     }
 
@@ -81,7 +81,7 @@ final class OwnRecord {
     }
 
     /** Returns whether a record is of this mesh and of this node's major version. */
-    boolean isCompatible(NodeRecord record) {
+    public boolean isCompatible(NodeRecord record) {
         return record.networkId().equals(settings.networkId()) && record.versionMajor() == current.versionMajor();
     }
 }

@@ -1,6 +1,6 @@
 package io.meshd.node;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 
 /**
  * Measures round trip and loss to one neighbour from the pings that membership sends anyway. Probes of paths cannot serve

@@ -2,12 +2,12 @@ package io.meshd.node;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
-import io.meshd.protocol.DeadlineMap;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.time.DeadlineMap;
+import io.meshd.protocol.time.Deadlines;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;

@@ -7,19 +7,20 @@ import io.meshd.nat.relay.ByteLimit;
 import io.meshd.nat.relay.ClientChannelView;
 import io.meshd.nat.relay.OpenChannel;
 import io.meshd.nat.relay.RelayClient;
-import io.meshd.nat.relay.RelayClientCounters;
 import io.meshd.nat.relay.RelayReachability;
 import io.meshd.nat.relay.RelayServer;
-import io.meshd.nat.relay.RelayServerCounters;
 import io.meshd.nat.relay.ServedChannel;
+import io.meshd.node.forwarding.DataPlane;
+import io.meshd.node.forwarding.RelayHop;
+import io.meshd.node.forwarding.RelayTable;
 import io.meshd.protocol.Capability;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.RelayHeader;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.Peer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Opens channels through relays, and serves as a relay for others. Decides who may relay for whom, handles the frames
  * about channels, and publishes the {@link RelayTable} for the reader threads. Node thread.
  */
-final class Relaying {
+public final class Relaying {
     /** How long something that is not urgent waits for a session on a direct path before relays are asked. */
     private static final long PATIENCE_NANOS = 500_000_000L;
 
@@ -173,7 +174,7 @@ final class Relaying {
         publishChanges();
     }
 
-    static boolean isDirect(long nowNanos, Neighbour neighbour) {
+    public static boolean isDirect(long nowNanos, Neighbour neighbour) {
         return neighbour.tunnel.hasSession(nowNanos) && neighbour.chosen() instanceof Endpoint.Direct;
     }
 
@@ -241,15 +242,7 @@ final class Relaying {
     }
 
     /** Returns the results of asking relays for a channel to a peer. */
-    List<ClientChannelView> channels(PublicKey peer) {
+    public List<ClientChannelView> channels(PublicKey peer) {
         return relays.of(peer);
-    }
-
-    RelayClientCounters relayClientCounters() {
-        return relays.counters();
-    }
-
-    RelayServerCounters relayServerCounters() {
-        return server.counters();
     }
 }

@@ -1,6 +1,8 @@
 package io.meshd.node;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.node.forwarding.DataPlane;
+import io.meshd.node.forwarding.HostRoutes;
+import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

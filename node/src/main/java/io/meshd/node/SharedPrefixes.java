@@ -1,7 +1,7 @@
 package io.meshd.node;
 
 import io.meshd.identity.Prefix;
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

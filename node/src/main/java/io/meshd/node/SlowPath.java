@@ -1,6 +1,9 @@
 package io.meshd.node;
 
 import io.meshd.identity.Bytes;
+import io.meshd.node.forwarding.InboundSink;
+import io.meshd.node.forwarding.OutboundSink;
+import io.meshd.node.forwarding.PacketForwarder;
 import io.meshd.protocol.Endpoint;
 import io.meshd.tunnel.DataPath;
 import io.meshd.tunnel.Peer;

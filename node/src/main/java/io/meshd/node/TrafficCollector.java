@@ -2,11 +2,12 @@ package io.meshd.node;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.PeerPaths;
+import io.meshd.node.forwarding.DataPlane;
 import io.meshd.protocol.Capability;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.time.Deadlines;
 
 /**
  * Passes the packet counts of the reader threads to the paths while packets flow. Node thread.

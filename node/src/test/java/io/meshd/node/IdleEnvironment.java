@@ -13,7 +13,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 
 /** A host that ignores all requests of its node. Only a fault in the node is an error. */
-class IdleEnvironment implements NodeEnvironment {
+public class IdleEnvironment implements NodeEnvironment {
     @Override
     public void transmit(Endpoint.Direct to, byte[] datagram, int trafficClass) {}
 

@@ -15,7 +15,7 @@ public final class Capability {
     /** The node repeats small packets on paths that lose some, so it wants {@link Frame.LossReport}s. */
     public static final long REPEATS = 1 << 4;
 
-    /** The node computes the checksums of TCP segments that are left to it; see {@link DeferredChecksum}. */
+    /** The node computes the checksums of TCP segments that are left to it; see {@code DeferredChecksum}. */
     public static final long COMPLETES_CHECKSUMS = 1 << 5;
 
     /** The node serves as a {@link Contact} for the guests of its peers. */

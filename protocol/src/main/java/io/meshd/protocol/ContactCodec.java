@@ -63,14 +63,14 @@ public final class ContactCodec {
 
     // The list in an invitation.
 
-    static byte[] signed(Identity inviter, PublicKey guest, List<Contact> contacts) {
+    public static byte[] signed(Identity inviter, PublicKey guest, List<Contact> contacts) {
         WireWriter writer = new WireWriter(TYPICAL_BYTES).u8(contacts.size());
         contacts.forEach(contact -> contact.write(writer));
         return writer.bytes(inviter.sign(message(CONTACTS, guest.bytes(), Bytes.copyOf(writer.toArray())))).toArray();
     }
 
     /** Null unless the inviter has signed the list for this invitation. Bytes before the signature are ignored. */
-    static @Nullable List<Contact> verified(byte[] signed, Invitation invitation) {
+    public static @Nullable List<Contact> verified(byte[] signed, Invitation invitation) {
         int length = signed.length - Identity.SIGNATURE_BYTES;
         if (length <= 0 || !invitation.inviter().verifies(
                 message(CONTACTS, invitation.guest().bytes(), Bytes.copyOf(signed, 0, length)),

@@ -7,10 +7,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes lists of hosts with ports: count u8; family u8, address, port u16, or 0, name, port u16. */
-final class HostPortCodec {
+public final class HostPortCodec {
     private HostPortCodec() {}
 
-    static void write(List<HostPort> hostPorts, WireWriter writer) {
+    public static void write(List<HostPort> hostPorts, WireWriter writer) {
         writer.u8(hostPorts.size());
         for (HostPort hostPort : hostPorts) {
             IpAddress address = hostPort.address();
@@ -27,7 +27,7 @@ final class HostPortCodec {
      * Reads a list with at most {@code most} entries. The reader becomes faulty when there are more, or an entry is not
      * in the form that {@link #write} produces.
      */
-    static List<HostPort> read(WireReader reader, int most) {
+    public static List<HostPort> read(WireReader reader, int most) {
         int count = reader.u8();
         if (count > most) {
             reader.fail();

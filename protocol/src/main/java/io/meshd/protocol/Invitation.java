@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an invitation grants, and what it tells about the inviter. Only {@link InvitationToken} has the secret.
+ * What an invitation grants, and what it tells about the inviter. Only {@code InvitationToken} has the secret.
  *
  * @param inviter         the node that made the invitation
  * @param guest           the key of a temporary identity, with which the newcomer connects to the inviter once
@@ -33,7 +33,7 @@ public record Invitation(PublicKey inviter, PublicKey guest, String networkId, S
     /** Most endpoints of the inviter: its own in both families, those of port mappings, and those that others see. */
     public static final int ENDPOINTS_MAX = 16;
     /** One range for each address family. */
-    static final int RANGES_MAX = 2;
+    public static final int RANGES_MAX = 2;
 
     /**
      * Checks all fields.
@@ -64,7 +64,7 @@ public record Invitation(PublicKey inviter, PublicKey guest, String networkId, S
     }
 
     /** The year 9999: RFC 3339 has no form for later times. */
-    static final long EXPIRES_MAX = 253_402_300_799L;
+    public static final long EXPIRES_MAX = 253_402_300_799L;
 
     private static void require(boolean holds, String rule) {
         if (!holds) {

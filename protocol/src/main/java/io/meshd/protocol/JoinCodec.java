@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the frames by which a node joins a mesh and is introduced to other nodes. */
-final class JoinCodec {
+public final class JoinCodec {
     private static final int TYPICAL_BYTES = 256;
     private static final int CHOSEN = 1;
     private static final int RELAY = 1;
@@ -37,7 +37,7 @@ final class JoinCodec {
     }
 
     /** Writes the fields without flags. */
-    static void writeSigned(Frame.Join join, WireWriter writer) {
+    public static void writeSigned(Frame.Join join, WireWriter writer) {
         writer.array(join.newcomer().bytes()).shortText(join.networkId()).shortText(join.name())
                 .bytes(join.signature());
     }
@@ -52,7 +52,7 @@ final class JoinCodec {
         return join != null && body.remaining() > 0 && (body.u8() & CHOSEN) != 0 ? join.chosen() : join;
     }
 
-    static Frame.@Nullable Join readSigned(WireReader body) {
+    public static Frame.@Nullable Join readSigned(WireReader body) {
         byte[] key = body.array(PublicKey.BYTES);
         String networkId = body.shortText();
         String name = body.shortText();

@@ -44,13 +44,13 @@ public record Meeting(List<HostPort> places, boolean isHard, List<HostPort> serv
         return isBeside && places.size() > 1 ? places.get(1) : places.getFirst();
     }
 
-    void write(WireWriter writer) {
+    public void write(WireWriter writer) {
         writer.u8(isHard ? HARD : 0);
         HostPortCodec.write(places, writer);
         HostPortCodec.write(servers, writer);
     }
 
-    static @Nullable Meeting read(WireReader reader) {
+    public static @Nullable Meeting read(WireReader reader) {
         int flags = reader.u8();
         List<HostPort> places = HostPortCodec.read(reader, PLACES_MAX);
         List<HostPort> servers = HostPortCodec.read(reader, SERVERS_MAX);

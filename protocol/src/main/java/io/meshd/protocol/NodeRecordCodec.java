@@ -99,14 +99,14 @@ public final class NodeRecordCodec {
                 capabilities, mtu, prefixes, endpoints, extension, signature);
     }
 
-    static void writePrefixes(List<Prefix> prefixes, WireWriter writer) {
+    public static void writePrefixes(List<Prefix> prefixes, WireWriter writer) {
         writer.u8(prefixes.size());
         for (Prefix prefix : prefixes) {
             writer.address(prefix.address()).u8(prefix.length());
         }
     }
 
-    static List<Prefix> readPrefixes(WireReader reader, int most) {
+    public static List<Prefix> readPrefixes(WireReader reader, int most) {
         int count = reader.u8();
         if (count > most) {
             reader.fail();

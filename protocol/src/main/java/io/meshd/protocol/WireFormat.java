@@ -6,13 +6,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
 /** Constants and rules that readers and writers of frames share. */
-final class WireFormat {
+public final class WireFormat {
     static final int FAMILY_NONE = 0;
     static final int FAMILY_V4 = 4;
     static final int FAMILY_V6 = 6;
-    static final int V4_BYTES = 4;
-    static final int V6_BYTES = 16;
-    static final int U16_MAX = 0xffff;
+    public static final int V4_BYTES = 4;
+    public static final int V6_BYTES = 16;
+    public static final int U16_MAX = 0xffff;
 
     /** The broadcast address of the local network (RFC 919). */
     static final InetAddress BROADCAST = IpAddress.parse("255.255.255.255").orThrow().toInetAddress();

@@ -6,6 +6,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
+import io.meshd.protocol.invitation.InvitationToken;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;

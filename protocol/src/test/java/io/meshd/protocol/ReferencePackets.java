@@ -5,15 +5,15 @@ import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
 
 /** Builds and checks IP packets by the simplest method, as a reference for the optimised code. */
-final class ReferencePackets {
-    static final IpAddress A4 = IpAddress.of(new byte[]{10, 42, 1, 2});
-    static final IpAddress B4 = IpAddress.of(new byte[]{10, 42, 2, 3});
-    static final IpAddress A6 = new IpAddress(true, 0xfd99_6d67_0000_0000L, 0x0102_0304_0506_0708L);
-    static final IpAddress B6 = new IpAddress(true, 0xfd99_6d67_0000_0000L, 0x1112_1314_1516_1718L);
+public final class ReferencePackets {
+    public static final IpAddress A4 = IpAddress.of(new byte[]{10, 42, 1, 2});
+    public static final IpAddress B4 = IpAddress.of(new byte[]{10, 42, 2, 3});
+    public static final IpAddress A6 = new IpAddress(true, 0xfd99_6d67_0000_0000L, 0x0102_0304_0506_0708L);
+    public static final IpAddress B6 = new IpAddress(true, 0xfd99_6d67_0000_0000L, 0x1112_1314_1516_1718L);
 
     private ReferencePackets() {}
 
-    static byte[] v4(IpAddress source, IpAddress destination, int protocol, int fragmentField, byte[] payload) {
+    public static byte[] v4(IpAddress source, IpAddress destination, int protocol, int fragmentField, byte[] payload) {
         byte[] packet = ByteBuffer.allocate(20 + payload.length)
                 .put((byte) 0x45).put((byte) 0).putShort((short) (20 + payload.length))
                 .putShort((short) 0x1234).putShort((short) fragmentField)
@@ -25,18 +25,18 @@ final class ReferencePackets {
         return packet;
     }
 
-    static byte[] v6(IpAddress source, IpAddress destination, int nextHeader, byte[] payload) {
+    public static byte[] v6(IpAddress source, IpAddress destination, int nextHeader, byte[] payload) {
         return ByteBuffer.allocate(40 + payload.length)
                 .putInt(0x6000_0000).putShort((short) payload.length).put((byte) nextHeader).put((byte) 62)
                 .put(source.bytes()).put(destination.bytes()).put(payload).array();
     }
 
-    static byte[] ip(boolean v6, int protocol, byte[] payload) {
+    public static byte[] ip(boolean v6, int protocol, byte[] payload) {
         return v6 ? v6(A6, B6, protocol, payload) : v4(A4, B4, protocol, 0x4000, payload);
     }
 
     /** One's complement sum, word by word, as RFC 1071 describes it. */
-    static int naiveSum(byte[] bytes, int offset, int length) {
+    public static int naiveSum(byte[] bytes, int offset, int length) {
         int sum = 0;
         for (int i = 0; i < length; i += 2) {
             int low = i + 1 < length ? bytes[offset + i + 1] & 0xff : 0;
@@ -48,12 +48,12 @@ final class ReferencePackets {
         return sum;
     }
 
-    static boolean isHeaderSumRight(byte[] v4) {
+    public static boolean isHeaderSumRight(byte[] v4) {
         return naiveSum(v4, 0, (v4[0] & 0xf) * 4) == 0xffff;
     }
 
     /** Whether the transport checksum, which covers the pseudo-header, is correct. */
-    static boolean isTransportSumRight(byte[] packet, int transportAt, int protocol) {
+    public static boolean isTransportSumRight(byte[] packet, int transportAt, int protocol) {
         boolean v6 = packet[0] >>> 4 == 6;
         int addressBytes = v6 ? 32 : 8;
         int length = packet.length - transportAt;
@@ -64,7 +64,7 @@ final class ReferencePackets {
     }
 
     /** A packet with a TCP segment and its checksum. */
-    static byte[] tcp(boolean v6, int flags, byte[] options, byte[] payload) {
+    public static byte[] tcp(boolean v6, int flags, byte[] options, byte[] payload) {
         int headerBytes = 20 + options.length;
         byte[] segment = ByteBuffer.allocate(headerBytes + payload.length)
                 .putShort((short) 40_000).putShort((short) 443).putInt(7).putInt(0)
@@ -81,7 +81,7 @@ final class ReferencePackets {
         return packet;
     }
 
-    static byte[] random(SplittableRandom random, int length) {
+    public static byte[] random(SplittableRandom random, int length) {
         byte[] bytes = new byte[length];
         random.nextBytes(bytes);
         return bytes;

@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /** Random messages for tests. */
-final class Samples {
+public final class Samples {
     private static final int KINDS = 37;
 
     private Samples() {}
@@ -58,13 +58,13 @@ final class Samples {
         return new InetSocketAddress(address(random).toInetAddress(), random.nextInt(1, 65536));
     }
 
-    static Bytes bytes(SplittableRandom random, int minimum, int bound) {
+    public static Bytes bytes(SplittableRandom random, int minimum, int bound) {
         byte[] bytes = new byte[random.nextInt(minimum, bound)];
         random.nextBytes(bytes);
         return Bytes.copyOf(bytes);
     }
 
-    static PublicKey key(SplittableRandom random) {
+    public static PublicKey key(SplittableRandom random) {
         return PublicKey.of(bytes(random, 32, 33).toArray());
     }
 
@@ -186,7 +186,7 @@ final class Samples {
                         .toList());
     }
 
-    static Invitation invitation(SplittableRandom random, PublicKey inviter, PublicKey guest) {
+    public static Invitation invitation(SplittableRandom random, PublicKey inviter, PublicKey guest) {
         return new Invitation(inviter, guest, name(random), name(random), prefixes(random), random.nextBoolean(),
                 random.nextBoolean() ? List.of() : List.of(Prefix.around(new IpAddress(false, 0, 0x0a10_0000), 16)),
                 random.nextBoolean() ? "" : name(random), prefixes(random), random.nextBoolean(),

@@ -3,7 +3,7 @@ package io.meshd.trust;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
-import io.meshd.protocol.RecoveryLine;
+import io.meshd.protocol.invitation.RecoveryLine;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

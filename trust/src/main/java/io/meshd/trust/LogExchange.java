@@ -2,11 +2,11 @@ package io.meshd.trust;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Frame.LogState.Summary;
 import io.meshd.protocol.Outbox;
-import io.meshd.protocol.TokenBucket;
+import io.meshd.protocol.time.Deadlines;
+import io.meshd.protocol.time.TokenBucket;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package io.meshd.trust;
 
 import io.meshd.identity.Bytes;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Frame;
+import io.meshd.protocol.time.Deadlines;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,7 +1,7 @@
 package io.meshd.trust;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.RecoveryLine;
+import io.meshd.protocol.invitation.RecoveryLine;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Collection;

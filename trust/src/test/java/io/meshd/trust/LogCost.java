@@ -2,12 +2,12 @@ package io.meshd.trust;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.time.Deadlines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

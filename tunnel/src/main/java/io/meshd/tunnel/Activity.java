@@ -1,6 +1,6 @@
 package io.meshd.tunnel;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.util.concurrent.atomic.LongAdder;
 
 /**

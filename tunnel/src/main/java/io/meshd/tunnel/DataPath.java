@@ -38,7 +38,7 @@ public final class DataPath {
     /**
      * Decrypts a data message. It checks in WireGuard's order: length and type, receiver index, age, tag, replay
      * window. Only a message that passes all of them changes the state of the peer and its timers. The caller then
-     * continues with {@link io.meshd.protocol.IpPacket#check} and {@link Routes#sourceOwner}.
+     * continues with {@link io.meshd.protocol.ip.IpPacket#check} and {@link Routes#sourceOwner}.
      *
      * @param from        the source; best the same object for the same address
      * @param inner       receives the inner packet; needs room for {@code length} − 32 bytes and must not be the

@@ -2,9 +2,9 @@ package io.meshd.tunnel;
 
 import io.meshd.identity.TunnelKey;
 import io.meshd.protocol.DatagramKind;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.time.Deadlines;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

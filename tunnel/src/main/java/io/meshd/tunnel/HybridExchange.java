@@ -1,13 +1,13 @@
 package io.meshd.tunnel;
 
 import io.meshd.identity.Bytes;
-import io.meshd.protocol.Deadlines;
-import io.meshd.protocol.Fragmenter;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Frame.HybridAnswer;
 import io.meshd.protocol.Frame.HybridOffer;
 import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.fragment.Fragmenter;
+import io.meshd.protocol.time.Deadlines;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Objects;
@@ -72,7 +72,8 @@ final class HybridExchange {
     }
 
     /** An offer that waits for its answer. A chained one has no key. */
-    private record Offered(Keypair session, HybridOffer frame, @Nullable MLKEMPrivateKeyParameters key, IndexTable.Entry entry,
+    private record Offered(Keypair session, HybridOffer frame, @Nullable MLKEMPrivateKeyParameters key,
+            IndexTable.Entry entry,
             long sinceNanos, int copies) {
         long nextNanos() {
             return sinceNanos + AGAIN_AFTER_NANOS[copies];
@@ -249,7 +250,8 @@ final class HybridExchange {
         HybridKeys keys = HybridKeys.derive(secret, suite, offer, answer,
                 encapsulated == null ? chainedSecret() : encapsulated.getSecret());
         secret.wipe();
-        Keypair hybrid = install(session, entry, new Keypair.Sealer(keys.fromResponder, offer.receiver(), session.createdNanos),
+        Keypair hybrid = install(session, entry,
+                new Keypair.Sealer(keys.fromResponder, offer.receiver(), session.createdNanos),
                 new Keypair.Opener(keys.fromInitiator, session.createdNanos));
         agreed(nowNanos, offer, keys, hybrid);
         return new HybridAnswer(answer.session(), answer.receiver(), answer.suite(), answer.ciphertext(),

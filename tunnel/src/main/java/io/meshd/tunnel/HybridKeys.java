@@ -57,7 +57,8 @@ final class HybridKeys {
         byte[] next = new byte[SessionKey.BYTES];
         generator.generateBytes(next, 0, next.length);
         Arrays.fill(shared, (byte) 0);
-        return new HybridKeys(new SessionKey(suite, first), new SessionKey(suite, second), Bytes.copyOf(confirmation), next);
+        return new HybridKeys(new SessionKey(suite, first), new SessionKey(suite, second), Bytes.copyOf(confirmation),
+                next);
     }
 
     /** Hashes all fields of both frames up to the confirmation. Each has a fixed length under one label. */

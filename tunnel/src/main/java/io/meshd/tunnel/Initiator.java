@@ -1,11 +1,11 @@
 package io.meshd.tunnel;
 
 import io.meshd.identity.Bytes;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.HandshakeMessage.Initiation;
 import io.meshd.protocol.HandshakeMessage.Response;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.time.Deadlines;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.Set;

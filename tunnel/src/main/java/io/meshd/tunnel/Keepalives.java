@@ -3,7 +3,7 @@ package io.meshd.tunnel;
 import static io.meshd.tunnel.WireGuardConstants.KEEPALIVE_TIMEOUT_NANOS;
 import static io.meshd.tunnel.WireGuardConstants.NEW_HANDSHAKE_NANOS;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.util.concurrent.TimeUnit;
 
 /**

@@ -1,10 +1,10 @@
 package io.meshd.tunnel;
 
 import io.meshd.identity.TunnelKey;
-import io.meshd.protocol.AmplificationLimit;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.TransportHeader;
+import io.meshd.protocol.time.AmplificationLimit;
+import io.meshd.protocol.time.Deadlines;
 import java.net.Inet6Address;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,7 +1,7 @@
 package io.meshd.tunnel;
 
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.DropReason;
+import io.meshd.protocol.time.Deadlines;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

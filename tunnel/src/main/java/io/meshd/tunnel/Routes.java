@@ -2,7 +2,7 @@ package io.meshd.tunnel;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
-import io.meshd.protocol.IpPacket;
+import io.meshd.protocol.ip.IpPacket;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

@@ -1,7 +1,7 @@
 package io.meshd.tunnel;
 
 import io.meshd.protocol.Endpoint;
-import io.meshd.protocol.TokenBucket;
+import io.meshd.protocol.time.TokenBucket;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -3,8 +3,8 @@ package io.meshd.tunnel;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
-import io.meshd.protocol.IpPacket;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.ip.IpPacket;
 import java.util.ArrayDeque;
 
 /**

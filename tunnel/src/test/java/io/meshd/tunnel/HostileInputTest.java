@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.meshd.protocol.Endpoint;
-import io.meshd.protocol.IpPacket;
+import io.meshd.protocol.ip.IpPacket;
 import io.meshd.tunnel.TunnelSimulation.Datagram;
 import io.meshd.tunnel.TunnelSimulation.Host;
 import java.util.Arrays;

@@ -4,10 +4,10 @@ import static io.meshd.tunnel.TunnelSimulation.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.TunnelKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.TransportHeader;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.TunnelSimulation.Host;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -5,12 +5,12 @@ import static io.meshd.tunnel.TunnelSimulation.SECONDS;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.HandshakeMessage.Initiation;
 import io.meshd.protocol.HandshakeMessage.Response;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.TunnelSimulation.Datagram;
 import io.meshd.tunnel.TunnelSimulation.Host;
 import java.nio.ByteBuffer;

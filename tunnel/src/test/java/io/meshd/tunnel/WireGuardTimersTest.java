@@ -4,9 +4,9 @@ import static io.meshd.tunnel.TunnelSimulation.MILLIS;
 import static io.meshd.tunnel.TunnelSimulation.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Event;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.TunnelSimulation.Datagram;
 import io.meshd.tunnel.TunnelSimulation.Host;
 import java.util.List;

@@ -1,6 +1,19 @@
 package io.meshd.daemon.runtime;
 
+import io.meshd.daemon.core.EventLog;
+import io.meshd.daemon.core.NodeThread;
+import io.meshd.daemon.lan.PortMapper;
 import io.meshd.daemon.metrics.MetricsSnapshot;
+import io.meshd.daemon.packets.Pings;
+import io.meshd.daemon.report.ExitNodes;
+import io.meshd.daemon.report.LastIncrease;
+import io.meshd.daemon.report.MeetingEndpoints;
+import io.meshd.daemon.report.Netcheck;
+import io.meshd.daemon.report.OverviewBuilder;
+import io.meshd.daemon.report.ReportBuilder;
+import io.meshd.daemon.report.WhyReportBuilder;
+import io.meshd.daemon.trust.DecisionHandler;
+import io.meshd.daemon.trust.InvitationHandler;
 import io.meshd.discovery.SeedStatus;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
@@ -9,8 +22,8 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Suggestion;
 import io.meshd.identity.Trust;
-import io.meshd.nat.OwnEndpoints;
 import io.meshd.nat.mapping.MappedPort;
+import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
 import io.meshd.operator.control.AdministratorRequest;
@@ -83,6 +96,7 @@ final class ControlHandler implements NodeControl {
     private final DecisionHandler decisions;
     private final Pings pings;
     private final EventLog log;
+    private final LastIncrease rejected = new LastIncrease();
     private final InstantSource clock;
 
     ControlHandler(RunningDaemon daemon, NodeThread thread, Pings pings, EventLog log, InstantSource clock) {
@@ -175,7 +189,8 @@ final class ControlHandler implements NodeControl {
                 daemon.uptimeSeconds(), peers, new StatusReport.RouteCounts(routes.routes().size(), installed),
                 node.inspection().seedStatus().stream().map(seed -> seed(seed, reportBuilder)).toList(),
                 daemon.ciphers().report(),
-                Stream.of(log.warnings(), daemon.streams().warnings(neighbours), why.warnings(neighbours), why.refusals(neighbours), why.foreignSources(neighbours)).flatMap(List::stream)
+                Stream.of(log.warnings(), daemon.streams().warnings(neighbours), why.warnings(neighbours),
+                        why.refusals(neighbours), why.foreignSources(neighbours)).flatMap(List::stream)
                         .toList(),
                 daemon.network(), List.of(), overview);
     }
@@ -230,8 +245,15 @@ final class ControlHandler implements NodeControl {
     }
 
     private SnapshotReport snapshot(MeshNode node, ReportBuilder reportBuilder) {
+        countRejected(node, reportBuilder.nowNanos());
         return new SnapshotReport(status(node, reportBuilder), peers(node, reportBuilder), routes(node, reportBuilder),
-                sessions(node, reportBuilder), counters(node, reportBuilder));
+                sessions(node, reportBuilder), counters(node, reportBuilder),
+                rejected.seconds(reportBuilder.nowNanos()));
+    }
+
+    /** Node thread. */
+    void countRejected(MeshNode node, long nowNanos) {
+        rejected.sample(nowNanos, node.counters().rejectedHandshakes());
     }
 
     private WatchReport watch(MeshNode node, ReportBuilder reportBuilder) {

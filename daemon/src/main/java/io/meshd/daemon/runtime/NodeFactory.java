@@ -1,5 +1,8 @@
 package io.meshd.daemon.runtime;
 
+import io.meshd.daemon.core.Faults;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.core.StateFiles;
 import io.meshd.discovery.KnownPeer;
 import io.meshd.netio.BootClock;
 import io.meshd.node.MeshNode;

@@ -1,9 +1,10 @@
 package io.meshd.daemon.runtime;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.daemon.core.EventLog;
+import io.meshd.protocol.time.Deadlines;
 
 /** Warns the operator while membership has slowed down for lack of processor time. Node thread. */
-final class OverloadWarning {
+public final class OverloadWarning {
     /** A start of the host or a short peak of its load is over by then. */
     private static final long AFTER_NANOS = 60_000_000_000L;
     private static final String TEXT = "the daemon gets too little processor time, so it notices failed peers later: "
@@ -12,11 +13,11 @@ final class OverloadWarning {
     private final EventLog log;
     private long warnNanos = Deadlines.NEVER;
 
-    OverloadWarning(EventLog log) {
+    public OverloadWarning(EventLog log) {
         this.log = log;
     }
 
-    void check(long nowNanos, boolean isOverloaded) {
+    public void check(long nowNanos, boolean isOverloaded) {
         if (isOverloaded && warnNanos == Deadlines.NEVER) {
             warnNanos = nowNanos + AFTER_NANOS;
         } else if (isOverloaded && Deadlines.isDue(warnNanos, nowNanos)) {

@@ -3,6 +3,8 @@ package io.meshd.daemon.runtime;
 import io.meshd.config.Config;
 import io.meshd.config.ConfigException;
 import io.meshd.config.files.FileException;
+import io.meshd.daemon.core.ConfigurationSources;
+import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.PresharedKey;
 import io.meshd.node.MeshNode;

@@ -2,7 +2,42 @@ package io.meshd.daemon.runtime;
 
 import io.meshd.config.Config;
 import io.meshd.config.KnownPeers;
+import io.meshd.daemon.core.CleanupStack;
+import io.meshd.daemon.core.DaemonContext;
+import io.meshd.daemon.core.EventLog;
+import io.meshd.daemon.core.Faults;
+import io.meshd.daemon.core.HostNetworks;
+import io.meshd.daemon.core.Inbox;
+import io.meshd.daemon.core.NodeThread;
+import io.meshd.daemon.core.Overlay;
+import io.meshd.daemon.core.Part;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.core.StateWriter;
+import io.meshd.daemon.host.HostSetup;
+import io.meshd.daemon.host.KernelOffload;
+import io.meshd.daemon.host.NetworkWatch;
+import io.meshd.daemon.lan.LanSockets;
 import io.meshd.daemon.log.LogBuffer;
+import io.meshd.daemon.packets.DatagramStreams;
+import io.meshd.daemon.packets.EphemeralPortSender;
+import io.meshd.daemon.packets.ExtraSockets;
+import io.meshd.daemon.packets.HostIo;
+import io.meshd.daemon.packets.InterfaceWriter;
+import io.meshd.daemon.packets.MeshInterface;
+import io.meshd.daemon.packets.Nat64;
+import io.meshd.daemon.packets.NodeCiphers;
+import io.meshd.daemon.packets.Pings;
+import io.meshd.daemon.packets.ReaderThreads;
+import io.meshd.daemon.packets.SharedPort;
+import io.meshd.daemon.packets.StickySources;
+import io.meshd.daemon.report.HistoryKeeper;
+import io.meshd.daemon.report.MetricsPort;
+import io.meshd.daemon.report.Netcheck;
+import io.meshd.daemon.report.ReportBuilder;
+import io.meshd.daemon.trust.InvitationHandler;
+import io.meshd.daemon.trust.KeyRenewalHandler;
+import io.meshd.daemon.trust.NewcomerPolicy;
+import io.meshd.daemon.trust.TrustService;
 import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
@@ -11,24 +46,24 @@ import io.meshd.nat.lan.LanLink;
 import io.meshd.nat.mapping.Gateway;
 import io.meshd.nat.mapping.MappedPort;
 import io.meshd.netio.BootClock;
-import io.meshd.netio.HostAddress;
-import io.meshd.netio.Netlink;
 import io.meshd.netio.PromptThreads;
-import io.meshd.netio.RoutingRule;
-import io.meshd.netio.TunDevice;
 import io.meshd.netio.dns.HostResolver;
-import io.meshd.node.HostRoutes;
+import io.meshd.netio.netlink.HostAddress;
+import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.RoutingRule;
+import io.meshd.netio.tun.TunDevice;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NodeSettings;
 import io.meshd.node.RouteView;
-import io.meshd.operator.cli.CommandException;
-import io.meshd.operator.cli.Version;
+import io.meshd.node.forwarding.HostRoutes;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.Version;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlServer;
 import io.meshd.operator.control.PlanRequest;
 import io.meshd.operator.control.ReloadReport;
 import io.meshd.operator.control.StatusReport;
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -264,6 +299,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         context.notifier().nodeLives(now, () -> ReportBuilder.line(node.neighbours(now)));
         nodeFactory.followClock(node, now);
         lookup.startLookups(node);
+        control.countRejected(node, now);
         if (history.isDue(now)) {
             control.sample(node, now);
         }
@@ -282,7 +318,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
             offload.followPort();
         }
         trust.tick(saves);
-        
+
         context.logging().flushSuppressed();
         streams.tryAgain();
     }
@@ -447,7 +483,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         return new StatusReport.Node(config.node().name(), config.node().networkId(),
                 snapshot.identity().publicKey().peerId(), device == null ? null : device.nameNow(),
                 addresses().stream().map(Overlay::toString).toList(), host.domain(),
-                port.number());
+                host.areNamesUnregistered(), port.number());
     }
 
     StatusReport.Files files() {
@@ -587,12 +623,17 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         if (!claimed.equals(before)) {
             lostNetworks = Set.copyOf(claimed);
             context.inbox().change((node, now) -> node.lostNetworks(now, lostNetworks));
-            claimed.stream().filter(prefix -> !before.contains(prefix)).forEach(prefix -> context.log()
-                    .warning("this host has no way to " + prefix + " now, and does not claim it until it has one:"
-                            + " check its interface and `ip route`"));
+            before.stream().filter(prefix -> !claimed.contains(prefix)).map(RunningDaemon::lostText)
+                    .forEach(context.log()::resolved);
+            claimed.stream().map(RunningDaemon::lostText).forEach(context.log()::warning);
             before.stream().filter(prefix -> !claimed.contains(prefix) && claims().contains(prefix))
                     .forEach(prefix -> LOG.log(System.Logger.Level.INFO,
                             "this host has a way to {0} again, and claims it again", prefix));
         }
+    }
+
+    private static String lostText(Prefix prefix) {
+        return "this host has no way to " + prefix + " now, and does not claim it until it has one: check its "
+                + "interface and `ip route`";
     }
 }

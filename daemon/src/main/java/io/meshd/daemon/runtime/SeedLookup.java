@@ -1,5 +1,7 @@
 package io.meshd.daemon.runtime;
 
+import io.meshd.daemon.core.Inbox;
+import io.meshd.daemon.core.NodeTask;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.node.MeshNode;
 import java.util.Set;

@@ -3,6 +3,14 @@ package io.meshd.daemon.runtime;
 import io.meshd.config.ConfigException;
 import io.meshd.config.GrantIntersection;
 import io.meshd.config.TrustReading;
+import io.meshd.daemon.core.ConfigurationSources;
+import io.meshd.daemon.core.DaemonContext;
+import io.meshd.daemon.core.Faults;
+import io.meshd.daemon.core.Inbox;
+import io.meshd.daemon.core.KeyedWorkQueue;
+import io.meshd.daemon.core.Part;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.trust.NewcomerPolicy;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
@@ -92,7 +100,7 @@ final class TrustUpdates implements Part {
 
     /**
      * What the latest trust leaves of a grant from an earlier one; null if the peer is no longer trusted. What does not
-     * come from trust files stays: newcomers, and the prefixes of {@link DecidedGrants}.
+     * come from trust files stays: newcomers, and the prefixes of {@code DecidedGrants}.
      */
     private static @Nullable PeerGrant left(PeerGrant grant, Trust then, Trust latest) {
         TrustedPeer now = latest.peer(grant.tunnelKey());

@@ -11,7 +11,7 @@ import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.operator.cli.Cli;
-import io.meshd.operator.cli.CommandEnvironment;
+import io.meshd.operator.cli.common.CommandEnvironment;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.operator.docs.Comparison;
 import io.meshd.operator.docs.ShellLine;

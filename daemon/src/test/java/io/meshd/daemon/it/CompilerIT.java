@@ -83,8 +83,8 @@ class CompilerIT {
             for (int round = 0; round < 10 && !isOptimised; round++) {
                 alpha.host().run("ping", "-q", "-c", "150", "-i", "0.02", beta.overlay(false)).orThrow();
                 String code = alpha.host().run(JCMD, pid, "Compiler.codelist").orThrow().out();
-                isOptimised = code.contains(OPTIMISED + "io.meshd.node.PacketForwarder.outbound(")
-                        && code.contains(OPTIMISED + "io.meshd.daemon.runtime.InboundBatch.take(")
+                isOptimised = code.contains(OPTIMISED + "io.meshd.node.forwarding.PacketForwarder.outbound(")
+                        && code.contains(OPTIMISED + "io.meshd.daemon.packets.InboundBatch.take(")
                         && code.contains(OPTIMISED + "io.meshd.tunnel.Activity.received(");
             }
 

@@ -11,7 +11,7 @@ import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.identity.IpAddress;
 import io.meshd.operator.demo.SystemCommands;
-import io.meshd.protocol.IcmpPackets;
+import io.meshd.protocol.ip.IcmpPackets;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;

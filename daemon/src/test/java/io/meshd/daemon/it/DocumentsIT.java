@@ -40,6 +40,7 @@ class DocumentsIT {
     private static final Page RELAYS = Page.of("docs/relays.md");
     private static final Page GATEWAYS = Page.of("docs/gateways.md");
     private static final String LAN = "A LAN behind a peer";
+    private static final String TWO_LANS = "Two LANs";
     private static final String SHARED = "Two gateways for one network";
     private static final String SAME = "Networks with the same addresses";
     private static final Page OPERATIONS = Page.of("docs/operations.md");
@@ -70,12 +71,15 @@ class DocumentsIT {
             typed.follow(RELAYS, "Where UDP is blocked"::equals);
         });
         readers.put("a LAN behind a peer, and the same network twice", DocumentsIT::lanBehindAPeer);
+        readers.put("two LANs", DocumentsIT::twoLans);
         readers.put("an exit node", DocumentsIT::exitNode);
         readers.put("trust", (_, typed) -> {
             start(typed, "alpha");
             typed.type("alpha", "meshd invite --name beta");
             typed.type("beta", "meshd join meshd://…");
             typed.follow(TRUST, heading -> !Set.of(NEW_KEY, KEYS).contains(heading));
+            // The page removes gamma, which is rightly warned of that.
+            typed.type("gamma", "meshd down");
         });
         readers.put("two hosts with keys", (lab, typed) -> {
             start(typed, "alpha", "beta");
@@ -105,6 +109,7 @@ class DocumentsIT {
                         walkthroughs.add(typed);
                     }
                     reader.read(lab, typed);
+                    typed.assertNoWarnings();
                 }
                 return null;
             })));
@@ -209,7 +214,12 @@ class DocumentsIT {
 
     private static void exitNode(Lab lab, Walkthrough typed) {
         LabHost world = lab.host("world");
-        lab.router("home", NatKind.PORT_RESTRICTED).host("alpha");
+        LabHost alpha = lab.router("home", NatKind.PORT_RESTRICTED).host("alpha");
+        wire(alpha, "192.168.70.1", lab.host("tv"), "192.168.70.30");
+        lab.host("tv").run("ip", "route", "add", "default", "via", "192.168.70.1").orThrow();
+        alpha.run("sysctl", "-qw", "net.ipv4.ip_forward=1").orThrow();
+        world.run("ip", "address", "add", "203.0.113.80/32", "dev", "lo").orThrow();
+        lab.host("gate").run("ip", "route", "add", "default", "via", world.address()).orThrow();
         typed.type("alpha", "meshd identity init");
         typed.type("gate", "meshd identity init");
         typed.type("gate", "meshd trust 'ssh-ed25519 AAAAC3… alpha'");
@@ -218,24 +228,39 @@ class DocumentsIT {
         typed.type("gate", "meshd up --detach");
         typed.type("alpha", "meshd up --detach");
 
-        typed.patiently(PATIENCE).follow(GATEWAYS, heading -> !Set.of(LAN, SHARED, SAME).contains(heading));
+        typed.patiently(PATIENCE).follow(GATEWAYS, heading -> !Set.of(LAN, TWO_LANS, SHARED, SAME).contains(heading));
 
         // The page ends with `meshd down --open`.
         assertThat(lab.host("alpha").run("ip", "route", "get", world.address()).out()).contains("eth0");
         typed.type("alpha", "meshd up --detach");
         await(PATIENCE,
                 () -> assertThat(lab.host("alpha").run("ip", "route", "get", world.address()).out()).contains("mesh0"));
-        typed.patiently(PATIENCE).type("alpha", "ping -c 1 " + world.address());
+        typed.patiently(PATIENCE).type("alpha", "ping -c 1 203.0.113.80");
+    }
+
+    /** Connects a host to a gateway by a LAN of their own, and to nothing else. */
+    private static void wire(LabHost gateway, String address, LabHost inner, String innerAddress) {
+        gateway.run("sh", "-ec", "ip link add lan0 type veth peer name lan0 netns " + inner.namespace()
+                + "; ip addr add " + address + "/24 dev lan0; ip link set lan0 up; sysctl -qw net.ipv4.ip_forward=0")
+                .orThrow();
+        inner.run("sh", "-ec", "ip link del eth0; ip addr add " + innerAddress + "/24 dev lan0; ip link set lan0 up")
+                .orThrow();
+    }
+
+    private static void twoLans(Lab lab, Walkthrough typed) {
+        wire(lab.host("office"), "192.168.50.2", lab.host("router1"), "192.168.50.30");
+        wire(lab.host("home"), "192.168.60.2", lab.host("router2"), "192.168.60.1");
+        start(typed, "alpha");
+        for (String gateway : List.of("office", "home")) {
+            typed.type("alpha", "meshd invite --name " + gateway);
+            typed.type(gateway, "meshd join meshd://…");
+        }
+        typed.patiently(PATIENCE).follow(GATEWAYS, Set.of(LAN, TWO_LANS)::contains);
+        typed.type("router1", "ping -c 1 192.168.60.1");
     }
 
     private static void lanBehindAPeer(Lab lab, Walkthrough typed) {
-        LabHost office = lab.host("office");
-        LabHost printer = lab.host("printer");
-        office.run("ip", "link", "add", "lan0", "type", "veth", "peer", "name", "lan0", "netns", printer.namespace())
-                .orThrow();
-        office.run("sh", "-ec", "ip addr add 192.168.50.2/24 dev lan0 && ip link set lan0 up"
-                + " && sysctl -qw net.ipv4.ip_forward=0").orThrow();
-        printer.run("sh", "-ec", "ip addr add 192.168.50.30/24 dev lan0 && ip link set lan0 up").orThrow();
+        wire(lab.host("office"), "192.168.50.2", lab.host("printer"), "192.168.50.30");
         typed.type("alpha", "meshd identity init");
         typed.type("office", "meshd identity init");
         typed.type("office", "meshd trust 'ssh-ed25519 AAAAC3… alpha'");

@@ -11,7 +11,7 @@ import io.meshd.daemon.lab.NatKind;
 import io.meshd.identity.HostPort;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.Meeting;
-import io.meshd.protocol.MeetingAnswer;
+import io.meshd.protocol.invitation.MeetingAnswer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -121,7 +121,8 @@ class MultiHostIT {
     void cutDirectPathFallsBackToTheRelayAndReturnsWithoutAnyChangeOfPrefixes() {
         Set<String> before = routes();
         JsonNode counted = alpha.json("counters");
-        try (Flow flow = Flow.start(alpha.host().namespace(), MultiHost.address(alpha), beta.host().namespace(), MultiHost.address(beta))) {
+        try (Flow flow = Flow.start(alpha.host().namespace(), MultiHost.address(alpha), beta.host().namespace(),
+                MultiHost.address(beta))) {
             await(SETTLED_WITHIN, "flows", () -> assertThat(flow.mark()).isGreaterThan(3 * Flow.PER_SECOND));
 
             int cut = flow.mark();

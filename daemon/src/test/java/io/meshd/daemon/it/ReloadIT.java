@@ -376,8 +376,10 @@ class ReloadIT {
         await(EFFECT, () -> assertSucceeds(phone.host().run("ping", "-c", "1", "-W", "1", alpha.overlay(false))));
         Process device = phone.host().start("ping.log", "ping", "-n", "-q", "-i", "0.05", "-c", "180", "-W", "2",
                 alpha.overlay(false));
-        try (Flow straight = Flow.start(alpha.host().namespace(), alpha.overlay(true), beta.host().namespace(), beta.overlay(true));
-                Flow relayed = Flow.start(gamma.host().namespace(), gamma.overlay(true), beta.host().namespace(), beta.overlay(true))) {
+        try (Flow straight = Flow.start(alpha.host().namespace(), alpha.overlay(true), beta.host().namespace(),
+                beta.overlay(true));
+                Flow relayed = Flow.start(gamma.host().namespace(), gamma.overlay(true), beta.host().namespace(),
+                        beta.overlay(true))) {
             await(FLOW, "straight", () -> assertThat(straight.rate()).isGreaterThan(50));
             await(FLOW, "relayed", () -> assertThat(relayed.rate()).isGreaterThan(50));
             int straightMark = straight.mark();

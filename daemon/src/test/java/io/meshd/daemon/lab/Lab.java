@@ -73,7 +73,7 @@ public final class Lab implements AutoCloseable {
     private synchronized LabHost machine(String name) {
         LabHost machine = new LabHost(name, namespaces.add(name), folder().resolve(name));
         hosts.put(name, machine);
-        
+
         return machine;
     }
 

@@ -231,6 +231,7 @@ public final class LabHost {
     }
 
     void stop() {
+        SystemCommands.run(List.of("rm", "-rf", etc().toString()));
         for (Process process : programs) {
             process.destroy();
         }
@@ -244,5 +245,19 @@ public final class LabHost {
                 process.destroyForcibly();
             }
         }
+    }
+
+    /** {@code ip netns exec} mounts the files in this folder over those in /etc. */
+    private Path etc() {
+        return Path.of("/etc/netns", namespace);
+    }
+
+    /** Gives the host a default route and a hosts file of its own, as most hosts have them. */
+    public void makeOrdinary() {
+        run("sh", "-ec", """
+                ip route show default | grep -q . || ip route add default via %s || true
+                mkdir -p %2$s
+                [ -e %2$s/hosts ] || echo '127.0.0.1 localhost' > %2$s/hosts"""
+                .formatted(Objects.requireNonNull(network).gateway4(), etc())).orThrow();
     }
 }

@@ -2,6 +2,7 @@ package io.meshd.daemon.lab;
 
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.lastFailure;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.config.ConfigException;
 import io.meshd.config.IdentityStore;
@@ -103,6 +104,18 @@ public final class Walkthrough {
         return commands.size();
     }
 
+    /** Waits until {@code status} and {@code doctor} find nothing wrong on any host that runs with peers. */
+    public void assertNoWarnings() {
+        for (MeshdHost host : hosts.values().stream()
+                .filter(host -> host.isRunning() && !host.json("peers").get("peers").isEmpty()).toList()) {
+            Waits.await(Duration.ofSeconds(10), host.name(), () -> {
+                assertThat(host.json("status").get("warnings")).isEmpty();
+                assertThat(shell(host.name(), "meshd doctor").out().lines()
+                        .filter(line -> line.matches(".* (WARN|FAIL) .*"))).isEmpty();
+            });
+        }
+    }
+
     /** Whether a command was run. */
     public boolean hasTyped(Page.Command command) {
         return typed.contains(command.where());
@@ -164,6 +177,7 @@ public final class Walkthrough {
     public MeshdHost host(String name) {
         return hosts.computeIfAbsent(name, _ -> {
             MeshdHost host = MeshdHost.onBareHost(lab.host(name));
+            host.host().makeOrdinary();
             try {
                 furnish(host);
             } catch (IOException e) {

@@ -7,6 +7,8 @@ import io.meshd.config.ConfigLoader;
 import io.meshd.config.IdentityStore;
 import io.meshd.config.Overrides;
 import io.meshd.config.files.Home;
+import io.meshd.daemon.core.Inbox;
+import io.meshd.daemon.core.SystemdNotifier;
 import io.meshd.daemon.log.LogOutput;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;

@@ -13,7 +13,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>Opening a port to learn its number is not safe: a process that another test starts at that moment inherits the
  * socket, and holds it for a while. Also, the kernel may give the port to a client. It does not do that below 32768.
  */
-final class FreePort {
+public final class FreePort {
     private static final int FIRST = 20_000;
     private static final int END = 32_000;
     /** A caller may not have opened its port yet, or may use it for UDP. */
@@ -21,7 +21,7 @@ final class FreePort {
 
     private FreePort() {}
 
-    static int find() {
+    public static int find() {
         int port = ThreadLocalRandom.current().nextInt(FIRST, END);
         return !GIVEN.add(port) || isOpen(port) ? find() : port;
     }

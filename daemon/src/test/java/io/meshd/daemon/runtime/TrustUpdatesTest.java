@@ -6,6 +6,8 @@ import io.meshd.config.ConfigLoader;
 import io.meshd.config.Overrides;
 import io.meshd.config.TrustReading;
 import io.meshd.config.files.Home;
+import io.meshd.daemon.core.ConfigurationSources;
+import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.Prefix;

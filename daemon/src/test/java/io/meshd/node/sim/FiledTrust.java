@@ -2,10 +2,10 @@ package io.meshd.node.sim;
 
 import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 
-import io.meshd.daemon.runtime.TrustOnDisk;
+import io.meshd.daemon.core.TrustOnDisk;
 import io.meshd.identity.Prefix;
 import io.meshd.node.PeerGrant;
-import io.meshd.protocol.InvitationToken;
+import io.meshd.protocol.invitation.InvitationToken;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

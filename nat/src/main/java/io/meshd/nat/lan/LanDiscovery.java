@@ -2,9 +2,9 @@ package io.meshd.nat.lan;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Decoded;
-import io.meshd.protocol.TokenBucket;
+import io.meshd.protocol.time.Deadlines;
+import io.meshd.protocol.time.TokenBucket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;

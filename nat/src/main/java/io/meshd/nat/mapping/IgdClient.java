@@ -2,7 +2,7 @@ package io.meshd.nat.mapping;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.nat.AddressScope;
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.meshd.nat.mapping;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetSocketAddress;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;

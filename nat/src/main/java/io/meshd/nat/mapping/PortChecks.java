@@ -2,9 +2,9 @@ package io.meshd.nat.mapping;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

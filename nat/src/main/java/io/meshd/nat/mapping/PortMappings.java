@@ -1,7 +1,7 @@
 package io.meshd.nat.mapping;
 
 import io.meshd.identity.Bytes;
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

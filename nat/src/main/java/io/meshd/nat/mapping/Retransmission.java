@@ -1,6 +1,6 @@
 package io.meshd.nat.mapping;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.util.random.RandomGenerator;
 
 /**

@@ -1,9 +1,9 @@
 package io.meshd.nat.relay;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.RelayReason;
+import io.meshd.protocol.time.Deadlines;
 import org.jspecify.annotations.Nullable;
 
 /** One channel to a peer through one relay, whether requested, open or refused. Belongs to {@link RelayClient}. */

@@ -1,12 +1,12 @@
 package io.meshd.nat.relay;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.RelayHeader;
 import io.meshd.protocol.RelayReason;
-import io.meshd.protocol.TokenBucket;
+import io.meshd.protocol.time.Deadlines;
+import io.meshd.protocol.time.TokenBucket;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

@@ -1,6 +1,6 @@
 package io.meshd.nat.stun;
 
-import io.meshd.nat.FilteringBehaviour;
+import io.meshd.nat.observed.FilteringBehaviour;
 import java.net.InetSocketAddress;
 
 /**

@@ -2,11 +2,11 @@ package io.meshd.nat.stun;
 
 import io.meshd.identity.HostPort;
 import io.meshd.nat.AddressScope;
-import io.meshd.nat.FilteringBehaviour;
-import io.meshd.nat.Observer;
-import io.meshd.nat.OwnEndpoints;
-import io.meshd.protocol.Deadlines;
+import io.meshd.nat.observed.FilteringBehaviour;
+import io.meshd.nat.observed.Observer;
+import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.time.Deadlines;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,7 +2,7 @@ package io.meshd.nat.stun;
 
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Outbox;
-import io.meshd.protocol.TokenBucket;
+import io.meshd.protocol.time.TokenBucket;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

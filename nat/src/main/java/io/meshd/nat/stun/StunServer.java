@@ -2,7 +2,7 @@ package io.meshd.nat.stun;
 
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

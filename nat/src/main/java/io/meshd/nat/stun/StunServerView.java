@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param place     host and port as configured
  * @param at        the server's address; null until its name is looked up
  * @param answers   whether it answered the last request
- * @param atNanos   time of the last result, or {@link io.meshd.protocol.Deadlines#NEVER}
+ * @param atNanos   time of the last result, or {@link io.meshd.protocol.time.Deadlines#NEVER}
  * @param tookNanos round-trip time of the last answer
  */
 public record StunServerView(HostPort place, @Nullable InetSocketAddress at, boolean answers, long atNanos,

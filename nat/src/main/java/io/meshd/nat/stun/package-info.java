@@ -3,7 +3,7 @@
  * and answers requests of peers.
  *
  * <p>{@code StunCodec} encodes and decodes {@code StunMessage}s. {@code StunClient} sends requests and passes the
- * results to {@link io.meshd.nat.OwnEndpoints}. {@code StunResponder} answers requests.
+ * results to {@link io.meshd.nat.observed.OwnEndpoints}. {@code StunResponder} answers requests.
  */
 @NullMarked
 package io.meshd.nat.stun;

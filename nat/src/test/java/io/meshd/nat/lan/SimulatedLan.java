@@ -4,7 +4,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

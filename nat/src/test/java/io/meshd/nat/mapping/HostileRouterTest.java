@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Bytes;
 import io.meshd.nat.AddressScope;
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.testing.Property;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -5,7 +5,7 @@ import static io.meshd.nat.mapping.RouterSimulation.PORT;
 import static io.meshd.nat.mapping.RouterSimulation.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package io.meshd.nat.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Deadlines;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.RelayReason;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.testing.Property;
 import io.meshd.testing.RecordingOutbox;
 import java.util.ArrayList;

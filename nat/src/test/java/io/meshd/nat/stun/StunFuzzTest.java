@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.meshd.identity.HostPort;
-import io.meshd.nat.OwnEndpoints;
+import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.protocol.Decoded;
 import io.meshd.testing.RecordingOutbox;
 import java.net.InetSocketAddress;

@@ -1,12 +1,12 @@
 package io.meshd.nat.stun;
 
 import io.meshd.identity.Bytes;
-import io.meshd.nat.FilteringBehaviour;
-import io.meshd.nat.OwnEndpoints;
-import io.meshd.protocol.Deadlines;
+import io.meshd.nat.observed.FilteringBehaviour;
+import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.protocol.Decoded;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.testing.RecordingOutbox;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

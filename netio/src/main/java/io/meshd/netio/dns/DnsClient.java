@@ -2,7 +2,7 @@ package io.meshd.netio.dns;
 
 import io.meshd.netio.NameLookup;
 import io.meshd.netio.PathMtuDiscovery;
-import io.meshd.netio.RoutingRule;
+import io.meshd.netio.netlink.RoutingRule;
 import io.netty.channel.AddressedEnvelope;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;

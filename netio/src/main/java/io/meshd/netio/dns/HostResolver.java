@@ -1,8 +1,8 @@
 package io.meshd.netio.dns;
 
 import io.meshd.netio.NameLookup;
-import io.meshd.netio.Netlink;
-import io.meshd.netio.RoutingRule;
+import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.RoutingRule;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

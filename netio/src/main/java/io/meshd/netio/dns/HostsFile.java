@@ -90,7 +90,9 @@ public final class HostsFile {
                 }
                 own = found;
                 // A second change within one tick of the file system's clock would go unnoticed.
-                read = Math.abs(System.currentTimeMillis() - now.lastModifiedTime().toMillis()) < TICK_MILLIS ? null : version;
+                read = Math.abs(System.currentTimeMillis() - now.lastModifiedTime().toMillis()) < TICK_MILLIS
+                        ? null
+                        : version;
             }
             return own;
         } catch (NoSuchFileException _) {

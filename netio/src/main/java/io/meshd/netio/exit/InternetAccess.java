@@ -1,13 +1,13 @@
 package io.meshd.netio.exit;
 
-import io.meshd.netio.Link;
-import io.meshd.netio.Netlink;
-import io.meshd.netio.NetlinkException;
-import io.meshd.netio.Route;
-import io.meshd.netio.RouteType;
-import io.meshd.netio.RoutingConfiguration;
-import io.meshd.netio.RoutingRule;
 import io.meshd.netio.host.Firewall;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.NetlinkException;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RouteType;
+import io.meshd.netio.netlink.RoutingConfiguration;
+import io.meshd.netio.netlink.RoutingRule;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;

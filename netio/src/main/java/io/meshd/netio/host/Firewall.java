@@ -1,6 +1,6 @@
 package io.meshd.netio.host;
 
-import io.meshd.netio.NftSets;
+import io.meshd.netio.netlink.NftSets;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;

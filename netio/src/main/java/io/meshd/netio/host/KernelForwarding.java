@@ -83,7 +83,8 @@ public final class KernelForwarding {
                     read = new Changed(Boolean.parseBoolean(words.get(1)),
                             new TreeSet<>(words.subList(2, words.size())), read.devices6, read.v6, read.wasDefaultOn);
                 } else if (words.size() > 2 && words.getFirst().equals("ipv6")) {
-                    read = new Changed(read.wasOn, read.devices, new TreeSet<>(words.subList(3, words.size())), Boolean.parseBoolean(words.get(2)),
+                    read = new Changed(read.wasOn, read.devices, new TreeSet<>(words.subList(3, words.size())),
+                            Boolean.parseBoolean(words.get(2)),
                             Boolean.parseBoolean(words.get(1)));
                 }
             }

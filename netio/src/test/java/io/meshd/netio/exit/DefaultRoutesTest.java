@@ -2,9 +2,9 @@ package io.meshd.netio.exit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.netio.LocalAddress;
-import io.meshd.netio.Route;
-import io.meshd.netio.RoutingRule;
+import io.meshd.netio.netlink.LocalAddress;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RoutingRule;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package io.meshd.netio.exit;
 
 import static io.meshd.netio.exit.ExitSimulation.addresses;
 
-import io.meshd.netio.Route;
-import io.meshd.netio.RouteFilter;
-import io.meshd.netio.RoutingRule;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RouteFilter;
+import io.meshd.netio.netlink.RoutingRule;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;

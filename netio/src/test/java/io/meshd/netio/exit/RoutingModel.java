@@ -1,14 +1,14 @@
 package io.meshd.netio.exit;
 
 import io.meshd.identity.IpAddress;
-import io.meshd.netio.Link;
-import io.meshd.netio.LocalAddress;
-import io.meshd.netio.NetlinkException;
-import io.meshd.netio.Route;
-import io.meshd.netio.RouteFilter;
-import io.meshd.netio.RouteType;
-import io.meshd.netio.RoutingConfiguration;
-import io.meshd.netio.RoutingRule;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.LocalAddress;
+import io.meshd.netio.netlink.NetlinkException;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RouteFilter;
+import io.meshd.netio.netlink.RouteType;
+import io.meshd.netio.netlink.RoutingConfiguration;
+import io.meshd.netio.netlink.RoutingRule;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,12 +2,12 @@ package io.meshd.netio.exit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.netio.Link;
 import io.meshd.netio.NeedsNamespaces;
-import io.meshd.netio.NetlinkException;
-import io.meshd.netio.Route;
-import io.meshd.netio.RouteType;
-import io.meshd.netio.RoutingRule;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.NetlinkException;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RouteType;
+import io.meshd.netio.netlink.RoutingRule;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;

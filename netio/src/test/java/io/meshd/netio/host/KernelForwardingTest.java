@@ -161,7 +161,8 @@ final class KernelForwardingTest {
 
         follow(WANTED, true);
         assertThat(kernel.values).containsEntry("ipv6/conf/all/forwarding", 0)
-                .containsEntry("ipv6/conf/lan0/force_forwarding", 1).containsEntry("ipv6/conf/eth0/force_forwarding", 0);
+                .containsEntry("ipv6/conf/lan0/force_forwarding", 1)
+                .containsEntry("ipv6/conf/eth0/force_forwarding", 0);
         assertThat(changed.devices6()).isEqualTo(WANTED);
 
         // Podman starts a container.

@@ -1,6 +1,6 @@
 package io.meshd.node.order;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import java.util.Arrays;
 
 /**

@@ -1,6 +1,6 @@
 package io.meshd.node.order;
 
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.Peer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

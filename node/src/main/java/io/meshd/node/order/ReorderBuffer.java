@@ -1,7 +1,7 @@
 package io.meshd.node.order;
 
-import io.meshd.protocol.Deadlines;
-import io.meshd.protocol.TcpSegment;
+import io.meshd.protocol.ip.TcpSegment;
+import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

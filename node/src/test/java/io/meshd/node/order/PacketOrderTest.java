@@ -6,7 +6,7 @@ import static io.meshd.node.order.ReorderingPath.MILLI;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.node.order.ReorderingPath.Delivery;
-import io.meshd.protocol.IpPacket;
+import io.meshd.protocol.ip.IpPacket;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;

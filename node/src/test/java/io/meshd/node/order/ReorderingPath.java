@@ -2,8 +2,8 @@ package io.meshd.node.order;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
-import io.meshd.protocol.Deadlines;
-import io.meshd.protocol.IpPacket;
+import io.meshd.protocol.ip.IpPacket;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.PeerSettings;
 import io.meshd.tunnel.Tai64n;

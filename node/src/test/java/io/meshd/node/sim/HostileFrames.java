@@ -331,13 +331,16 @@ final class HostileFrames {
         Frame.HybridAnswer answer = heard(Frame.HybridAnswer.class);
         return new Frame.HybridOffer(answer == null ? any.word() : answer.receiver(),
                 offer == null ? any.word() : offer.receiver(), any.between(1, Frame.HybridOffer.SUITES_MAX), any.flag(),
-                offer == null || any.flag() ? any.bytes(any.flag() ? Frame.HybridOffer.KEY_BYTES : Frame.HybridAnswer.CONFIRMATION_BYTES) : offer.key());
+                offer == null || any.flag()
+                        ? any.bytes(any.flag() ? Frame.HybridOffer.KEY_BYTES : Frame.HybridAnswer.CONFIRMATION_BYTES)
+                        : offer.key());
     }
 
     private Frame hybridAnswer() {
         Frame.HybridOffer offer = heard(Frame.HybridOffer.class);
         return new Frame.HybridAnswer(offer == null ? any.word() : offer.session(), any.word(),
-                any.between(1, Frame.HybridOffer.SUITES_MAX), any.bytes(any.flag() ? Frame.HybridAnswer.CIPHERTEXT_BYTES : 0),
+                any.between(1, Frame.HybridOffer.SUITES_MAX),
+                any.bytes(any.flag() ? Frame.HybridAnswer.CIPHERTEXT_BYTES : 0),
                 any.bytes(Frame.HybridAnswer.CONFIRMATION_BYTES));
     }
 

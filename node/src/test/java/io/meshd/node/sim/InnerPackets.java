@@ -1,7 +1,7 @@
 package io.meshd.node.sim;
 
 import io.meshd.identity.IpAddress;
-import io.meshd.protocol.IpPacket;
+import io.meshd.protocol.ip.IpPacket;
 import java.nio.ByteBuffer;
 
 /** Creates the inner packets of simulated hosts: UDP with a number inside. */

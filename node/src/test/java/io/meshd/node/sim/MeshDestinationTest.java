@@ -7,7 +7,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.protocol.DropReason;
-import io.meshd.protocol.IcmpPackets;
+import io.meshd.protocol.ip.IcmpPackets;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.meshd.nat.CandidateKind;
-import io.meshd.nat.OwnEndpoint;
+import io.meshd.nat.observed.OwnEndpoint;
 import io.meshd.nat.stun.StunAttribute;
 import io.meshd.nat.stun.StunCodec;
 import io.meshd.nat.stun.StunMessage;

@@ -4,9 +4,9 @@ import static io.meshd.node.sim.SimulatedNetwork.MILLI;
 import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.node.Cause;
 import io.meshd.node.RelaySettings;
-import io.meshd.node.Verdict;
+import io.meshd.node.diagnosis.Cause;
+import io.meshd.node.diagnosis.Verdict;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;

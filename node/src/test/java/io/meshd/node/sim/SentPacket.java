@@ -1,7 +1,7 @@
 package io.meshd.node.sim;
 
 import io.meshd.identity.Bytes;
-import io.meshd.protocol.Deadlines;
+import io.meshd.protocol.time.Deadlines;
 
 /** An inner packet that a host sent, and the time of its arrival. */
 final class SentPacket {

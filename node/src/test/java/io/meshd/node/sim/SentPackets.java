@@ -2,7 +2,7 @@ package io.meshd.node.sim;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.IpAddress;
-import io.meshd.protocol.IpPacket;
+import io.meshd.protocol.ip.IpPacket;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;

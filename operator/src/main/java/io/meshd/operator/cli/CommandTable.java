@@ -1,6 +1,12 @@
 package io.meshd.operator.cli;
 
 import io.meshd.identity.Suggestion;
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandLines;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ForeignWords;
+import io.meshd.operator.cli.common.GlobalOptions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

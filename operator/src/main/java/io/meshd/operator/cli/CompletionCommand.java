@@ -1,5 +1,9 @@
 package io.meshd.operator.cli;
 
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.Invocation;
 import java.util.Locale;
 import java.util.Objects;
 

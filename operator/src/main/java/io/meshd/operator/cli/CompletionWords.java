@@ -1,5 +1,8 @@
 package io.meshd.operator.cli;
 
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.GlobalOptions;
+import io.meshd.operator.cli.common.Placeholder;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,5 +1,8 @@
 package io.meshd.operator.cli;
 
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.demo.Demo;
 
 /** Runs a demonstration mesh on this machine. */

@@ -1,5 +1,9 @@
 package io.meshd.operator.cli;
 
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.GlobalOptions;
+import io.meshd.operator.cli.common.LineBreaks;
+import io.meshd.operator.cli.common.TextTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -2,6 +2,13 @@ package io.meshd.operator.cli;
 
 import io.meshd.config.files.Home;
 import io.meshd.config.files.ShellText;
+import io.meshd.operator.cli.common.CommandEnvironment;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.GlobalOptions;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.NodeRunner;
+import io.meshd.operator.cli.trust.DevicePlan;
+import io.meshd.operator.cli.trust.QrText;
 import io.meshd.operator.web.PageCommands;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;

@@ -1,5 +1,7 @@
 package io.meshd.operator.control;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * All reports, as of one moment.
  *
@@ -8,6 +10,7 @@ package io.meshd.operator.control;
  * @param routes   see {@link RoutesReport}
  * @param sessions see {@link SessionsReport}
  * @param counters see {@link CountersReport}
+ * @param secondsSinceRejectedHandshake null if there was none
  */
 public record SnapshotReport(StatusReport status, PeersReport peers, RoutesReport routes, SessionsReport sessions,
-        CountersReport counters) {}
+        CountersReport counters, @Nullable Long secondsSinceRejectedHandshake) {}

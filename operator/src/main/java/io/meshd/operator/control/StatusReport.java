@@ -82,11 +82,12 @@ public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node no
      * @param interfaceName of the TUN device; null with {@code --no-tun}
      * @param addresses     on that interface, with their prefix length
      * @param domain        of the names of the mesh; null if this host does not serve them
+     * @param namesUnregistered whether the network namespace has no resolver or hosts file that could get the names
      * @param listenPort    the UDP port that is bound
      */
     public record Node(String name, String networkId, String peerId,
             @JsonProperty("interface") @Nullable String interfaceName, List<String> addresses, @Nullable String domain,
-            int listenPort) {
+            boolean namesUnregistered, int listenPort) {
         public Node {
             addresses = List.copyOf(addresses);
         }

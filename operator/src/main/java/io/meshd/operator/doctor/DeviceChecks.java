@@ -1,7 +1,7 @@
 package io.meshd.operator.doctor;
 
-import io.meshd.netio.KernelWireGuard;
-import io.meshd.netio.Link;
+import io.meshd.netio.netlink.KernelWireGuard;
+import io.meshd.netio.netlink.Link;
 import io.meshd.operator.control.StatusReport;
 import java.io.IOException;
 import java.util.List;

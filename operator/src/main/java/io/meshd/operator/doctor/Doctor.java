@@ -6,13 +6,19 @@ import io.meshd.config.ConfigLoader;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.PidFile;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Parsed;
 import io.meshd.operator.control.NetcheckReport;
+import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.SnapshotReport;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -109,7 +115,7 @@ public final class Doctor {
         TrustChecks trust = new TrustChecks(host, home, config, snapshot == null ? null : snapshot.status(), now,
                 findings);
         ExaminedNode subject = new ExaminedNode(host, home, loader.file(), config, trust.identity(), trust.peers(),
-                snapshot == null ? null : snapshot.status(), now);
+                snapshot == null ? null : snapshot.status(), addresses(snapshot), now);
         trust.run(subject);
         new DeviceChecks(subject, findings).run();
         new StateChecks(subject, findings).run();
@@ -117,6 +123,17 @@ public final class Doctor {
         new MeshNameChecks(subject, findings).run();
         network(subject, findings);
         return subject;
+    }
+
+    private static Map<String, IpAddress> addresses(@Nullable SnapshotReport snapshot) {
+        Map<String, IpAddress> addresses = new HashMap<>();
+        for (PeersReport.Peer peer : snapshot == null ? List.<PeersReport.Peer>of() : snapshot.peers().peers()) {
+            String host = Objects.requireNonNullElse(peer.path().endpoint(), "").replaceAll("^\\[|]?:[0-9]+$", "");
+            if (peer.peerId() != null && IpAddress.parse(host) instanceof Parsed.Valid(IpAddress address)) {
+                addresses.put(peer.name(), address);
+            }
+        }
+        return addresses;
     }
 
     private static void network(ExaminedNode subject, Findings findings) {

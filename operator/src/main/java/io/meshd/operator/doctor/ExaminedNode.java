@@ -4,14 +4,16 @@ import io.meshd.config.Config;
 import io.meshd.config.Origin;
 import io.meshd.config.Setting;
 import io.meshd.config.files.Home;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustedPeer;
-import io.meshd.operator.plan.Devices;
 import io.meshd.operator.control.StatusReport;
+import io.meshd.operator.plan.Devices;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,13 +28,15 @@ import org.jspecify.annotations.Nullable;
  * @param key     its public key; null if there is none or it cannot be read
  * @param peers   the peers that it trusts
  * @param running the status of its daemon; null if none answers
+ * @param addresses where its daemon reaches other members directly, by their names
  * @param now     the current time
  */
 record ExaminedNode(HostView host, Home home, Path file, Config config, @Nullable PublicKey key,
         List<TrustedPeer> peers,
-        @Nullable StatusReport running, Instant now) {
+        @Nullable StatusReport running, Map<String, IpAddress> addresses, Instant now) {
     ExaminedNode {
         peers = List.copyOf(peers);
+        addresses = Map.copyOf(addresses);
     }
 
     /** Returns where the operator can change a setting, such as "tun.mtu in /etc/meshd/meshd.toml:7". */

@@ -3,9 +3,9 @@ package io.meshd.operator.doctor;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
-import io.meshd.netio.KernelWireGuard;
-import io.meshd.netio.Link;
-import io.meshd.netio.Route;
+import io.meshd.netio.netlink.KernelWireGuard;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.Route;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.doctor.Ruleset.Stop;
 import java.io.IOException;
@@ -271,7 +271,8 @@ final class FirewallChecks {
                 isNew ? inMesh(isV6) : null, isNew ? behind.address() : null));
         if (!stops.isEmpty()) {
             List<Prefix> peers = FirewallExceptions.ranges(subject.config(), subject.peers());
-            stopped.merge(FirewallOpening.between(in, out, FirewallOpening.Flow.of(behind, peers)), stops, FirewallChecks::merged);
+            stopped.merge(FirewallOpening.between(in, out, FirewallOpening.Flow.of(behind, peers)), stops,
+                    FirewallChecks::merged);
         }
     }
 }

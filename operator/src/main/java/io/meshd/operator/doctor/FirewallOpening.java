@@ -225,9 +225,15 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
     private String ofFirewalld(Stop stop) {
         if (!flows.isEmpty()) {
             // Another zone for the interface would also change which services of this host peers reach.
-            return "(firewall-cmd --permanent --info-policy=meshd || firewall-cmd --permanent --new-policy=meshd)"
-                    + " && firewall-cmd --permanent --policy=meshd --add-ingress-zone=ANY --add-egress-zone=ANY"
-                    + flows.stream().map(Flow::richRule).collect(Collectors.joining()) + " && firewall-cmd --reload";
+            // A policy applies only to zones in use, so interfaces without one get the default zone, which they had.
+            return "for i in " + Stream.of(in, out).distinct().sorted().collect(Collectors.joining(" "))
+                    + "; do firewall-cmd --get-zone-of-interface=$i || firewall-cmd --permanent --add-interface=$i; done; "
+                    + "(firewall-cmd --permanent --info-policy=meshd || firewall-cmd --permanent --new-policy=meshd)"
+                    + Stream.of(" --add-ingress-zone=ANY", " --add-egress-zone=ANY",
+                            flows.stream().map(Flow::richRule).collect(Collectors.joining()))
+                            .map(change -> " && firewall-cmd --permanent --policy=meshd" + change)
+                            .collect(Collectors.joining())
+                    + " && firewall-cmd --reload";
         }
         String words;
         if (dport > 0) {

@@ -2,15 +2,15 @@ package io.meshd.operator.doctor;
 
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Owner;
-import io.meshd.netio.Link;
-import io.meshd.netio.LocalAddress;
-import io.meshd.netio.Netlink;
-import io.meshd.netio.Route;
-import io.meshd.netio.RouteFilter;
-import io.meshd.netio.RoutingRule;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.dns.Nat64Prefix;
 import io.meshd.netio.dns.ResolverProgram;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.LocalAddress;
+import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RouteFilter;
+import io.meshd.netio.netlink.RoutingRule;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -306,7 +306,8 @@ public class HostView {
     boolean hidesLegacyTables() {
         Path names = Path.of("/proc/net/ip_tables_names");
         try {
-            return Files.exists(names) && !Files.isReadable(names) && printed("iptables", "--version").contains("legacy");
+            return Files.exists(names) && !Files.isReadable(names)
+                    && printed("iptables", "--version").contains("legacy");
         } catch (IOException _) {
             return false;
         }

@@ -1,7 +1,7 @@
 package io.meshd.operator.doctor;
 
-import io.meshd.netio.Link;
-import io.meshd.netio.LocalAddress;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.LocalAddress;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.nio.file.Path;

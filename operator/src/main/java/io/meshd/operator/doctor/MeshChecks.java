@@ -26,6 +26,10 @@ final class MeshChecks {
     private static final String TRUST_THERE = "run there: meshd trust ";
     /** The daemon's text if others reach a peer that does not answer this host. No relay would change that. */
     static final String UNTRUSTED = "To change that, " + TRUST_THERE;
+    /** The daemon's text for a peer with another {@code node.network_id}. */
+    private static final String OTHER_NETWORK = "is in another network";
+    /** A host that wants to connect tries more often than this. */
+    private static final long KNOCK_SECONDS = 60;
     private static final String CONNECTED = "connected";
     /** From this loss on, a relay is better than the path. */
     private static final double LOSS_MAX = 0.05;
@@ -78,7 +82,8 @@ final class MeshChecks {
     private void seeds() {
         List<StatusReport.Seed> seeds = status.seeds();
         for (StatusReport.Seed seed : seeds) {
-            if (isFailing(seed)) {
+            // A host that is switched off is normal, and one that is alive needs no seed.
+            if (isFailing(seed) && !(status.peers().alive() > 0 && seed.source().equals("disk")) && !isAlive(seed)) {
                 boolean anybody = seed.peer() == null && seed.lastAttempt() != null;
                 findings.warn(Topic.SEEDS, seed.address() + " (" + seed.source() + ") is not reachable: "
                         + seed.lastError(),
@@ -97,6 +102,11 @@ final class MeshChecks {
         findings.passUnlessFound(Topic.SEEDS, seeds.isEmpty()
                 ? "none, and none is needed while a peer is alive"
                 : Phrases.count(seeds.size(), "seed") + " known, none fails");
+    }
+
+    private boolean isAlive(StatusReport.Seed seed) {
+        return snapshot.peers().peers().stream()
+                .anyMatch(peer -> peer.name().equals(seed.peer()) && peer.state() == MemberState.ALIVE);
     }
 
     private static boolean isFailing(StatusReport.Seed seed) {
@@ -192,37 +202,39 @@ final class MeshChecks {
         return peer == null ? "" : peer;
     }
 
-    /** Counters keep their value until the next start, even after the cause was removed. */
     private static String since(long number, String thing) {
         return "since the daemon started, " + Phrases.count(number, thing);
     }
 
     private void counted() {
         CountersReport counters = snapshot.counters();
-        CountersReport.RejectedClaims claims = counters.rejectedClaims();
-        if (claims.wrongNetwork() > 0) {
-            findings.warn(Topic.NETWORKS, since(claims.wrongNetwork(), "claim") + " from another network than "
-                    + status.node().networkId(),
-                    "set node.network_id = \"" + status.node().networkId()
-                            + "\" on that host, or `meshd untrust` it here; the log names it");
+        for (PeersReport.Peer peer : snapshot.peers().peers()) {
+            if (peer.why() != null && peer.why().contains(OTHER_NETWORK)) {
+                findings.warn(Topic.NETWORKS, peer.name() + " is in another network than " + status.node().networkId(),
+                        "set node.network_id = \"" + status.node().networkId()
+                                + "\" on that host, or `meshd untrust` it here");
+            }
         }
         Overview overview = status.overview();
         for (Overview.Offer offer : overview == null ? List.<Overview.Offer>of() : overview.offers()) {
             findings.warn(Topic.PREFIXES, offer.peer() + " claims " + Phrases.list(offer.prefixes())
-                    + ", which the trust here does not grant", "meshd approve " + offer.peer() + ", if it belongs there");
+                    + ", which the trust here does not grant",
+                    "meshd approve " + offer.peer() + ", if it belongs there");
         }
-        if (counters.rejectedHandshakes() > 0 && hasEnded) {
+        Long quiet = snapshot.secondsSinceRejectedHandshake();
+        boolean isKnocking = quiet != null && quiet < KNOCK_SECONDS;
+        if (isKnocking && hasEnded) {
             findings.pass(Topic.KNOCKS, since(counters.rejectedHandshakes(), "handshake")
                     + " of keys that are not trusted here, as from the peers that were removed");
-        } else if (counters.rejectedHandshakes() > 0) {
+        } else if (isKnocking) {
             findings.warn(Topic.KNOCKS, since(counters.rejectedHandshakes(), "handshake") + " of keys that are not "
                     + "trusted here",
                     "if one of your hosts cannot connect, run `meshd export` there, then here: meshd trust KEY");
         }
         findings.passUnlessFound(Topic.NETWORKS, "no peer is in another network");
         findings.passUnlessFound(Topic.PREFIXES, "no peer claims more than it was granted");
-        findings.passUnlessFound(Topic.KNOCKS, "no untrusted key has tried to connect");
-        
+        findings.passUnlessFound(Topic.KNOCKS, "no untrusted key tries to connect");
+
     }
 
     private void routes() {
@@ -283,12 +295,12 @@ final class MeshChecks {
                 // off.
                 findings.fail(Topic.CLONED_KEY, warning.replaceFirst(" \\(.*", ""),
                         "find the copy, such as a cloned machine or a restored backup, stop meshd there, and make a "
-                                + "new key there; the original keeps its key. If there is no copy, ignore the "
-                                + "warning, which ends with the next start of this daemon");
+                                + "new key there; the original keeps its key. The warning ends three minutes later");
             } else if (warning.contains(StatusReport.FOREIGN_SOURCE)) {
                 String[] parts = warning.split(": ", 2);
                 findings.warn(Topic.SOURCES, parts[0], parts[1]);
-            } else if (!warning.contains("`meshd why ") && !warning.contains(StatusReport.DROPPED) && !warning.startsWith(StatusReport.NO_NAMES)
+            } else if (!warning.contains("`meshd why ") && !warning.contains(StatusReport.DROPPED)
+                    && !warning.startsWith(StatusReport.NO_NAMES)
                     && !warning.startsWith(StatusReport.NAMES_UNKNOWN)) {
                 // Peers without a direct path and missing names are already reported by other checks, with a remedy.
                 findings.warn(Topic.WARNINGS, warning,

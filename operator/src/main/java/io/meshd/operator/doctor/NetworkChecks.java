@@ -2,13 +2,15 @@ package io.meshd.operator.doctor;
 
 import io.meshd.config.InterfaceAddress;
 import io.meshd.config.SameNetwork;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TrustedPeer;
-import io.meshd.netio.Link;
-import io.meshd.netio.Route;
-import io.meshd.netio.RouteType;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RouteType;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Checks the host's own networks: overlaps with the mesh, forwarding between both, MTU and the connection table. */
@@ -40,7 +42,10 @@ final class NetworkChecks {
         for (TrustedPeer peer : subject.peers()) {
             // Prefixes in the mesh's own ranges always take precedence. The ranges are checked below.
             for (Prefix prefix : peer.prefixes().stream().filter(prefix -> !isInRanges(prefix)).toList()) {
-                locals.forEach(local -> conflict(prefix, "of " + peer.name(), local, remedy(peer, prefix)));
+                // A laptop at home is in the very network that its gateway claims.
+                IpAddress at = subject.addresses().get(peer.name());
+                locals.stream().filter(local -> at == null || !local.network().equals(prefix) || !prefix.contains(at))
+                        .forEach(local -> conflict(prefix, "of " + peer.name(), local, remedy(peer, prefix)));
             }
         }
         Stream.of(subject.config().tun().deriveFrom().v4(), subject.config().tun().deriveFrom().v6())
@@ -65,10 +70,9 @@ final class NetworkChecks {
      */
     private void onLink(Prefix range, NetworkView.Local local) {
         if (isOfAnotherDaemon(local) && local.network().equals(range)) {
-            findings.warn(Topic.LOCAL_NETWORKS,
+            findings.pass(Topic.LOCAL_NETWORKS,
                     local.link().name() + ", which leads to another mesh of this host, has the range " + range
-                            + " of tun.derive_from too, so each peer here gets a route of its own",
-                    "nothing, if this host shall be in both; otherwise `meshd down` for one of them");
+                            + " of tun.derive_from too, so each peer here gets a route of its own");
         } else if (range.overlaps(local.network()) && !isOfAnotherDaemon(local)) {
             String where = local.network() + " on " + local.link().name();
             String remedy = "on all hosts of the mesh, change " + subject.place("tun.derive_from");
@@ -157,6 +161,7 @@ final class NetworkChecks {
                 findings.pass(Topic.RETURN_ROUTE,
                         "hosts in " + prefix + " need none, because they answer to this host");
             } else if (!lans.isEmpty()) {
+                membersIn(prefix);
                 findings.pass(Topic.RETURN_ROUTE, "hosts in " + prefix + " can answer if this host is their router, "
                         + "or after this command there: ip route add " + meshRange(prefix) + " via "
                         + lans.getFirst().address());
@@ -170,6 +175,17 @@ final class NetworkChecks {
             }
         }
         findings.passUnlessFound(Topic.RETURN_ROUTE, "not needed: this host owns no network behind it");
+    }
+
+    /** A member sends its answers to peers into its own tunnel, where its address in the LAN is not granted to it. */
+    private void membersIn(Prefix routed) {
+        new TreeMap<>(subject.addresses()).forEach((name, address) -> {
+            if (routed.contains(address)) {
+                findings.warn(Topic.RETURN_ROUTE, name + " is a member, so peers do not reach its address " + address
+                        + " while " + routed + " has --no-masquerade",
+                        "nothing, if they use its address in the mesh; otherwise meshd claim " + routed);
+            }
+        });
     }
 
     private boolean leadsInto(Route route, Prefix prefix) {

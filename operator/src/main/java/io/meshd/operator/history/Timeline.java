@@ -138,7 +138,8 @@ public final class Timeline {
         List<HistoryReport.Outage> outages = new ArrayList<>();
         List<Interval> run = new ArrayList<>();
         for (Interval one : within) {
-            if (!run.isEmpty() && (down(one) == 0 || !follows(run.getLast(), one) || (run.size() > 1 && wasBack(run.getLast())))) {
+            if (!run.isEmpty()
+                    && (down(one) == 0 || !follows(run.getLast(), one) || (run.size() > 1 && wasBack(run.getLast())))) {
                 outages.add(outage(run));
                 run.clear();
             }

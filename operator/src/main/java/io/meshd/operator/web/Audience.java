@@ -2,11 +2,11 @@ package io.meshd.operator.web;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
-import io.meshd.netio.KernelWireGuard;
-import io.meshd.netio.Link;
-import io.meshd.netio.LocalAddress;
-import io.meshd.netio.Netlink;
-import io.meshd.netio.Route;
+import io.meshd.netio.netlink.KernelWireGuard;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.LocalAddress;
+import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.Route;
 import io.meshd.operator.control.RoutesReport;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;

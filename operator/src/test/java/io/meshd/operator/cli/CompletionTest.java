@@ -2,6 +2,8 @@ package io.meshd.operator.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.operator.cli.common.CommandEnvironment;
+import io.meshd.operator.cli.common.CommandSpec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.config.files.Home;
+import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlException.Code;
 import io.meshd.operator.control.FakeNode;

@@ -11,7 +11,7 @@ import io.meshd.operator.control.AdministratorsReport.Administrator;
 import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.DecisionsReport;
 import io.meshd.operator.control.DecisionsReport.Decided;
-import io.meshd.protocol.RecoveryLine;
+import io.meshd.protocol.invitation.RecoveryLine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

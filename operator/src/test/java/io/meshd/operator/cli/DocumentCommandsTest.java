@@ -2,6 +2,11 @@ package io.meshd.operator.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandLines;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.GlobalOptions;
 import io.meshd.operator.docs.Page;
 import io.meshd.operator.docs.ShellLine;
 import java.util.ArrayList;
@@ -15,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Checks that this program accepts every command line in the documents: command, options, and number of arguments. */
-final class DocumentCommandsTest {
+public final class DocumentCommandsTest {
     private static final CommandTable TABLE = Commands.table((_, _, _) -> {});
     /** Languages of code blocks that are not shell commands. */
     private static final Set<String> OTHER_LANGUAGES = Set.of("toml", "json", "yaml", "java", "ini", "text");
@@ -52,7 +57,7 @@ final class DocumentCommandsTest {
     }
 
     /** The fault in the words after {@code meshd}, or null. */
-    static @Nullable String fault(List<String> words) {
+    public static @Nullable String fault(List<String> words) {
         return fault(words, false);
     }
 

@@ -9,19 +9,19 @@ import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 
 /** Imitates a running daemon for commands: a control socket that answers, and a process that holds the lock. */
-final class FakeDaemon implements AutoCloseable {
-    final FakeNode node = new FakeNode();
+public final class FakeDaemon implements AutoCloseable {
+    public final FakeNode node = new FakeNode();
     private final Home home;
     private @Nullable ControlServer server;
     private @Nullable Process holder;
 
-    FakeDaemon(Home home) {
+    public FakeDaemon(Home home) {
         this.home = home;
         node.reads(home.config());
     }
 
     /** Opens the control socket. */
-    void serve() throws IOException {
+    public void serve() throws IOException {
         Files.createDirectories(home.run());
         server = ControlServer.start(home.socket(), node);
     }
@@ -31,7 +31,7 @@ final class FakeDaemon implements AutoCloseable {
     }
 
     /** Starts the process that holds the lock. */
-    Process lock() throws IOException {
+    public Process lock() throws IOException {
         Process started = LockHolder.start(home);
         holder = started;
         return started;

@@ -2,6 +2,7 @@ package io.meshd.operator.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.operator.cli.common.CommandSpec;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;

@@ -7,6 +7,7 @@ import io.meshd.config.ConfigLoader;
 import io.meshd.config.files.Home;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
+import io.meshd.operator.cli.common.NodeRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

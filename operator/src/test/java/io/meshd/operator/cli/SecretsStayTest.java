@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
+import io.meshd.operator.cli.common.ExitStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

@@ -10,6 +10,8 @@ import io.meshd.config.ConfigLoader;
 import io.meshd.config.files.CrashingDisk;
 import io.meshd.config.files.Home;
 import io.meshd.operator.Schemas;
+import io.meshd.operator.cli.common.CommandEnvironment;
+import io.meshd.operator.cli.common.NodeRunner;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -24,7 +26,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /** Runs command lines in this JVM as a shell would, with their own home and working directory. */
-final class Shell {
+public final class Shell {
     private final Path directory;
     private final Map<String, String> variables = new HashMap<>();
     private final List<Started> started = new ArrayList<>();
@@ -38,7 +40,7 @@ final class Shell {
     };
 
     /** All files of the shell are in this directory. */
-    Shell(Path directory) {
+    public Shell(Path directory) {
         this.directory = directory;
         this.workingDirectory = directory;
         variables.put(Home.VARIABLE, directory.resolve("home").toString());
@@ -51,7 +53,7 @@ final class Shell {
      * @param loader reads its configuration
      * @param config the configuration that was read
      */
-    record Started(Home home, ConfigLoader loader, Config config) {}
+    public record Started(Home home, ConfigLoader loader, Config config) {}
 
     /**
      * The result of a command.
@@ -60,18 +62,18 @@ final class Shell {
      * @param out    standard output
      * @param err    standard error
      */
-    record Outcome(int status, String out, String err) {
-        JsonNode json() throws JsonProcessingException {
+    public record Outcome(int status, String out, String err) {
+        public JsonNode json() throws JsonProcessingException {
             return new ObjectMapper().readTree(out);
         }
 
-        Outcome done() {
+        public Outcome done() {
             assertThat(status).as("status; stderr: %s", err).isZero();
             return this;
         }
 
         /** The one line on stderr of a command that failed with this status. */
-        String failed(int expected) {
+        public String failed(int expected) {
             assertThat(status).as("status; stdout: %s stderr: %s", out, err).isEqualTo(expected);
             assertThat(out).isEmpty();
             assertThat(err.lines()).hasSize(1);
@@ -80,45 +82,45 @@ final class Shell {
         }
     }
 
-    Home home() {
+    public Home home() {
         return Home.at(directory.resolve("home"));
     }
 
-    Path directory() {
+    public Path directory() {
         return directory;
     }
 
-    List<Started> started() {
+    public List<Started> started() {
         return started;
     }
 
-    Shell with(String variable, String value) {
+    public Shell with(String variable, String value) {
         variables.put(variable, value);
         return this;
     }
 
-    Shell without(String variable) {
+    public Shell without(String variable) {
         variables.remove(variable);
         return this;
     }
 
-    Shell atTerminal() {
+    public Shell atTerminal() {
         terminal = true;
         return this;
     }
 
-    Shell at(String instant) {
+    public Shell at(String instant) {
         now = Instant.parse(instant);
         return this;
     }
 
-    Shell typing(String text) {
+    public Shell typing(String text) {
         input = () -> new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
         return this;
     }
 
     /** Types a text so slowly that no further input is ever waiting. */
-    Shell typingLineByLine(String text) {
+    public Shell typingLineByLine(String text) {
         input = () -> new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)) {
             @Override
             public synchronized int available() {
@@ -129,7 +131,7 @@ final class Shell {
     }
 
     /** Types a text and does not end the input. A command that reads further would wait for ever, so it fails. */
-    Shell typingWithoutEnd(String text) {
+    public Shell typingWithoutEnd(String text) {
         input = () -> new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)) {
             @Override
             public synchronized int read() {
@@ -152,12 +154,12 @@ final class Shell {
         return this;
     }
 
-    Shell running(NodeRunner other) {
+    public Shell running(NodeRunner other) {
         runner = other;
         return this;
     }
 
-    Outcome run(String... arguments) {
+    public Outcome run(String... arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         CommandEnvironment environment = new CommandEnvironment(input.get(),

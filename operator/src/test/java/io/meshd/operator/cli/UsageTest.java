@@ -2,6 +2,8 @@ package io.meshd.operator.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.operator.cli.common.Colour;
+import io.meshd.operator.cli.common.CommandSpec;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

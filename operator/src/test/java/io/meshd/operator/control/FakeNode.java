@@ -62,7 +62,7 @@ public final class FakeNode implements NodeControl {
     private static StatusReport status(List<String> warnings, String config) {
         return new StatusReport(new StatusReport.Program("0.1.0", StatusReport.Phase.RUNNING, 4711),
                 new StatusReport.Node("alpha", "home-net", "a".repeat(52), "mesh0", List.of("10.42.0.1/24"), "mesh",
-                        51821),
+                        false, 51821),
                 List.of("198.51.100.1:51821"), new StatusReport.Nat(MappingBehaviour.ENDPOINT_INDEPENDENT, true),
                 new StatusReport.Files(null, config), 93_784, new StatusReport.PeerCounts(3, 2, 1, 1, 0, 0),
                 new StatusReport.RouteCounts(2, 1),
@@ -297,7 +297,7 @@ public final class FakeNode implements NodeControl {
     /** The snapshot that this node reports. */
     public SnapshotReport snapshot() throws ControlException, InterruptedException {
         note("snapshot");
-        return new SnapshotReport(status(), peers(), routes(), sessions(), counters());
+        return new SnapshotReport(status(), peers(), routes(), sessions(), counters(), null);
     }
 
     /** The answer to {@code netcheck}. */

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.Overrides;
 import io.meshd.config.files.Home;
-import io.meshd.netio.Link;
-import io.meshd.netio.Route;
-import io.meshd.netio.RouteType;
-import io.meshd.netio.RoutingRule;
 import io.meshd.netio.exit.DefaultRoutes;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RouteType;
+import io.meshd.netio.netlink.RoutingRule;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.RoutesReport;
 import io.meshd.operator.control.StatusReport;
@@ -199,6 +199,14 @@ final class DoctorTest {
         assertThat(healthyNode.found(Topic.FORWARDING, Check.Result.PASS).message()).contains("192.168.50.0/24");
         assertThat(healthyNode.found(Topic.RETURN_ROUTE, Check.Result.PASS).message())
                 .contains("ip route add 10.99.0.0/16 via 192.168.50.1");
+    }
+
+    @Test
+    void strangerThatHasStoppedTryingIsNoFault() {
+        healthyNode.up().knocks = 3;
+        healthyNode.quietSeconds = 61;
+
+        assertThat(healthyNode.found(Topic.KNOCKS, Check.Result.PASS).message()).startsWith("no untrusted key");
     }
 
     @Test

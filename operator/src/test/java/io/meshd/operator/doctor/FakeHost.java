@@ -1,12 +1,12 @@
 package io.meshd.operator.doctor;
 
 import io.meshd.config.files.Owner;
-import io.meshd.netio.Link;
-import io.meshd.netio.LocalAddress;
-import io.meshd.netio.Route;
-import io.meshd.netio.RouteType;
-import io.meshd.netio.RoutingRule;
 import io.meshd.netio.dns.ResolverProgram;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.LocalAddress;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RouteType;
+import io.meshd.netio.netlink.RoutingRule;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

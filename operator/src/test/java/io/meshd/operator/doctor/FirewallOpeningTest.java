@@ -53,7 +53,8 @@ final class FirewallOpeningTest {
     void ufwKeepsWhatItIsTold() {
         assertThat(remedy(FirewallOpening.port(PORT), iptables(Firewalls.UFW), "input", CALL))
                 .isEqualTo("ufw allow 51821/udp");
-        assertThat(remedy(FirewallOpening.between("mesh0", "lan0", List.of()), iptables(Firewalls.UFW), "forward", PASSED_ON))
+        assertThat(remedy(FirewallOpening.between("mesh0", "lan0", List.of()), iptables(Firewalls.UFW), "forward",
+                PASSED_ON))
                 .isEqualTo("ufw route allow in on mesh0 out on lan0");
         String denied = Firewalls.UFW.replace("-A ufw-user-input -p tcp", "-A ufw-user-input -i eth0 -j DROP\n"
                 + "-A ufw-user-input -p tcp");
@@ -91,7 +92,8 @@ final class FirewallOpeningTest {
 
     @Test
     void dockerIsToldInTheChainThatItLeavesToTheOperator() {
-        assertThat(remedy(FirewallOpening.between("mesh0", "lan0", List.of()), iptables(Firewalls.DOCKER), "forward", PASSED_ON))
+        assertThat(remedy(FirewallOpening.between("mesh0", "lan0", List.of()), iptables(Firewalls.DOCKER), "forward",
+                PASSED_ON))
                 .startsWith("iptables -I DOCKER-USER -i mesh0 -o lan0 -j ACCEPT, ");
     }
 

@@ -11,6 +11,7 @@ import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.operator.control.CountersReport;
 import io.meshd.operator.control.NetcheckReport;
+import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.RoutesReport;
 import io.meshd.operator.control.SessionsReport;
@@ -56,10 +57,9 @@ final class HealthyNode {
             StatusReport.OpenSsl.USED));
     List<PeersReport.Peer> peers = new ArrayList<>();
     List<RoutesReport.Route> routes = new ArrayList<>();
-    long wrongNetwork;
-    long wrongPrefix;
+    long quietSeconds;
+    final List<Overview.Offer> offers = new ArrayList<>();
     long knocks;
-    long strayed;
     @Nullable
     NetcheckReport netcheck;
 
@@ -168,17 +168,20 @@ final class HealthyNode {
 
     private SnapshotReport snapshot() {
         StatusReport status = new StatusReport(new StatusReport.Program(version, StatusReport.Phase.RUNNING, 4711),
-                new StatusReport.Node("alpha", "home-net", peerId, device, List.of("10.42.0.1/24"), "mesh", port),
+                new StatusReport.Node("alpha", "home-net", peerId, device, List.of("10.42.0.1/24"), "mesh", false,
+                        port),
                 publicEndpoints, new StatusReport.Nat(mapping, mapped), new StatusReport.Files(null, null), 60,
                 new StatusReport.PeerCounts(1, alive, 1, 0, 0, 0), new StatusReport.RouteCounts(1, 1), seeds,
-                ciphers, warnings, null, List.of(), null);
+                ciphers, warnings, null, List.of(), new Overview(List.of(), List.of(), null, offers, List.of()));
+        // What was counted earlier is no fault now.
         CountersReport counters = new CountersReport(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, knocks,
-                new CountersReport.RejectedClaims(0, wrongNetwork, wrongPrefix),
-                new CountersReport.Drops(0, 0, strayed, 0, 0, 0, 0, 0, 0, 0), new CountersReport.Stun(0, 0, 0, 0, 0),
+                new CountersReport.RejectedClaims(0, 2, 4),
+                new CountersReport.Drops(0, 0, 5, 0, 0, 0, 0, 0, 0, 0), new CountersReport.Stun(0, 0, 0, 0, 0),
                 new CountersReport.Lan(0, 0, 0, 0, 0, 0, 0, 0), new CountersReport.Searches(0, 0, 0, 0, 0),
                 CountersReport.Kernel.NONE, 0);
         return new SnapshotReport(status, new PeersReport(peers), new RoutesReport(routes),
-                new SessionsReport(1, new SessionsReport.ByClass(1, 0, 0), List.of()), counters);
+                new SessionsReport(1, new SessionsReport.ByClass(1, 0, 0), List.of()), counters,
+                knocks > 0 ? quietSeconds : null);
     }
 
     /** The only check of this topic with this result. */

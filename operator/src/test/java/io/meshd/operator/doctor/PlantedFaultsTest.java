@@ -3,12 +3,13 @@ package io.meshd.operator.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.OverlayAddresses;
-import io.meshd.netio.Link;
-import io.meshd.netio.Route;
-import io.meshd.netio.RoutingRule;
 import io.meshd.netio.dns.ResolverProgram;
 import io.meshd.netio.exit.DefaultRoutes;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RoutingRule;
 import io.meshd.operator.control.NetcheckReport;
+import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.RoutesReport;
 import io.meshd.operator.control.StatusReport;
@@ -320,10 +321,11 @@ final class PlantedFaultsTest {
                         HealthyNode.peer(MemberState.ALIVE, PeersReport.Path.NONE,
                                 "It may not trust this host. To change that, run there: meshd trust ID --name alpha"))),
                 warns(Topic.KNOCKS, "3 handshakes", "meshd export", p -> p.up().knocks = 3),
-                warns(Topic.NETWORKS, "2 claims from another network than home-net", "node.network_id",
-                        p -> p.up().wrongNetwork = 2),
-                warns(Topic.PREFIXES, "4 claims of prefixes", " log, which names the peer",
-                        p -> p.up().wrongPrefix = 4),
+                warns(Topic.NETWORKS, "beta is in another network than home-net", "node.network_id",
+                        p -> p.up().peers.add(HealthyNode.peer(MemberState.UNKNOWN, PeersReport.Path.NONE,
+                                "It is in another network or uses another version of the protocol."))),
+                warns(Topic.PREFIXES, "beta claims 192.168.50.0/24", " approve beta",
+                        p -> p.up().offers.add(new Overview.Offer("beta", List.of("192.168.50.0/24")))),
                 fails(Topic.ROUTES, "the route to 10.42.1.0/24 of beta is not installed: taken by eth0",
                         "ip route show",
                         p -> p.up().routes.set(0, new RoutesReport.Route("10.42.1.0/24", "beta", null,
@@ -335,7 +337,8 @@ final class PlantedFaultsTest {
                 fails(Topic.CLONED_KEY, "two daemons use the key of alpha",
                         "stop meshd there",
                         p -> p.up().warnings.add(StatusReport.CLONED_KEY + "alpha (run 7): stop one")),
-                warns(Topic.SOURCES, "5 packets from addresses", "--prefix CIDR", p -> p.up().strayed = 5),
+                warns(Topic.SOURCES, "does not own 192.168.50.30", " approve beta", p -> p.up().warnings
+                        .add("beta" + StatusReport.FOREIGN_SOURCE + "192.168.50.30: run `meshd approve beta`")),
                 warns(Topic.LOSS, "the path to beta loses 25 %", " why beta",
                         p -> p.up().peers.set(0,
                                 HealthyNode.peer(MemberState.ALIVE, new PeersReport.Path(PathClass.DIRECT,

@@ -6,7 +6,7 @@ import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
-import io.meshd.protocol.RecoveryLine;
+import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.Facts;
 import io.meshd.trust.KeySuccession;
 import io.meshd.trust.TrustDisk;

@@ -9,7 +9,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.KeyRenewal;
-import io.meshd.protocol.RecoveryLine;
+import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.AdministratorCommands;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.FileOrigin;

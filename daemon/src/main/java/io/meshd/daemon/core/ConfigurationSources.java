@@ -1,0 +1,377 @@
+package io.meshd.daemon.core;
+
+import io.meshd.config.BootstrapPeer;
+import io.meshd.config.Config;
+import io.meshd.config.ConfigEdit;
+import io.meshd.config.ConfigException;
+import io.meshd.config.ConfigLoader;
+import io.meshd.config.ExitGrants;
+import io.meshd.config.KnownPeers;
+import io.meshd.config.NameConflicts;
+import io.meshd.config.Setup;
+import io.meshd.config.TrustReading;
+import io.meshd.config.TrustStore;
+import io.meshd.config.TrustWatcher;
+import io.meshd.config.files.Access;
+import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.FileException;
+import io.meshd.config.files.Home;
+import io.meshd.discovery.Seed;
+import io.meshd.discovery.SeedSource;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.HostPort;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.KeyCheck;
+import io.meshd.identity.OverlayAddresses;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.ServiceRules;
+import io.meshd.identity.TrafficOptions;
+import io.meshd.identity.Trust;
+import io.meshd.identity.TrustedPeer;
+import io.meshd.identity.TunnelKey;
+import io.meshd.netio.dns.DnsServer;
+import io.meshd.netio.dns.ForwardingServer;
+import io.meshd.node.NodePlan;
+import io.meshd.node.NodeSettings;
+import io.meshd.node.PeerGrant;
+import io.meshd.node.RelaySettings;
+import io.meshd.operator.plan.Devices;
+import io.meshd.protocol.Capability;
+import io.meshd.protocol.NodeRecord;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads configuration, identity and trust, and translates them into the settings of the node. */
+public final class ConfigurationSources implements AutoCloseable {
+    /** The log identifies a peer without a name by as many characters of its key. */
+    private static final int EXPECTED_NAME_CHARACTERS = 8;
+
+    private final Home home;
+    private final ConfigLoader loader;
+    private final InstantSource clock;
+    private final KnownPeers known;
+    private final DeviceNames names = new DeviceNames();
+    private final DecidedGrants decidedGrants = new DecidedGrants();
+    private @Nullable TrustWatcher watcher;
+
+    public ConfigurationSources(Home home, ConfigLoader loader, InstantSource clock) {
+        this.home = home;
+        this.loader = loader;
+        this.clock = clock;
+        this.known = KnownPeers.of(home);
+    }
+
+    /** Whether the command line forbids an interface. */
+    public boolean isWithoutTun() {
+        return loader.overrides().noTun();
+    }
+
+    /** Reads everything; creates an identity if there is none. */
+    public Snapshot load() throws ConfigException, IOException {
+        Setup setup = Setup.read(home, loader, clock.instant());
+        return snapshot(setup, setup.trust());
+    }
+
+    /**
+     * A new configuration that could replace the loaded one.
+     *
+     * @param key of the identity on disk, which may differ from that of the running node
+     */
+    public record Reread(Snapshot snapshot, PublicKey key) {}
+
+    /** Reads everything again, without applying anything. */
+    public Reread reread(Snapshot before) throws ConfigException, IOException {
+        return reread(before, loader, home.trustDirectories());
+    }
+
+    /**
+     * The same from another configuration file, and with another directory in place of the operator's trust directory,
+     * if given.
+     */
+    public Reread reread(Snapshot before, @Nullable String config, @Nullable String trust)
+            throws ConfigException, IOException {
+        ConfigLoader other = config == null ? loader : new ConfigLoader(home, Path.of(config), loader.overrides());
+        List<Path> directories = new ArrayList<>(home.trustDirectories());
+        if (trust != null) {
+            directories.set(directories.indexOf(home.operatorTrust()), Path.of(trust));
+        }
+        return reread(before, other, directories);
+    }
+
+    private Reread reread(Snapshot before, ConfigLoader from, List<Path> trustDirectories)
+            throws ConfigException, IOException {
+        Setup.Reread next = before.setup().reread(home, from, trustDirectories, clock.instant());
+        return new Reread(snapshot(next.setup(), next.setup().trust()), next.key());
+    }
+
+    /** Changes this host's name in the configuration file. */
+    public void rename(String name) throws ConfigException, IOException {
+        Path file = loader.file();
+        ConfigEdit edit = new ConfigEdit().set("node", "name", "\"" + name + "\"");
+        String edited = edit.apply(Files.exists(file) ? edit.text(file, "run `meshd reload`") : "[node]\n");
+        if (edited == null) {
+            throw new IOException(file + " has a form that meshd cannot edit: " + String.join(", ", edit.lines()));
+        }
+        AtomicFile.write(file, edited, Access.KEPT);
+    }
+
+    /** Makes the watched trust store use the new configuration. */
+    public void adopt(Snapshot now) {
+        now.setup().store().reconfigure(now.config().allowedPeers(), now.config().policy().accept(),
+                now.config().self(now.identity().publicKey()));
+    }
+
+    /** Combines a configuration with this trust; reads the list of an open node's newcomers again. */
+    public Snapshot snapshot(Setup setup, TrustReading reading) {
+        Config config = setup.config();
+        boolean open = !config.policy().strictAllowlist();
+        List<String> warnings = new ArrayList<>(reading.warnings());
+        config.warnings().forEach(warning -> warnings.add(warning.toString()));
+        Set<PublicKey> ended = open ? ended(setup, reading.trust(), warnings) : null;
+        Trust trust = ended == null ? reading.trust() : joined(setup, reading.trust(), ended, warnings);
+        List<Overlay> overlays = config.interfaceAddresses(setup.identity().publicKey()).stream()
+                .map(address -> new Overlay(address.address(), address.length())).toList();
+        warnings.addAll(Setup.untrustedSeedWarnings(config, trust));
+        NameConflicts.find(config.names().domain(), config.node().name(), setup.identity().publicKey(), trust)
+                .forEach(conflict -> warnings.add(conflict.text()));
+        boolean isExit = trust.ownPrefixes().stream().anyMatch(Prefix::isDefaultRoute);
+        List<PeerGrant> grants = new ArrayList<>();
+        for (TrustedPeer peer : trust.peers()) {
+            List<Prefix> prefixes = Stream.concat(peer.prefixes().stream(),
+                    decidedGrants.of(peer, trust, config.tun().deriveFrom()).stream()).toList();
+            PeerGrant grant = grant(peer, prefixes, config.policy().accept(), isExit, warnings);
+            if (grant != null) {
+                grants.add(grant);
+            }
+        }
+        List<PeerGrant> held = decidedGrants.held(trust);
+        grants.addAll(held);
+        if (ended != null) {
+            held.stream().map(PeerGrant::key).filter(Objects::nonNull).forEach(ended::add);
+            grants.addAll(expected(setup, trust, ended));
+        }
+        NodeSettings settings = new NodeSettings(config.node().name(), config.node().networkId(),
+                overlays.stream().map(Overlay::address).toList(),
+                claims(trust, config.tun().deriveFrom(), warnings),
+                config.tun().mtu(),
+                capabilities(config),
+                new RelaySettings(config.policy().allowRelay(), config.relay().serve(), config.relay().maxPeers(),
+                        config.relay().maxBytesPerSecond(),
+                        config.relay().listenTcp(), config.relay().tcpAddress()));
+        NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),
+                config.nat().stunServers(), config.policy().allowSignalingUpgrade());
+        return new Snapshot(setup, reading, trust, node, overlays,
+                ExitGrants.of(config, setup.store(), ExitGrants.read(home.state().resolve(StateFiles.EXITS))),
+                warnings);
+    }
+
+    /**
+     * The prefixes that this node claims: its own, and those of its WireGuard devices outside of them, since no other
+     * node leads to these devices. Default routes are claimed only by configuration.
+     */
+    private static List<Prefix> claims(Trust trust, OverlayAddresses ranges, List<String> warnings) {
+        List<Prefix> claims = new ArrayList<>(trust.ownPrefixes());
+        // Forwarded devices come first, because administrators and approvals name their prefixes.
+        List<TrustedPeer> devices = trust.peers().stream()
+                .sorted(Comparator.comparing(peer -> !Devices.isForwarded(peer))).toList();
+        for (TrustedPeer peer : devices) {
+            for (Prefix prefix : Devices.claimed(trust, ranges, peer)) {
+                if (claims.contains(prefix)) {
+                    continue;
+                }
+                if (claims.size() < NodeRecord.PREFIXES_MAX) {
+                    claims.add(prefix);
+                } else {
+                    warnings.add("this host does not announce " + prefix + " of " + peer.name()
+                            + ": a host can claim at most " + NodeRecord.PREFIXES_MAX
+                            + " prefixes. Give the devices addresses in node.prefixes");
+                }
+            }
+        }
+        return claims;
+    }
+
+    /** Returns rules that also allow queries to the {@link ForwardingServer} if they allow DNS queries at all. */
+    static ServiceRules acceptingQueries(ServiceRules rules) {
+        ServiceRules accepted = rules;
+        for (ServiceRules.Protocol protocol : List.of(ServiceRules.Protocol.UDP, ServiceRules.Protocol.TCP)) {
+            if (rules.allows(protocol, DnsServer.PORT)) {
+                accepted = accepted.with(
+                        new ServiceRules.Rule(true, protocol, ForwardingServer.PORT, ForwardingServer.PORT));
+            }
+        }
+        return accepted;
+    }
+
+    private static long capabilities(Config config) {
+        return (config.relay().serve() ? Capability.RELAY : 0)
+                | (config.policy().allowRelay() ? 0 : Capability.NO_RELAYED)
+                | (config.policy().allowSignalingUpgrade() ? 0 : Capability.NO_SIGNALS)
+                | (config.tunnel().repeats() ? Capability.REPEATS : 0) | Capability.DECISIONS | Capability.LOG
+                | Capability.COMPLETES_CHECKSUMS
+                // An open node takes every unknown key for a newcomer.
+                | (config.policy().strictAllowlist() ? Capability.FORWARDS_GUESTS : 0);
+    }
+
+    /**
+     * The keys that an open node admits only if the operator trusts them. Null if the list cannot be read; then the
+     * node admits no newcomer.
+     */
+    private @Nullable Set<PublicKey> ended(Setup setup, Trust trust, List<String> warnings) {
+        try {
+            return known.ended(setup.store().entries(), trust);
+        } catch (IOException e) {
+            warnings.add("cannot read the list of revoked keys, so newcomers are refused: " + FileException.line(e));
+            return null;
+        }
+    }
+
+    private Trust joined(Setup setup, Trust trust, Set<PublicKey> ended, List<String> warnings) {
+        try {
+            return known.join(trust, ended, setup.config().self(setup.identity().publicKey()), clock.instant(),
+                    warnings);
+        } catch (IOException e) {
+            warnings.add("cannot read the known newcomers, so they are ignored: " + FileException.line(e));
+            return trust;
+        }
+    }
+
+    /**
+     * Grants for the keys that the operator of an open node configured as seeds. They own nothing until they have told
+     * their name.
+     */
+    private static Collection<PeerGrant> expected(Setup setup, Trust trust, Set<PublicKey> ended) {
+        Map<TunnelKey, PeerGrant> expected = new LinkedHashMap<>();
+        for (BootstrapPeer seed : setup.config().bootstrapPeers()) {
+            PublicKey key = seed.peer() == null ? null : PublicKey.ofPeerId(seed.peer());
+            if (key != null && !ended.contains(key) && KeyCheck.weakness(key) == null
+                    && trust.peer(key.tunnelKey()) == null
+                    && !key.tunnelKey().equals(setup.identity().publicKey().tunnelKey())) {
+                expected.putIfAbsent(key.tunnelKey(), new PeerGrant(key.peerId().substring(0, EXPECTED_NAME_CHARACTERS),
+                        key, key.tunnelKey(), List.of(), false, null, null, 0));
+            }
+        }
+        return expected.values();
+    }
+
+    /** What the trust grants a peer; null if its preshared key cannot be read, since nothing may pass without it. */
+    private @Nullable PeerGrant grant(TrustedPeer peer, List<Prefix> prefixes, ServiceRules accepted, boolean isExit,
+            List<String> warnings) {
+        InetSocketAddress endpoint = null;
+        int keepalive = 0;
+        if (peer.entry() instanceof AuthorizedKey.Stock stock) {
+            endpoint = stock.endpoint() == null ? null : resolve(stock.endpoint(), warnings);
+            keepalive = stock.persistentKeepaliveSeconds();
+        }
+        TrafficOptions traffic = peer.entry().traffic();
+        ServiceRules given = traffic.accept() == null ? accepted : traffic.accept();
+        ServiceRules accept = isExit ? acceptingQueries(given) : given;
+        try {
+            return new PeerGrant(peer.name(), peer.key(), peer.tunnelKey(), prefixes,
+                    traffic.accepting(accept.allowsEverything() ? null : accept), peer.relay(),
+                    TrustStore.presharedKey(peer), endpoint, keepalive);
+        } catch (IOException e) {
+            warnings.add(peer.name() + " is ignored: " + FileException.line(e));
+            return null;
+        }
+    }
+
+    /** Returns null while a name has no address; {@link #watchNames} reports when it has one. */
+    private @Nullable InetSocketAddress resolve(HostPort endpoint, List<String> warnings) {
+        IpAddress address = endpoint.address();
+        InetAddress host = address == null ? names.address(endpoint.host()) : address.toInetAddress();
+        if (host == null && names.hasFailed(endpoint.host())) {
+            warnings.add(
+                    "endpoint " + endpoint + " cannot be resolved: check the name. The daemon tries again each minute");
+        }
+        return host == null ? null : new InetSocketAddress(host, endpoint.port());
+    }
+
+    /** Looks up the endpoint names of devices again if their last answer is old. */
+    public void refreshNames(Trust trust) {
+        for (TrustedPeer peer : trust.peers()) {
+            if (peer.entry() instanceof AuthorizedKey.Stock stock && stock.endpoint() != null
+                    && stock.endpoint().address() == null) {
+                var _ = names.address(stock.endpoint().host());
+            }
+        }
+    }
+
+    /**
+     * Calls {@code changed} when the endpoint name of a device has another address. The caller must then call
+     * {@link #snapshot} again.
+     */
+    public void watchNames(Runnable changed) {
+        names.listen(changed);
+    }
+
+    /** What decisions grant apart from trust files. When that changes, {@link #snapshot} must be called again. */
+    public DecidedGrants decidedGrants() {
+        return decidedGrants;
+    }
+
+    private List<Seed> seeds(Config config, Trust trust) {
+        List<Seed> seeds = new ArrayList<>();
+        int fromCommandLine = loader.overrides().seeds().size();
+        int index = 0;
+        for (BootstrapPeer peer : config.bootstrapPeers()) {
+            boolean isTyped = index++ < fromCommandLine;
+            if (peer.address() instanceof BootstrapPeer.Address.Udp(HostPort at)) {
+                seeds.add(new Seed(isTyped ? SeedSource.COMMAND_LINE : SeedSource.BOOTSTRAP_PEERS, at,
+                        key(peer.peer(), trust)));
+            }
+        }
+        for (TrustedPeer peer : trust.peers()) {
+            if (peer.entry() instanceof AuthorizedKey.Member member && member.seed() != null) {
+                seeds.add(new Seed(SeedSource.TRUST, member.seed(), member.key()));
+            }
+        }
+        return seeds;
+    }
+
+    private static @Nullable PublicKey key(@Nullable String named, Trust trust) {
+        if (named == null) {
+            return null;
+        }
+        PublicKey key = PublicKey.ofPeerId(named);
+        TrustedPeer peer = key == null ? trust.peer(named) : trust.peer(key);
+        return peer == null ? key : peer.key();
+    }
+
+    private static List<String> txtDomains(Config config) {
+        return config.bootstrapPeers().stream()
+                .flatMap(peer -> peer.address() instanceof BootstrapPeer.Address.Txt(String domain)
+                        ? Stream.of(domain)
+                        : Stream.empty())
+                .toList();
+    }
+
+    /** Reports every change in the trust directories, and the end of a peer's trust, within a second. */
+    public void watchTrust(Snapshot now, Consumer<TrustReading> changed) {
+        watcher = TrustWatcher.start(now.setup().store(), clock, now.reading(), changed);
+    }
+
+    @Override
+    public void close() throws IOException {
+        names.close();
+        if (watcher != null) {
+            watcher.close();
+        }
+    }
+}

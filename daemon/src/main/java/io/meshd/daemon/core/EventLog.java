@@ -1,0 +1,266 @@
+package io.meshd.daemon.core;
+
+import io.meshd.daemon.log.Field;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.TrustedPeer;
+import io.meshd.identity.TunnelKey;
+import io.meshd.operator.control.StatusReport;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.Event;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes events to the log for the operator: one line for each change, none for repetitions.
+ *
+ * <p>Names of peers are those of the local trust. Thread-safe.
+ */
+public final class EventLog implements Part {
+    private static final System.Logger LOG = System.getLogger("io.meshd.node");
+    private static final int WARNINGS_MAX = 32;
+    private static final long CLAIM_EACH_NANOS = 60_000_000_000L;
+    private static final int CLAIMS_MAX = 1024;
+    /** Two daemons with one key replace each other about every half minute. */
+    private static final Duration CLONE_RETURNS = Duration.ofMinutes(3);
+
+    private final LongSupplier clock;
+    private final List<String> warnings = new ArrayList<>();
+    /** When warnings of {@link #event} end. Guarded by {@link #warnings}. */
+    private final Map<String, Long> ends = new HashMap<>();
+    /** When a refused claim of each peer was last logged; the oldest first. */
+    private final Map<PublicKey, Long> claims = new LinkedHashMap<>();
+    /** Warnings of peers that have removed this host. */
+    private final Map<TunnelKey, String> removedBy = new ConcurrentHashMap<>();
+    /** Warnings about the present configuration and trust. */
+    private List<String> standing = List.of();
+    private final RemovedPeers removed = new RemovedPeers(InstantSource.system());
+    /** Those that this host follows; none in a mesh that was set up by hand. */
+    private volatile Set<PublicKey> administrators = Set.of();
+    private volatile Map<PublicKey, String> names = Map.of();
+    private volatile Map<TunnelKey, String> tunnelNames = Map.of();
+
+    public EventLog() {
+        this(System::nanoTime);
+    }
+
+    /** {@code clock} returns monotonic nanoseconds. */
+    EventLog(LongSupplier clock) {
+        this.clock = clock;
+    }
+
+    @Override
+    public void follow(Snapshot now) {
+        standing(now.warnings());
+        administrators = now.trust().peers().stream().map(TrustedPeer::entry)
+                .flatMap(entry -> entry instanceof AuthorizedKey.Member member && member.introducer()
+                        ? Stream.of(member.key())
+                        : Stream.empty())
+                .collect(Collectors.toSet());
+        names(now.names(), now.tunnelNames());
+        removed.follow(now.names(), now.setup().store()::present);
+    }
+
+    /** The peers whose trust ended lately. */
+    public RemovedPeers removed() {
+        return removed;
+    }
+
+    /** Sets the names of peers for later log lines. */
+    void names(Map<PublicKey, String> byKey, Map<TunnelKey, String> byTunnelKey) {
+        names = Map.copyOf(byKey);
+        tunnelNames = Map.copyOf(byTunnelKey);
+        // Nobody waits for peers that this host has removed as well.
+        removedBy.keySet().stream().filter(peer -> !byTunnelKey.containsKey(peer)).toList().forEach(this::trustsAgain);
+    }
+
+    public String name(PublicKey key) {
+        return names.getOrDefault(key, key.peerId().substring(0, 8));
+    }
+
+    public String name(TunnelKey key) {
+        return tunnelNames.getOrDefault(key, "a peer that was removed");
+    }
+
+    public void happened(Event event) {
+        switch (event) {
+            case Event.SessionEstablished(var peer, var via, var initiator) -> {
+                trustsAgain(peer);
+                LOG.log(System.Logger.Level.DEBUG, "session with {0} by {1}, {2}", peer(peer),
+                        endpoint("endpoint", via),
+                        Field.of("initiated", initiator ? "initiated here" : "initiated there"), relay(via));
+            }
+            case Event.TrustEnded(var peer) -> {
+                String text = name(peer) + StatusReport.DISTRUSTED;
+                if (administrators.isEmpty() || administrators.contains(peer)) {
+                    text += ": to join again, ask for a new invitation";
+                    replace(removedBy.put(peer.tunnelKey(), text), text);
+                } else {
+                    // A member says this when it leaves the mesh.
+                    LOG.log(System.Logger.Level.INFO, "{0}", text);
+                }
+            }
+            case Event.SessionExpired(var peer) ->
+                LOG.log(System.Logger.Level.DEBUG, "the session with {0} has expired", peer(peer));
+            case Event.HandshakeGaveUp(var peer) ->
+                LOG.log(System.Logger.Level.INFO, "no answer from {0} for 90 s", peer(peer));
+            case Event.MemberChanged(var peer, var from, var to) -> LOG.log(System.Logger.Level.INFO,
+                    "{0} is {1}, was {2}", peer(peer), constant("state", to), constant("was", from), id(peer));
+            case Event.PathChosen(var peer, var from, var to, var reason) -> LOG.log(System.Logger.Level.INFO,
+                    "path to {0}: {1}, was {2}: {3}", peer(peer), endpoint("endpoint", to), endpoint("was", from),
+                    Field.of("reason", reason), relay(to), id(peer));
+            case Event.RecordLearned(var record) -> LOG.log(System.Logger.Level.DEBUG,
+                    "record {0}/{1} of {2}", Field.of("epoch", Long.toString(record.epoch())),
+                    Field.of("sequence", Long.toString(record.sequence())), peer(record.node()), id(record.node()));
+            case Event.IdentityConflict(var node, var epoch) -> event(StatusReport.CLONED_KEY + name(node)
+                    + " (run " + epoch + "): stop meshd on the machine that is the copy", CLONE_RETURNS);
+            case Event.ClaimRefused(var node, var kind, var what) -> claimRefused(node, kind, what);
+            case Event.Dropped _,Event.HeardFrom _,Event.TimestampReserved _ -> {}
+        }
+    }
+
+    private void trustsAgain(TunnelKey peer) {
+        replace(removedBy.remove(peer), null);
+    }
+
+    /**
+     * Logs at most one refused claim a minute for each peer, because records arrive again and again.
+     */
+    private void claimRefused(PublicKey node, Event.ClaimFault kind, String what) {
+        long now = clock.getAsLong();
+        synchronized (claims) {
+            Long last = claims.get(node);
+            if (last != null && now - last < CLAIM_EACH_NANOS) {
+                return;
+            }
+            claims.put(node, now);
+            if (claims.size() > CLAIMS_MAX) {
+                claims.remove(claims.keySet().iterator().next());
+            }
+        }
+        switch (kind) {
+            case NOT_TRUSTED -> LOG.log(System.Logger.Level.DEBUG, "a record of {0}, which is not trusted here",
+                    peer(node), constant("claim", kind), id(node));
+            case WRONG_NETWORK -> LOG.log(System.Logger.Level.WARNING,
+                    "{0} is in the network {1}: node.network_id must be the same on all hosts", peer(node),
+                    Field.of("network_id", what), constant("claim", kind), id(node));
+            case WRONG_PREFIX -> LOG.log(System.Logger.Level.WARNING,
+                    "{0} claims {1}, which the trust here does not grant: only if {1} belongs to {0}, run `meshd trust "
+                            + "{0} --prefix {1} --add`",
+                    peer(node),
+                    Field.of("prefix", what), constant("claim", kind), id(node));
+        }
+    }
+
+    private Field peer(PublicKey key) {
+        return Field.peer(name(key));
+    }
+
+    private Field peer(TunnelKey key) {
+        return Field.peer(name(key));
+    }
+
+    private static Field id(PublicKey key) {
+        return Field.of("peer_id", key.peerId());
+    }
+
+    private static Field constant(String name, Enum<?> value) {
+        return Field.of(name, value.name().toLowerCase(Locale.ROOT));
+    }
+
+    /** Address and port, or the name of the relay. */
+    private Field endpoint(String name, @Nullable Endpoint endpoint) {
+        return Field.of(name, endpoint instanceof Endpoint.Relayed(PublicKey relay, PublicKey _)
+                ? "relay " + name(relay)
+                : endpoint);
+    }
+
+    private Field relay(@Nullable Endpoint endpoint) {
+        return Field.of("relay",
+                endpoint instanceof Endpoint.Relayed(PublicKey relay, PublicKey _) ? name(relay) : null);
+    }
+
+    /**
+     * Logs a warning for the operator, once. {@code status} shows it until it is {@link #resolved} or the daemon stops.
+     */
+    public void warning(String text) {
+        synchronized (warnings) {
+            if (warnings.contains(text)) {
+                return;
+            }
+            if (warnings.size() == WARNINGS_MAX) {
+                ends.remove(warnings.removeFirst());
+            }
+            warnings.add(text);
+        }
+        LOG.log(System.Logger.Level.WARNING, "{0}", text);
+    }
+
+    /** Warns of something that has just happened. The warning ends unless that happens again within this time. */
+    public void event(String text, Duration again) {
+        synchronized (warnings) {
+            warning(text);
+            ends.put(text, clock.getAsLong() + again.toNanos());
+        }
+    }
+
+    /** Warns that another program has removed an interface. Network tools that do so repeat it. */
+    public void interfaceRemoved(String name) {
+        event("another program removed the interface " + name
+                + ", and meshd created it again: exclude it in your network tools", Duration.ofMinutes(10));
+    }
+
+    /** Removes a warning that no longer holds. */
+    public void resolved(String text) {
+        synchronized (warnings) {
+            warnings.remove(text);
+            ends.remove(text);
+        }
+    }
+
+    /**
+     * Replaces the earlier warning about a subject by the present one. Null stands for none. Both may be the same: if
+     * newer warnings have displaced it, {@code status} shows it again.
+     */
+    public void replace(@Nullable String before, @Nullable String now) {
+        if (before != null && !before.equals(now)) {
+            resolved(before);
+        }
+        if (now != null) {
+            warning(now);
+        }
+    }
+
+    /** Replaces the warnings about configuration and trust, and logs the new ones. */
+    void standing(List<String> texts) {
+        List<String> fresh;
+        synchronized (warnings) {
+            List<String> before = standing;
+            standing = texts.stream().distinct().limit(WARNINGS_MAX).toList();
+            fresh = standing.stream().filter(text -> !before.contains(text)).toList();
+        }
+        fresh.forEach(text -> LOG.log(System.Logger.Level.WARNING, "{0}", text));
+    }
+
+    /** The present warnings: those about configuration and trust, then the others, oldest first. */
+    public List<String> warnings() {
+        synchronized (warnings) {
+            long now = clock.getAsLong();
+            ends.keySet().stream().filter(text -> now - ends.getOrDefault(text, now) > 0).toList()
+                    .forEach(this::resolved);
+            return Stream.concat(standing.stream(), warnings.stream()).distinct().toList();
+        }
+    }
+}

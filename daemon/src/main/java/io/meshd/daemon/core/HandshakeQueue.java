@@ -1,0 +1,54 @@
+package io.meshd.daemon.core;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Queues handshake messages, and limits how long they wait. The {@link Inbox} guards it.
+ *
+ * <p>An initiator waits 5 s for the response, and then begins anew. A host without processor time that took the messages
+ * in order would answer each one too late, and complete no handshake at all. So while messages wait for long, the newest
+ * comes first (adaptive LIFO), and the oldest are dropped.
+ */
+final class HandshakeQueue {
+    /** Beyond this wait, the order is reversed. */
+    static final long IN_ORDER_NANOS = 500_000_000L;
+    /** Leaves time for the response to travel, and to wait at the other end. */
+    static final long WAIT_NANOS_MAX = 3_000_000_000L;
+
+    private final Deque<Waiting> waiting = new ArrayDeque<>();
+
+    private record Waiting(long sinceNanos, NodeTask task) {}
+
+    void add(long nowNanos, NodeTask task) {
+        waiting.add(new Waiting(nowNanos, task));
+    }
+
+    /** Returns the task of the next message, or one that counts dropped messages; null if nothing waits. */
+    @Nullable
+    NodeTask poll(long nowNanos) {
+        int before = waiting.size();
+        while (longestWaitNanos(nowNanos) > WAIT_NANOS_MAX) {
+            waiting.removeFirst();
+        }
+        int dropped = before - waiting.size();
+        if (dropped > 0) {
+            return (node, _) -> node.counters().overflowed(dropped);
+        }
+        Waiting next = longestWaitNanos(nowNanos) > IN_ORDER_NANOS ? waiting.pollLast() : waiting.pollFirst();
+        return next == null ? null : next.task();
+    }
+
+    private long longestWaitNanos(long nowNanos) {
+        return waiting.isEmpty() ? 0 : nowNanos - waiting.getFirst().sinceNanos();
+    }
+
+    int size() {
+        return waiting.size();
+    }
+
+    void clear() {
+        waiting.clear();
+    }
+}

@@ -1,0 +1,71 @@
+package io.meshd.daemon.core;
+
+import io.meshd.identity.PublicKey;
+import io.meshd.operator.control.Overview;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Remembers the peers whose trust ended lately, for {@code status}. Thread-safe. */
+public final class RemovedPeers {
+    /** How long a removed peer is reported. */
+    private static final Duration LATELY = Duration.ofDays(7);
+    /** The most peers that are reported. */
+    private static final int PEERS_MAX = 16;
+
+    private final InstantSource clock;
+    private final List<Overview.Removed> removed = new ArrayList<>();
+    private Map<PublicKey, String> names = Map.of();
+
+    RemovedPeers(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    /** Adds peers that were removed before the daemon started. Their names are unknown. */
+    public synchronized void add(Map<PublicKey, Instant> revoked) {
+        Instant now = clock.instant();
+        // Without a valid time in the file, the moment is in the far future.
+        revoked.forEach((key, at) -> {
+            if (!at.isAfter(now)) {
+                add(null, key, at.truncatedTo(ChronoUnit.MILLIS));
+            }
+        });
+    }
+
+    private void add(@Nullable String name, PublicKey key, Instant at) {
+        removed.removeIf(peer -> peer.peerId().equals(key.peerId()));
+        removed.addFirst(new Overview.Removed(name, key.peerId(), at));
+        if (removed.size() > PEERS_MAX) {
+            removed.removeLast();
+        }
+    }
+
+    /**
+     * Compares the names of all trusted peers with the former ones.
+     *
+     * @param present gives the key that a host has now; a new key is no removal
+     */
+    synchronized void follow(Map<PublicKey, String> now, UnaryOperator<PublicKey> present) {
+        Map<PublicKey, String> missing = new HashMap<>(names);
+        missing.keySet().removeAll(now.keySet());
+        missing.forEach((key, name) -> add(name, key, clock.instant().truncatedTo(ChronoUnit.MILLIS)));
+        removed.removeIf(peer -> {
+            PublicKey key = PublicKey.ofPeerId(peer.peerId());
+            return key != null && (now.containsKey(key) || now.containsKey(present.apply(key)));
+        });
+        names = Map.copyOf(now);
+    }
+
+    /** The peers that were removed lately, the last one first. */
+    public synchronized List<Overview.Removed> list() {
+        Instant since = clock.instant().minus(LATELY);
+        return removed.stream().filter(peer -> peer.at().isAfter(since)).toList();
+    }
+}

@@ -1,0 +1,352 @@
+package io.meshd.daemon.core;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.config.ExitGrants;
+import io.meshd.config.files.Access;
+import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.DiskReserve;
+import io.meshd.config.files.FileException;
+import io.meshd.config.files.StateFileReader;
+import io.meshd.discovery.KnownPeer;
+import io.meshd.identity.Bytes;
+import io.meshd.identity.HostPort;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.TunnelKey;
+import io.meshd.netio.exit.InternetAccess;
+import io.meshd.protocol.Decoded;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.NodeRecordCodec;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores what a daemon remembers over restarts, such as the number of its run, its handshake timestamps and the peers
+ * that it met.
+ *
+ * <p>Each is one small file, replaced atomically. A file that cannot be understood counts as absent. If a file cannot
+ * be written, as on a full disk, its content stays in memory with a warning in {@code status}, and is written when that
+ * works. Only the timestamps cannot wait: one that is used and not saved could be used again by the next run.
+ */
+public final class StateFiles {
+    /** The default routes that are granted. Exists only with such a route, because {@code meshd-closed.service} looks. */
+    static final String EXITS = InternetAccess.BOOT_FILE;
+    /**
+     * The exit node that answers this host's DNS queries. Exists only with such a node, because {@code close-internet}
+     * looks.
+     */
+    private static final String QUERIES = "exit_dns";
+    public static final String FORWARDING = "forwarding";
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int FILE_BYTES_MAX = 16 << 20;
+    /** Membership accepts numbers of runs below this: milliseconds until the year 10889. */
+    private static final long EPOCH_MAX = 1L << 48;
+    private static final int MAPPING_SECRET_BYTES = 16;
+    private static final Pattern MAPPING_SECRET = Pattern.compile("[0-9a-f]{" + 2 * MAPPING_SECRET_BYTES + "}");
+
+    private final Path directory;
+    private final EventLog log;
+    /** Content that is not on the disk yet, by the name of the file; in the order of the first failures. */
+    private final Map<String, String> unwritten = new LinkedHashMap<>();
+    private String writtenPeers = "";
+    /** The present warning. */
+    private @Nullable String problem;
+
+    StateFiles(Path directory, EventLog log) {
+        this.directory = directory;
+        this.log = log;
+    }
+
+    /** Creates the directory, and reserves space for changes of trust. */
+    public void begin() {
+        writeAgain();
+    }
+
+    /** Saves a text in the file of this name, as soon as the disk accepts it. */
+    private synchronized void keep(String name, String text) {
+        unwritten.put(name, text);
+        writeAgain();
+    }
+
+    private synchronized void writeAgain() {
+        String found = null;
+        try {
+            AtomicFile.makeDirectory(directory, Access.SECRET);
+            for (var left = unwritten.entrySet().iterator(); left.hasNext();) {
+                Map.Entry<String, String> entry = left.next();
+                AtomicFile.writeWithoutReserve(directory.resolve(entry.getKey()), entry.getValue().getBytes(UTF_8),
+                        Access.SECRET);
+                left.remove();
+            }
+            DiskReserve.fill(directory);
+            if (DiskReserve.isDiskFull(directory)) {
+                found = "the disk with " + directory + " is full: free some space there";
+            }
+        } catch (IOException e) {
+            found = "cannot save the daemon's state, trying again: " + FileException.line(e);
+        }
+        log.replace(problem, found);
+        problem = found;
+    }
+
+    /**
+     * The number of this run: greater than every earlier one, and at least the wall clock in milliseconds. Until it is
+     * on the disk, only the clock makes the number of the next run greater.
+     */
+    public long nextEpoch(long wallMillis) {
+        long last = 0;
+        String text = read("epoch");
+        if (text != null) {
+            try {
+                last = Long.parseLong(text.strip());
+            } catch (NumberFormatException _) {
+                // This file was written by another program, because meshd never leaves half a number. Only the wall
+                // clock remains.
+                last = 0;
+            }
+            if (last < 0 || last >= EPOCH_MAX - 1) {
+                last = 0;
+            }
+        }
+        long epoch = Math.max(last + 1, wallMillis);
+        keep("epoch", epoch + "\n");
+        return epoch;
+    }
+
+    /**
+     * The secret from which the nonces of port mappings are derived. It is saved, so that a later run can take over the
+     * mappings that this one leaves.
+     */
+    public Bytes mappingSecret() {
+        String text = read("mapping_secret");
+        if (text != null && MAPPING_SECRET.matcher(text.strip()).matches()) {
+            return Bytes.copyOf(HexFormat.of().parseHex(text.strip()));
+        }
+        byte[] secret = new byte[MAPPING_SECRET_BYTES];
+        new SecureRandom().nextBytes(secret);
+        keep("mapping_secret", HexFormat.of().formatHex(secret) + "\n");
+        return Bytes.copyOf(secret);
+    }
+
+    /** The greatest handshake timestamp that may have been used, as the two parts of its label. */
+    public record Timestamp(long seconds, int nanos) {
+        public static final Timestamp NONE = new Timestamp(0, 0);
+    }
+
+    public Timestamp timestamp() {
+        String text = read("timestamp");
+        if (text == null) {
+            return Timestamp.NONE;
+        }
+        String[] parts = text.strip().split(" ", -1);
+        try {
+            return parts.length == 2
+                    ? new Timestamp(Long.parseLong(parts[0]), Integer.parseInt(parts[1]))
+                    : Timestamp.NONE;
+        } catch (NumberFormatException _) {
+            return Timestamp.NONE;
+        }
+    }
+
+    /**
+     * Reserves timestamps up to this one.
+     *
+     * @throws IOException if it is not on the disk; what was there before still is
+     */
+    void writeTimestamp(long seconds, int nanos) throws IOException {
+        Path file = directory.resolve("timestamp");
+        byte[] line = String.format(Locale.ROOT, "%d %09d\n", seconds, nanos).getBytes(UTF_8);
+        try {
+            AtomicFile.writeWithoutReserve(file, line, Access.SECRET);
+        } catch (IOException e) {
+            if (!FileException.lacksRoom(e) || !AtomicFile.overwrite(file, line)) {
+                throw e;
+            }
+        }
+    }
+
+    /** The peers met in earlier runs. */
+    public List<KnownPeer> knownPeers() {
+        String text = read("known_peers.json");
+        List<KnownPeer> known = new ArrayList<>();
+        if (text != null) {
+            try {
+                for (JsonNode entry : JSON.readTree(text)) {
+                    KnownPeer peer = knownPeer(entry);
+                    if (peer != null) {
+                        known.add(peer);
+                    }
+                }
+            } catch (JsonProcessingException _) {
+                return List.of();
+            }
+        }
+        return known;
+    }
+
+    private static @Nullable KnownPeer knownPeer(JsonNode entry) {
+        PublicKey key = PublicKey.ofPeerId(entry.path("peer_id").asText(""));
+        if (key == null) {
+            return null;
+        }
+        List<InetSocketAddress> addresses = new ArrayList<>();
+        for (JsonNode address : entry.path("addresses")) {
+            InetSocketAddress resolved = resolved(address.asText(""));
+            if (resolved != null) {
+                addresses.add(resolved);
+            }
+        }
+        return new KnownPeer(key, addresses, record(entry.path("record").asText("")));
+    }
+
+    /** Accepts addresses only: a name may belong to another host today. */
+    private static @Nullable InetSocketAddress resolved(String text) {
+        HostPort place = HostPort.parse(text).orNull();
+        IpAddress address = place == null ? null : place.address();
+        return place == null || address == null ? null : new InetSocketAddress(address.toInetAddress(), place.port());
+    }
+
+    private static @Nullable NodeRecord record(String base64) {
+        try {
+            byte[] bytes = Base64.getDecoder().decode(base64);
+            return bytes.length > 0
+                    && NodeRecordCodec.decode(bytes, 0, bytes.length) instanceof Decoded.Message<NodeRecord>(var record)
+                    && record.verify() ? record : null;
+        } catch (IllegalArgumentException _) {
+            return null;
+        }
+    }
+
+    /** Saves the peers if they have changed, and what the disk did not accept before. */
+    void writeKnownPeers(List<KnownPeer> known) {
+        ArrayNode all = JSON.createArrayNode();
+        for (KnownPeer peer : known) {
+            ObjectNode entry = all.addObject().put("peer_id", peer.node().peerId());
+            ArrayNode addresses = entry.putArray("addresses");
+            peer.lastGood().forEach(address -> addresses.add(new Endpoint.Direct(address).toString()));
+            if (peer.record() != null) {
+                entry.put("record", Base64.getEncoder().encodeToString(NodeRecordCodec.encode(peer.record())));
+            }
+        }
+        String text = all.toPrettyString() + "\n";
+        if (text.equals(writtenPeers)) {
+            writeAgain();
+        } else {
+            keep("known_peers.json", text);
+            writtenPeers = text;
+        }
+    }
+
+    /** The prefixes that had routes when this was last saved. A daemon that was killed may have left these routes. */
+    public List<Prefix> routes() {
+        String text = read("routes");
+        return text == null
+                ? List.of()
+                : text.lines().map(line -> Prefix.parse(line.strip()).orNull()).filter(Objects::nonNull).toList();
+    }
+
+    public void writeRoutes(Collection<Prefix> prefixes) {
+        String text = prefixes.stream().sorted().map(prefix -> prefix + "\n").collect(Collectors.joining());
+        keep("routes", text);
+    }
+
+    /** Whether default routes were granted when this was last saved. */
+    public boolean hadExits() {
+        return Files.exists(directory.resolve(EXITS));
+    }
+
+    /** Saves which default routes are granted. */
+    public synchronized void writeExits(ExitGrants exits) {
+        String text = exits.text();
+        if (!text.isEmpty()) {
+            keep(EXITS, text);
+            return;
+        }
+        delete(EXITS, "the internet");
+        delete(QUERIES, "the way of DNS queries");
+    }
+
+    private void delete(String name, String closed) {
+        unwritten.remove(name);
+        try {
+            boolean _ = AtomicFile.delete(directory.resolve(name));
+        } catch (IOException e) {
+            log.warning("cannot delete " + directory.resolve(name) + ", so " + closed + " will be closed at boot until "
+                    + "the daemon runs: " + FileException.line(e));
+        }
+    }
+
+    /** The exit node that answered DNS queries when this was last saved; null if none did. */
+    public @Nullable TunnelKey queriesExit() {
+        String text = read(QUERIES);
+        TunnelKey exit = text == null ? null : TunnelKey.ofBase64(text.strip());
+        if (exit == null) {
+            // Its mere existence would block queries at each boot.
+            writeQueriesExit(null);
+        }
+        return exit;
+    }
+
+    /** Saves which exit node answers DNS queries; null if none does. */
+    public synchronized void writeQueriesExit(@Nullable TunnelKey exit) {
+        if (exit == null) {
+            delete(QUERIES, "the way of DNS queries");
+        } else {
+            keep(QUERIES, exit.base64() + "\n");
+        }
+    }
+
+    /** What {@code GatewayKeeper} has changed on this host; null if nothing is left. */
+    public @Nullable String forwarding() {
+        return read(FORWARDING);
+    }
+
+    /** Saves what {@code GatewayKeeper} changes; null when all is restored. */
+    public synchronized void writeForwarding(@Nullable String text) {
+        if (text != null) {
+            keep(FORWARDING, text);
+            return;
+        }
+        unwritten.remove(FORWARDING);
+        try {
+            boolean _ = AtomicFile.delete(directory.resolve(FORWARDING));
+        } catch (IOException e) {
+            log.warning("cannot delete " + directory.resolve(FORWARDING) + ": " + FileException.line(e));
+        }
+    }
+
+    /** Returns null if the file is missing or cannot be read. The latter is a warning, and no reason not to start. */
+    private @Nullable String read(String name) {
+        Path file = directory.resolve(name);
+        try {
+            // Bytes that are no text become characters that nothing here accepts.
+            return StateFileReader.text(file, FILE_BYTES_MAX);
+        } catch (IOException e) {
+            log.warning("cannot read " + file + ", so the daemon starts without it: " + FileException.line(e));
+            return null;
+        }
+    }
+}

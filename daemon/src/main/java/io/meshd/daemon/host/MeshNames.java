@@ -1,0 +1,278 @@
+package io.meshd.daemon.host;
+
+import io.meshd.config.Config;
+import io.meshd.config.NameConflicts;
+import io.meshd.daemon.core.DaemonContext;
+import io.meshd.daemon.core.EventLog;
+import io.meshd.daemon.core.Faults;
+import io.meshd.daemon.core.Overlay;
+import io.meshd.daemon.core.Part;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.packets.MeshInterface;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
+import io.meshd.netio.dns.DnsServer;
+import io.meshd.netio.dns.HostsFile;
+import io.meshd.netio.dns.MeshZone;
+import io.meshd.netio.dns.NameServerCheck;
+import io.meshd.netio.dns.ResolverProgram;
+import io.meshd.netio.host.Firewall;
+import io.meshd.netio.host.HostProgram;
+import io.meshd.operator.control.StatusReport;
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.Future;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers DNS queries for the names of the mesh at this host's own mesh addresses, and makes the host's resolver ask
+ * there.
+ *
+ * <p>Retries what fails, because the resolver may start later. Thread-safe; callers never wait for sockets or programs.
+ */
+public final class MeshNames implements Part, AutoCloseable {
+    private static final long RETRY_MILLIS_MIN = 1_000;
+    private static final long RETRY_MILLIS_MAX = 60_000;
+
+    private final EventLog log;
+    private final Faults faults;
+    private final EventLoopGroup loop;
+    private final ResolverRegistration resolver;
+    private final UnaryOperator<List<Overlay>> accepted;
+    private final String device;
+    private final IntSupplier deviceIndex;
+    private final NamePort namePort;
+    /** The port without a redirection: 53, except in tests. */
+    private final int port;
+    private boolean isRedirected;
+    private final Map<InetSocketAddress, DnsServer> servers = new LinkedHashMap<>();
+    /** Places that another program has. */
+    private final Set<InetSocketAddress> refusedPlaces = new HashSet<>();
+    /** Null while names are disabled in the configuration. */
+    private volatile @Nullable MeshZone zone;
+    private @Nullable String problem;
+    private @Nullable String refusal;
+    private long retryMillis = RETRY_MILLIS_MIN;
+    private @Nullable Future<?> again;
+    private boolean closed;
+    private @Nullable Snapshot last;
+
+    /**
+     * Answers nothing yet.
+     *
+     * @param accepted    this host's addresses without those that the host refuses
+     * @param device      name of the mesh's interface
+     * @param deviceIndex its number, which may change
+     * @param namePort    redirects port 53 to the server
+     * @param port        where the server listens if that does not work: 53, except in tests
+     */
+    MeshNames(EventLog log, Faults faults, EventLoopGroup loop, ResolverRegistration resolver,
+            UnaryOperator<List<Overlay>> accepted, String device, IntSupplier deviceIndex,
+            NamePort namePort,
+            int port) {
+        this.log = log;
+        this.faults = faults;
+        this.loop = loop;
+        this.resolver = resolver;
+        this.accepted = accepted;
+        this.device = device;
+        this.deviceIndex = deviceIndex;
+        this.namePort = namePort;
+        this.port = port;
+    }
+
+    /** Serves the names on this interface of the host. */
+    static MeshNames of(DaemonContext context, EventLoopGroup loop, UnaryOperator<List<Overlay>> accepted,
+            MeshInterface device) {
+        return new MeshNames(context.log(), context.faults(), loop,
+                new ResolverRegistration(ResolverProgram::ofThisHost, HostProgram::run,
+                        HostsEntries.of(context.home())),
+                accepted, device.name(), device::index,
+                new NamePort(device.name(), new Firewall()),
+                DnsServer.PORT);
+    }
+
+    /**
+     * The names that follow from a configuration and its trust; null if the configuration disables names.
+     *
+     * @param own this host's addresses, without those that the host refuses
+     */
+    static @Nullable MeshZone zone(Snapshot snapshot, List<Overlay> own) {
+        Config config = snapshot.config();
+        if (!config.names().enabled()) {
+            return null;
+        }
+        List<Prefix> ranges = Stream.concat(
+                Stream.of(config.tun().deriveFrom().v4(), config.tun().deriveFrom().v6()).filter(Objects::nonNull),
+                own.stream().map(Overlay::range)).toList();
+        return new MeshZone(config.names().domain(),
+                new MeshZone.Host(config.node().name(), own.stream().map(Overlay::address).toList()),
+                peers(snapshot), ranges);
+    }
+
+    /** The other hosts with their names here. None has a name that belongs to another. */
+    public static List<MeshZone.Host> peers(Snapshot snapshot) {
+        Map<String, String> others = new HashMap<>();
+        for (NameConflicts.Conflict conflict : snapshot.nameConflicts()) {
+            if (conflict.instead() != null) {
+                others.put(conflict.peer(), conflict.instead());
+            }
+        }
+        return snapshot.trust().peers().stream().map(peer -> new MeshZone.Host(
+                others.getOrDefault(peer.name(), peer.name()), snapshot.config().addressesOf(peer))).toList();
+    }
+
+    @Override
+    public void follow(Snapshot now) {
+        answer(zone(now, accepted.apply(now.overlays())));
+        if (now.isReadAgain(last)) {
+            begin();
+        } else {
+            lookAgain();
+        }
+        last = now;
+    }
+
+    /** Sets the names for later answers; null for none. */
+    void answer(@Nullable MeshZone names) {
+        zone = names;
+    }
+
+    /** The domain of the names; null when there are none. */
+    @Nullable
+    String domain() {
+        MeshZone now = zone;
+        return now == null ? null : now.domain();
+    }
+
+    /** Whether names are found only by those who ask this daemon themselves. */
+    boolean areUnregistered() {
+        return resolver.isUnregistered();
+    }
+
+    /** Updates sockets and resolver after a change of the configuration or the interface. */
+    void begin() {
+        soon(() -> {
+            retryMillis = RETRY_MILLIS_MIN;
+            refusedPlaces.clear();
+            resolver.forget();
+            turn();
+        });
+    }
+
+    /** Checks whether the host has another resolver now. Must be called regularly. */
+    void lookAgain() {
+        soon(() -> {
+            if (again == null) {
+                turn();
+            }
+        });
+    }
+
+    private void soon(Runnable work) {
+        Thread.ofVirtual().name("names").start(faults.guarded("names of the mesh were announced", () -> {
+            synchronized (this) {
+                if (!closed) {
+                    work.run();
+                }
+            }
+        }));
+    }
+
+    /** Updates sockets and resolver now, and schedules a retry if something failed. */
+    synchronized void turn() {
+        if (again != null) {
+            boolean _ = again.cancel(false);
+            again = null;
+        }
+        MeshZone now = zone;
+        String found = listen(now == null ? List.of() : now.self().addresses());
+        log.replace(problem, found);
+        problem = found;
+        String refused = resolver.want(new ResolverRegistration.Registration(device, deviceIndex.getAsInt(),
+                servers.keySet().stream().filter(place -> place.getPort() == DnsServer.OWN_PORT).toList(),
+                isRedirected || servers.keySet().stream().anyMatch(place -> place.getPort() == port),
+                now == null ? List.of() : now.domains()), now == null ? List.of() : HostsFile.entries(now));
+        String unknown = refused.isEmpty() ? null : StatusReport.NAMES_UNKNOWN + refused;
+        log.replace(refusal, unknown);
+        refusal = unknown;
+        if (problem != null || unknown != null) {
+            again = loop.next().schedule(() -> soon(this::turn), retryMillis, TimeUnit.MILLISECONDS);
+            retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MAX);
+        }
+    }
+
+    /** Listens at these addresses and nowhere else. Returns the problem; null if there is none. */
+    private @Nullable String listen(List<IpAddress> own) {
+        Set<InetSocketAddress> places = new LinkedHashSet<>();
+        own.forEach(address -> places.add(at(address, DnsServer.OWN_PORT)));
+        places.addAll(atNamePort(own));
+        servers.entrySet().removeIf(entry -> {
+            boolean isOld = !places.contains(entry.getKey());
+            if (isOld) {
+                entry.getValue().close();
+            }
+            return isOld;
+        });
+        String found = null;
+        for (InetSocketAddress place : places) {
+            if (servers.containsKey(place) || refusedPlaces.contains(place)) {
+                continue;
+            }
+            try {
+                servers.put(place, DnsServer.start(place, loop, () -> zone));
+            } catch (IOException e) {
+                if (place.getPort() == DnsServer.OWN_PORT) {
+                    found = StatusReport.NO_NAMES + IpAddress.of(place.getAddress()) + " port " + place.getPort() + ": "
+                            + e.getMessage() + ": see `meshd doctor`. The daemon keeps trying";
+                } else {
+                    // Another name server has it, and must find it free when it restarts.
+                    refusedPlaces.add(place);
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Where to listen for queries to port 53 of these addresses and of one loopback address. */
+    private List<InetSocketAddress> atNamePort(List<IpAddress> own) {
+        List<IpAddress> addresses = new ArrayList<>(own);
+        // Older versions told people to enter this address in /etc/resolv.conf. Queries there must fail at once when the
+        // daemon was killed, and a redirection would remain.
+        own.stream().limit(1).map(DnsServer::loopback).filter(address -> !NameServerCheck.isConfigured(address))
+                .forEach(addresses::add);
+        isRedirected = !own.isEmpty() && namePort.redirect(addresses);
+        int listening = isRedirected ? DnsServer.REDIRECTED_PORT : port;
+        return addresses.stream().map(address -> at(address, listening)).toList();
+    }
+
+    private static InetSocketAddress at(IpAddress address, int port) {
+        return new InetSocketAddress(address.toInetAddress(), port);
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (again != null) {
+            boolean _ = again.cancel(false);
+        }
+        resolver.end();
+        namePort.end();
+        servers.values().forEach(DnsServer::close);
+        servers.clear();
+    }
+}

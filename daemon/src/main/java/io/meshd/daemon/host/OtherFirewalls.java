@@ -1,0 +1,185 @@
+package io.meshd.daemon.host;
+
+import io.meshd.daemon.host.GatewayPlan.Way;
+import io.meshd.identity.Prefix;
+import io.meshd.netio.host.DropMeter;
+import io.meshd.netio.host.Firewall;
+import io.meshd.netio.host.HostProgram;
+import io.meshd.netio.netlink.NftSets;
+import io.meshd.operator.control.StatusReport;
+import io.meshd.operator.doctor.FirewallExceptions;
+import io.meshd.operator.doctor.FirewallExceptions.Passage;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gets forwarded packets through the firewalls of other programs, or says what stops them.
+ *
+ * <p>Their rules tell where an exception belongs, and which command the operator needs. Counters tell whether packets
+ * pass, also where these rules cannot be read or understood, and they have the last word. One thread at a time.
+ */
+final class OtherFirewalls {
+    private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
+    /** Interval for reading the rules of a host on which nothing tells of changes, as with iptables-legacy. */
+    private static final long AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** Reading all rules takes at most this part of a core, however often others change them. */
+    private static final int RESTS = 19;
+    /** The bridges that Docker makes. */
+    private static final Pattern OF_DOCKER = Pattern.compile("docker0|br-[0-9a-f]{12}");
+
+    private final String device;
+    private final Firewall firewall;
+    private final DropMeter meter = new DropMeter();
+    private List<Way> measured = List.of();
+    /** The packets for which other firewalls have rules. */
+    private @Nullable List<Passage> opened;
+    private int generation;
+    private long restedNanos;
+    /** What the rules say against the packets; null if nothing. */
+    private @Nullable String obstacle;
+    /** Whether iptables has rules that this process may not read. */
+    private boolean isHidden;
+    private boolean wasDropping;
+
+    OtherFirewalls(String device, Firewall firewall) {
+        this.device = device;
+        this.firewall = firewall;
+    }
+
+    /**
+     * Must be called each second. Returns the warning; null if there is none.
+     *
+     * @param peers the ranges in which peers have their addresses and networks
+     */
+    @Nullable
+    String keep(long nowNanos, NftSets sets, GatewayPlan plan, List<Prefix> peers) throws IOException {
+        List<Way> ways = plan.ways().stream().distinct().toList();
+        if (!ways.equals(measured)) {
+            measured = ways;
+            meter.reset();
+        }
+        // Some kernels have no counters.
+        if (!plan.mesh().isEmpty() && firewall.keep(DropMeter.table(table(device), kinds(plan))).isEmpty()) {
+            meter.sample(nowNanos, sets.counters(table(device)), sets.generation());
+        }
+        List<Way> dropped = where(i -> meter.isDropped(2 * i) || meter.isDropped(2 * i + 1));
+        open(nowNanos, sets, plan.passages(), peers, !dropped.isEmpty() && !wasDropping);
+        wasDropping = !dropped.isEmpty();
+        if (wasDropping) {
+            return unreachable(networks(dropped)) + Objects.requireNonNullElse(obstacle, guess(dropped));
+        }
+        List<Way> untried = where(i -> !meter.hasPassed(2 * i));
+        return untried.isEmpty() || (obstacle == null && !isHidden)
+                ? null
+                : unreachable(networks(untried)) + Objects.requireNonNullElse(obstacle,
+                        "this is likely if iptables-legacy drops forwarded packets, whose rules only root can read: "
+                                + "run `sudo meshd doctor`");
+    }
+
+    private List<Way> where(IntPredicate holds) {
+        return IntStream.range(0, measured.size()).filter(holds).mapToObj(measured::get).toList();
+    }
+
+    private static List<Prefix> networks(List<Way> ways) {
+        return ways.stream().map(Way::network).distinct().toList();
+    }
+
+    /** The beginning of each warning about networks that are not reached. */
+    static String unreachable(List<Prefix> networks) {
+        return StatusReport.NOT_FORWARDED + networks.stream().map(Prefix::toString).collect(Collectors.joining(", "))
+                + " through this host: ";
+    }
+
+    static String table(String device) {
+        return "meshd_counters_" + device;
+    }
+
+    /** For each way, the packets of peers and then those to peers. */
+    private List<DropMeter.Kind> kinds(GatewayPlan plan) {
+        String mesh = Firewall.names(plan.mesh());
+        List<DropMeter.Kind> kinds = new ArrayList<>();
+        for (Way way : measured) {
+            boolean isV6 = way.network().address().isV6();
+            String ip = isV6 ? "ip6" : "ip";
+            String out = '"' + way.device() + '"';
+            String to = "iifname " + mesh + " " + ip + " daddr " + way.network();
+            // The kernel itself ends packets of traceroute, and joins fragments.
+            String whole = isV6 ? "ip6 hoplimit > 1 exthdr frag missing" : "ip ttl > 1 ip frag-off & 0x1fff == 0";
+            kinds.add(new DropMeter.Kind(to + " " + whole + " fib daddr type unicast fib daddr oifname " + out,
+                    to + " oifname " + out));
+            kinds.add(new DropMeter.Kind(null, "iifname " + out + " oifname " + mesh + " " + ip + " saddr "
+                    + way.network() + (way.network().isDefaultRoute() ? " ct state established" : "")));
+        }
+        return kinds;
+    }
+
+    /** The advice if no rule is known that drops the packets. */
+    private String guess(List<Way> dropped) {
+        String seen = StatusReport.DROPPED + ": ";
+        if (dropped.stream().anyMatch(way -> OF_DOCKER.matcher(way.device()).matches())) {
+            return seen + "Docker 28 does so unless the network was created with `-o "
+                    + "com.docker.network.bridge.trusted_host_interfaces=" + device + "`";
+        }
+        return seen + (isHidden
+                ? "run `sudo meshd doctor`, because only root can read the rules of iptables-legacy"
+                : "let it forward between " + device + " and " + dropped.getFirst().device()
+                        + "; `nft list ruleset` shows its rules");
+    }
+
+    /** Adds exceptions where other firewalls would drop the packets, if their rules may have changed. */
+    private void open(long nowNanos, NftSets sets, List<Passage> wanted, List<Prefix> peers, boolean isUrgent)
+            throws IOException {
+        boolean isAnother = !wanted.equals(opened);
+        boolean mayDiffer = isUrgent || sets.generation() != generation || nowNanos - restedNanos >= AGAIN_NANOS;
+        if (!isAnother && !isUrgent && (nowNanos - restedNanos < 0 || !mayDiffer)) {
+            return;
+        }
+        opened = wanted;
+        try {
+            // First, so that a change in between is noticed next time.
+            generation = sets.generation();
+            FirewallExceptions present = read(device, peers);
+            if (isAnother || !present.additions(wanted).isEmpty()) {
+                present.removals().forEach(OtherFirewalls::run);
+                read(device, peers).additions(wanted).forEach(OtherFirewalls::run);
+                generation = sets.generation();
+                present = read(device, peers);
+            }
+            obstacle = present.obstacle(wanted);
+            isHidden = FirewallExceptions.areSomeHidden();
+        } catch (IOException e) {
+            // There are too many rules to read, for example. The counters tell whether that matters.
+            LOG.log(System.Logger.Level.DEBUG, "cannot read the rules of other firewalls: {0}", e.getMessage());
+        }
+        long end = System.nanoTime();
+        restedNanos = end + RESTS * (end - nowNanos);
+    }
+
+    private static FirewallExceptions read(String device, List<Prefix> peers) throws IOException {
+        return FirewallExceptions.read("meshd-" + device, peers);
+    }
+
+    /** A rule that cannot be added or removed is noticed afterwards. */
+    private static void run(List<String> command) {
+        String fault = HostProgram.run(command, "");
+        if (!fault.isEmpty()) {
+            LOG.log(System.Logger.Level.DEBUG, "{0}: {1}", String.join(" ", command), fault);
+        }
+    }
+
+    /** Removes the counters and the exceptions, also those of a daemon that was killed. */
+    void remove() throws IOException {
+        opened = null;
+        measured = List.of();
+        firewall.remove("inet " + table(device));
+        read(device, List.of()).removals().forEach(OtherFirewalls::run);
+    }
+}

@@ -1,0 +1,13 @@
+package io.meshd.daemon.packets;
+
+import io.meshd.netio.tun.PacketBatch;
+import java.io.IOException;
+
+/** Writes packets to the host's network interface. Each thread has its own writer. */
+@FunctionalInterface
+public interface InterfaceWriter {
+    /** For a daemon without an interface, which only relays and takes part in discovery. */
+    InterfaceWriter NOWHERE = packets -> {};
+
+    void write(PacketBatch packets) throws IOException;
+}

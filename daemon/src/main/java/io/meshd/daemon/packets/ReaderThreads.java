@@ -1,0 +1,304 @@
+package io.meshd.daemon.packets;
+
+import io.meshd.daemon.core.EventLog;
+import io.meshd.daemon.core.Faults;
+import io.meshd.daemon.core.Inbox;
+import io.meshd.daemon.core.RestartingLoop;
+import io.meshd.netio.BootClock;
+import io.meshd.netio.DatagramBatch;
+import io.meshd.netio.PromptThreads;
+import io.meshd.netio.UdpPort;
+import io.meshd.netio.UdpSocket;
+import io.meshd.netio.tun.PacketBatch;
+import io.meshd.netio.tun.TunDevice;
+import io.meshd.netio.tun.TunException;
+import io.meshd.node.forwarding.DataPlane;
+import io.meshd.node.forwarding.PacketForwarder;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.time.Deadlines;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the threads that move packets: one for the TUN, one for each socket.
+ *
+ * <p>Each does its own cryptography, and passes to the node thread only what that must see.
+ */
+public final class ReaderThreads {
+    /**
+     * How long the TUN's reader waits for a full send buffer. Then it drops packets, so that the loss is visible and
+     * not hidden in a queue.
+     */
+    private static final int SEND_PATIENCE_MILLIS = 5;
+    private static final long JOIN_MILLIS = 2_000;
+    private static final int ANSWERS_ARENA_BYTES = 64 * 1024;
+
+    private final PromptThreads prompt;
+    private final Supplier<DataPlane> plane;
+    private final Inbox inbox;
+    private final BootClock clock;
+    private final StickySources sources;
+    private final HostIo hostIo;
+    private final SharedPort port;
+    private final boolean ownsPort;
+    private final ExtraSockets extras;
+    private final DatagramStreams streams;
+    private final @Nullable MeshInterface tun;
+    private final InterfaceListener listener;
+    private final EventLog log;
+    private final Faults faults;
+    private final List<Thread> threads = new ArrayList<>();
+
+    /** Is told when others have removed the interface. */
+    public interface InterfaceListener {
+        /** Replaces the device, unless the daemon stops. */
+        void interfaceGone(TunDevice device) throws IOException;
+    }
+
+    /** {@code plane} returns the data plane of the present node, which changes when a node that failed is replaced. */
+    public ReaderThreads(PromptThreads prompt, Supplier<DataPlane> plane, Inbox inbox, BootClock clock,
+            StickySources sources,
+            HostIo hostIo,
+            SharedPort port, boolean ownsPort, ExtraSockets extras, DatagramStreams streams,
+            @Nullable MeshInterface tun, InterfaceListener listener,
+            EventLog log, Faults faults) {
+        this.prompt = prompt;
+        this.plane = plane;
+        this.inbox = inbox;
+        this.clock = clock;
+        this.sources = sources;
+        this.hostIo = hostIo;
+        this.port = port;
+        this.ownsPort = ownsPort;
+        this.extras = extras;
+        this.streams = streams;
+        this.tun = tun;
+        this.listener = listener;
+        this.log = log;
+        this.faults = faults;
+    }
+
+    public void start() {
+        streams.begin(plane, of -> new StreamInbound(of.newForwarder(), inbox, streams, newOnward(),
+                tun == null ? InterfaceWriter.NOWHERE : tun.newWriter(), clock, faults));
+        if (ownsPort) {
+            port.udp().readBy(this::read);
+        } else {
+            port.addNetwork(this);
+        }
+        if (tun != null) {
+            MeshInterface device = tun;
+            run("meshd-tun", () -> readInterface(device));
+        }
+    }
+
+    /** Creates a batch for the datagrams that one thread forwards as a relay. */
+    private OutboundBatch newOnward() {
+        return new OutboundBatch(port.udp().newSender(SEND_PATIENCE_MILLIS), sources, streams, inbox, _ -> {});
+    }
+
+    /** Starts to read the sockets of a port, until it is closed. */
+    private void read(UdpPort opened) {
+        for (UdpSocket socket : opened.sockets()) {
+            run("meshd-udp" + (socket.isV6() ? "6" : "4"), () -> readSocket(socket));
+        }
+    }
+
+    /** Starts to read the extra sockets, until there are none. */
+    public void startExtras() {
+        run("meshd-extra", this::readExtras);
+    }
+
+    private synchronized void run(String name, RestartingLoop.Loop loop) {
+        threads.removeIf(thread -> !thread.isAlive());
+        RestartingLoop work = new RestartingLoop("the thread " + name, log, faults, loop);
+        threads.add(Thread.ofPlatform().name(name).daemon(true).start(() -> prompt.run(work)));
+    }
+
+    private void readSocket(UdpSocket socket) throws IOException {
+        DatagramBatch batch = socket.newBatch();
+        Inbound inbound = newInbound(batch);
+        NetworkDemultiplexer demultiplexer = new NetworkDemultiplexer(port, batch);
+        while (socket.receive(batch, timeoutMillis(
+                Deadlines.earlier(inbound.nextDeadlineNanos(), demultiplexer.nextDeadlineNanos()))) >= 0) {
+            inbound.take(Endpoint.ONE_PORT, demultiplexer.take());
+        }
+    }
+
+    /** The time until a deadline, as poll(2) takes it: rounded up, and -1 for no limit. */
+    private int timeoutMillis(long deadlineNanos) {
+        return deadlineNanos == Deadlines.NEVER
+                ? -1
+                : Math.clamp((deadlineNanos - clock.bootNanos() + 999_999) / 1_000_000, 0, Integer.MAX_VALUE);
+    }
+
+    /** Creates the handler for the datagrams that a socket receives into this batch, for one thread. */
+    Inbound newInbound(DatagramBatch batch) {
+        return new Inbound(batch);
+    }
+
+    /** Handles the datagrams of one thread with the node that runs now. */
+    final class Inbound {
+        private final DatagramBatch batch;
+        private @Nullable DataPlane current;
+        private @Nullable InboundBatch opened;
+
+        private Inbound(DatagramBatch batch) {
+            this.batch = batch;
+        }
+
+        /** Whether datagram {@code index} may be for this network; see {@link DataPlane#expects}. */
+        boolean expects(int index) {
+            return plane.get().expects(batch.arena(), batch.offset(index), batch.length(index));
+        }
+
+        /** When {@link #deliverDue} must be called, even if no datagram arrives until then. */
+        long nextDeadlineNanos() {
+            InboundBatch known = opened;
+            return known == null ? Deadlines.NEVER : known.nextDeadlineNanos();
+        }
+
+        /** Delivers the packets that have waited long enough for others. */
+        void deliverDue() throws IOException {
+            InboundBatch known = opened;
+            if (known != null) {
+                known.deliverDue(clock.bootNanos());
+            }
+        }
+
+        private InboundBatch newBatch(DataPlane of) {
+            return new InboundBatch(batch, of.newForwarder(), sources, inbox, hostIo, port.udp().newSender(0),
+                    newOnward(), tun, clock,
+                    faults);
+        }
+
+        /**
+         * Handles the datagrams that are for this network.
+         *
+         * @param isOurs see {@link InboundBatch#take}
+         */
+        @SuppressWarnings("ReferenceEquality")
+        void take(int socket, IntPredicate isOurs) throws IOException {
+            if (batch.isEmpty()) {
+                deliverDue();
+                return;
+            }
+            DataPlane now = plane.get();
+            InboundBatch known = opened;
+            if (known == null || now != current) {
+                // Created only with the first datagram, because a host may have no IPv6, and a batch takes half a
+                // megabyte.
+                known = newBatch(now);
+                current = now;
+                opened = known;
+            }
+            known.take(clock.bootNanos(), socket, isOurs);
+            if (now.wantsCollect()) {
+                inbox.collect();
+            }
+        }
+    }
+
+    private void readExtras() throws IOException {
+        Map<UdpSocket, Integer> open = extras.open();
+        if (open.isEmpty()) {
+            return;
+        }
+        DatagramBatch batch = open.keySet().iterator().next().newBatch();
+        Inbound inbound = new Inbound(batch);
+        for (; !open.isEmpty(); open = extras.open()) {
+            for (UdpSocket ready : extras.await(List.copyOf(open.keySet()),
+                    timeoutMillis(inbound.nextDeadlineNanos()))) {
+                Integer number = open.get(ready);
+                // A socket that was closed meanwhile is no failure.
+                if (number != null && ready.receive(batch, 0) >= 0) {
+                    inbound.take(number, _ -> true);
+                }
+            }
+            inbound.deliverDue();
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    private void readInterface(MeshInterface device) throws IOException {
+        InterfaceWriter writer = device.newWriter();
+        PacketBatch answers = new PacketBatch(64, ANSWERS_ARENA_BYTES);
+        OutboundBatch sealed = new OutboundBatch(port.udp().newSender(SEND_PATIENCE_MILLIS), sources, streams, inbox,
+                packet -> answers.copy(packet, 0, packet.length));
+        PacketBatch batch = MeshInterface.newBatch();
+        DataPlane current = plane.get();
+        PacketForwarder forwarder = current.newForwarder();
+        Runnable flush = sealed::flush;
+        while (!device.isClosed()) {
+            if (!read(device, batch, flush)) {
+                continue;
+            }
+            DataPlane now = plane.get();
+            if (now != current) {
+                current = now;
+                forwarder = now.newForwarder();
+            }
+            send(batch, forwarder, sealed);
+            if (!answers.isEmpty()) {
+                writer.write(answers);
+                answers.clear();
+            }
+            if (now.wantsCollect()) {
+                // Waking another thread takes longer than sending.
+                sealed.flush();
+                inbox.collect();
+            }
+        }
+    }
+
+    /**
+     * Waits for packets. Returns false when there are none, because the device was replaced or the interface closed.
+     */
+    private boolean read(MeshInterface device, PacketBatch batch, Runnable beforeWait) throws IOException {
+        TunDevice current = device.device();
+        boolean isGone;
+        try {
+            if (current.read(batch, beforeWait) >= 0) {
+                return true;
+            }
+            // The device is closed but the interface is not: the last attempt to replace the device failed.
+            isGone = current.isClosed();
+        } catch (TunException _) {
+            isGone = true;
+        }
+        if (isGone && !device.isClosed()) {
+            listener.interfaceGone(current);
+        }
+        return false;
+    }
+
+    /**
+     * Encrypts the packets of a batch. Datagrams that do not fill a run yet wait for those of the next batch, because a
+     * super-packet of 64 KiB becomes slightly more than one system call can send.
+     */
+    private void send(PacketBatch batch, PacketForwarder forwarder, OutboundBatch sealed) {
+        long now = clock.bootNanos();
+        sealed.begin(now);
+        for (int i = 0; i < batch.count(); i++) {
+            try {
+                forwarder.outbound(now, batch.arena(), batch.offset(i), batch.length(i), sealed);
+            } catch (RuntimeException | Error e) {
+                // Only this packet is lost.
+                faults.caught("a packet of this host was sent", e);
+            }
+        }
+    }
+
+    /** Ends the threads. The owner of the port and the interface must close these first. */
+    public void close() throws InterruptedException {
+        port.removeNetwork(this);
+        for (Thread thread : threads) {
+            thread.join(JOIN_MILLIS);
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package io.meshd.daemon.report;
+
+import io.meshd.config.ExitGrants;
+import io.meshd.identity.Prefix;
+import io.meshd.node.NeighbourView;
+import io.meshd.node.RouteView;
+import io.meshd.operator.control.Overview;
+import io.meshd.protocol.MemberState;
+import io.meshd.protocol.PathClass;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the first lines of {@code status}. */
+public final class OverviewBuilder {
+    private final ReportBuilder reportBuilder;
+    private final WhyReportBuilder why;
+
+    public OverviewBuilder(ReportBuilder reportBuilder, WhyReportBuilder why) {
+        this.reportBuilder = reportBuilder;
+        this.why = why;
+    }
+
+    public Overview build(Collection<NeighbourView> neighbours, List<RouteView> routes, ExitGrants exits,
+            List<Overview.Removed> removed) {
+        List<String> reached = new ArrayList<>();
+        List<Overview.Missing> notReached = new ArrayList<>();
+        List<Overview.Offer> offers = new ArrayList<>();
+        for (NeighbourView view : neighbours.stream()
+                .sorted(Comparator.comparing((NeighbourView each) -> each.grant().name())).toList()) {
+            String name = view.grant().name();
+            if (isReached(view)) {
+                reached.add(name);
+            } else {
+                notReached.add(new Overview.Missing(name, reportBuilder.time(ReportBuilder.lastSeen(view))));
+            }
+            List<Prefix> offered = view.state() == MemberState.ALIVE ? view.ungranted() : List.of();
+            if (!offered.isEmpty()) {
+                offers.add(new Overview.Offer(name, offered.stream().map(Prefix::toString).toList()));
+            }
+        }
+        return new Overview(reached, notReached, exit(routes, exits), offers, removed);
+    }
+
+    /** A living peer without a path counts as reached if nothing is wrong: a path is found when it is needed. */
+    public boolean isReached(NeighbourView view) {
+        return switch (view.state()) {
+            case ALIVE -> view.pathClass() != PathClass.NONE || why.whyNot(view) == null;
+            case SUSPECT -> view.pathClass() != PathClass.NONE;
+            case DEAD, LEFT, UNKNOWN -> false;
+        };
+    }
+
+    /** The owner of the default route, first of one that is in use. */
+    private static Overview.@Nullable Exit exit(List<RouteView> routes, ExitGrants exits) {
+        return routes.stream().filter(route -> exits.sources().containsKey(route.prefix()))
+                .min(Comparator.comparing((RouteView route) -> !route.active()))
+                .map(route -> new Overview.Exit(route.peer(), route.active())).orElse(null);
+    }
+}

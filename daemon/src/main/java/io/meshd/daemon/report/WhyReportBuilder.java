@@ -1,0 +1,226 @@
+package io.meshd.daemon.report;
+
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.ServiceRules;
+import io.meshd.nat.Decision;
+import io.meshd.nat.PathView;
+import io.meshd.nat.SignallingView;
+import io.meshd.nat.relay.ClientChannelView;
+import io.meshd.node.MeshNode;
+import io.meshd.node.NeighbourView;
+import io.meshd.node.diagnosis.Cause;
+import io.meshd.node.diagnosis.Verdict;
+import io.meshd.operator.control.StatusReport;
+import io.meshd.operator.control.WhyReport;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.MappingBehaviour;
+import io.meshd.protocol.MemberState;
+import io.meshd.protocol.PathClass;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the answer to {@code why} from what the node knows of a peer's paths. Also warns of peers that are not reached
+ * directly.
+ */
+public final class WhyReportBuilder {
+    /**
+     * How long a peer may be reached by a relay without a warning: a direct path takes seconds to find, and hold times
+     * end.
+     */
+    private static final long DETOUR_NANOS = 60_000_000_000L;
+    /** More would hide all other warnings. */
+    private static final int WARNINGS_MAX = 5;
+    private static final long SECOND_NANOS = 1_000_000_000L;
+    private static final Pattern RELAYED = Pattern.compile("\\bvia ([a-z2-7]{8})\\b");
+
+    private final MeshNode node;
+    private final ReportBuilder reportBuilder;
+
+    public WhyReportBuilder(MeshNode node, ReportBuilder reportBuilder) {
+        this.node = node;
+        this.reportBuilder = reportBuilder;
+    }
+
+    public WhyReport why(NeighbourView view) {
+        PublicKey key = view.grant().key();
+        SignallingView call = key == null ? null : node.inspection().call(key);
+        MappingBehaviour there = call == null ? MappingBehaviour.UNKNOWN : call.farMapping();
+        return new WhyReport(view.grant().name(), key == null ? null : key.peerId(), verdict(view),
+                view.pathClass(), ReportBuilder.address(view.endpoint()),
+                reportBuilder.relay(view.endpoint()), view.pathClass() == PathClass.RELAY
+                        ? reportBuilder.time(view.relayedSinceNanos())
+                        : null,
+                view.mtuBytes(),
+                new WhyReport.Nats(node.inspection().ownEndpoints().mapping(),
+                        there),
+                view.candidates().stream().map(this::candidate).toList(),
+                key == null ? List.of() : node.inspection().relayChannels(key).stream().map(this::relay).toList(),
+                view.decisions().stream().map(this::decision).toList(),
+                new WhyReport.Services(
+                        Objects.requireNonNullElse(view.grant().traffic().accept(), ServiceRules.ALL).toString(),
+                        node.inspection().refusedServices(view).entrySet().stream()
+                                .map(entry -> new WhyReport.Refusal(entry.getKey(), entry.getValue())).toList(),
+                        node.inspection().refusedAddresses(view).entrySet().stream()
+                                .map(entry -> new WhyReport.RefusedAddress(entry.getKey(), entry.getValue()))
+                                .toList()));
+    }
+
+    private WhyReport.Verdict verdict(NeighbourView view) {
+        Verdict verdict = Objects.requireNonNull(node.inspection().verdict(reportBuilder.nowNanos(), view));
+        String carrier = reportBuilder.isByKernel(view) ? "The kernel's own WireGuard carries its packets." : null;
+        return new WhyReport.Verdict(verdict.cause().label(), Stream.of(verdict.reached(), carrier, verdict.because())
+                .filter(part -> part != null).collect(Collectors.joining(" ")), verdict.remedy());
+    }
+
+    private WhyReport.Candidate candidate(PathView path) {
+        return new WhyReport.Candidate(Objects.requireNonNull(reportBuilder.place(path.endpoint())),
+                path.kind().label(), path.evidence().stream().map(kind -> kind.label()).toList(),
+                path.chosen() ? "chosen" : path.state().label(), path.rttMillis(), path.loss(),
+                path.signaler() == null ? null : reportBuilder.name(path.signaler()), path.ageNanos() / SECOND_NANOS,
+                (path.heldNanos() + SECOND_NANOS - 1) / SECOND_NANOS);
+    }
+
+    private WhyReport.Relay relay(ClientChannelView line) {
+        String state = line.isOpen() ? "open" : line.reason() == null ? "asked" : "refused";
+        return new WhyReport.Relay(reportBuilder.name(line.relay()), state,
+                line.reason() == null ? null : line.reason().name().toLowerCase(Locale.ROOT));
+    }
+
+    private WhyReport.Decision decision(Decision decision) {
+        Instant at = Objects.requireNonNull(reportBuilder.time(decision.atNanos()));
+        return new WhyReport.Decision(at, reportBuilder.place(decision.from()), reportBuilder.place(decision.to()),
+                decision.reason(), named(decision.figures()),
+                decision.helper() == null ? null : reportBuilder.name(decision.helper()), decision.times());
+    }
+
+    /** Replaces the beginnings of relays' keys by their names. */
+    private String named(String figures) {
+        return RELAYED.matcher(figures).replaceAll(found -> "via " + node.neighbours(reportBuilder.nowNanos()).stream()
+                .filter(view -> view.grant().key() != null && view.grant().key().peerId().startsWith(found.group(1)))
+                .map(view -> view.grant().name()).findFirst().orElse(found.group(1)));
+    }
+
+    /** Why a peer is not reached directly, and what would change that; null if it is, or if nothing is wrong. */
+    public @Nullable String whyNot(NeighbourView view) {
+        Verdict verdict = amiss(view);
+        return verdict == null
+                ? null
+                : Stream.of(verdict.because(), verdict.remedy()).filter(part -> part != null)
+                        .collect(Collectors.joining(" "));
+    }
+
+    private @Nullable Verdict amiss(NeighbourView view) {
+        boolean isDirect = switch (view.pathClass()) {
+            case DIRECT, SIGNALING_THEN_DIRECT -> true;
+            case RELAY, NONE -> false;
+        };
+        if (isDirect || view.grant().isStock()) {
+            return null;
+        }
+        Verdict verdict = node.inspection().verdict(reportBuilder.nowNanos(), view);
+        boolean isOpen = verdict == null || verdict.cause() == Cause.IDLE
+                || (!view.hasSession() && verdict.cause() == Cause.TRYING);
+        return isOpen ? null : verdict;
+    }
+
+    /** Names the relays that are reached only over TCP, in one line; null if there are none. */
+    static @Nullable String overTcp(Collection<NeighbourView> neighbours) {
+        String relays = neighbours.stream().filter(NeighbourView::isCalledOverTcp).map(view -> view.grant().name())
+                .collect(Collectors.joining(", "));
+        if (relays.isEmpty()) {
+            return null;
+        }
+        return hasUdp(neighbours)
+                ? "UDP does not reach " + relays + ", so packets go there over TCP"
+                : "UDP is blocked here, so packets go over TCP through " + relays;
+    }
+
+    private static boolean hasUdp(Collection<NeighbourView> neighbours) {
+        return neighbours.stream().anyMatch(view -> view.hasSession()
+                && view.candidates().stream().anyMatch(path -> path.chosen() && path.isDirect()));
+    }
+
+    /**
+     * Warns of peers that have long been reached only by a relay, and of living peers that are not reached, each with
+     * the reason.
+     */
+    public List<String> warnings(Collection<NeighbourView> neighbours) {
+        String overTcp = overTcp(neighbours);
+        if (overTcp != null && !hasUdp(neighbours)) {
+            // This explains all relayed paths.
+            return List.of(overTcp);
+        }
+        List<NeighbourView> astray = neighbours.stream().filter(this::isWorthAWarning).toList();
+        List<String> warnings = Stream.concat(Stream.ofNullable(overTcp),
+                astray.stream().limit(WARNINGS_MAX).flatMap(view -> warning(view).stream())).toList();
+        return astray.size() <= WARNINGS_MAX
+                ? warnings
+                : Stream.concat(warnings.stream(), Stream.of((astray.size() - WARNINGS_MAX)
+                        + " more peers are not reached directly: see `meshd peers`")).toList();
+    }
+
+    /** Warns of peers that send to addresses which this host does not offer them. */
+    public List<String> refusals(Collection<NeighbourView> neighbours) {
+        return neighbours.stream()
+                .filter(view -> node.inspection().hasRefusedAddresses(reportBuilder.nowNanos(), view))
+                .limit(WARNINGS_MAX).map(view -> view.grant().name()
+                        + " sends to addresses that this host does not claim: see `meshd why " + view.grant().name()
+                        + "`")
+                .toList();
+    }
+
+    /** Warns of peers that send from addresses which are not theirs. */
+    public List<String> foreignSources(Collection<NeighbourView> neighbours) {
+        List<String> warnings = new ArrayList<>();
+        for (NeighbourView view : neighbours) {
+            IpAddress source = node.foreignSource(reportBuilder.nowNanos(), view.grant().tunnelKey());
+            if (source != null && !owns(view, source)) {
+                String name = view.grant().name();
+                String remedy = neighbours.stream().filter(other -> owns(other, source)).findFirst()
+                        .map(owner -> "it belongs to " + owner.grant().name() + ". If " + name
+                                + " is in that network, use its address in the mesh, or claim the network on "
+                                + owner.grant().name() + " without --no-masquerade")
+                        .orElse("if its network is behind " + name + ", run `meshd claim` there, then `meshd approve "
+                                + name + "`");
+                warnings.add(name + StatusReport.FOREIGN_SOURCE + source + ": " + remedy);
+            }
+        }
+        return warnings;
+    }
+
+    private static boolean owns(NeighbourView view, IpAddress address) {
+        return view.grant().prefixes().stream()
+                .anyMatch(prefix -> !prefix.isDefaultRoute() && prefix.contains(address));
+    }
+
+    private boolean isWorthAWarning(NeighbourView view) {
+        Long detour = view.relayedSinceNanos();
+        return switch (view.pathClass()) {
+            case DIRECT, SIGNALING_THEN_DIRECT -> false;
+            case RELAY -> detour != null && reportBuilder.nowNanos() - detour >= DETOUR_NANOS;
+            case NONE -> view.state() == MemberState.ALIVE && !view.grant().isStock();
+        };
+    }
+
+    private List<String> warning(NeighbourView view) {
+        Verdict verdict = amiss(view);
+        if (verdict == null || verdict.because() == null || verdict.cause() == Cause.TRYING) {
+            return List.of();
+        }
+        String how = view.endpoint() instanceof Endpoint.Relayed(PublicKey relay, PublicKey _)
+                ? " is reached only by the relay " + reportBuilder.name(relay)
+                : " is not reached";
+        return List.of(view.grant().name() + how + ": " + verdict.because() + " More: `meshd why "
+                + view.grant().name() + "`");
+    }
+}

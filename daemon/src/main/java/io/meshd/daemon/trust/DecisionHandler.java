@@ -1,0 +1,294 @@
+package io.meshd.daemon.trust;
+
+import io.meshd.daemon.core.NodeThread;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.PublicKey;
+import io.meshd.node.NeighbourView;
+import io.meshd.operator.control.AdministratorRequest;
+import io.meshd.operator.control.AdministratorsReport;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.DecideReport;
+import io.meshd.operator.control.DecideRequest;
+import io.meshd.operator.control.DecisionsReport;
+import io.meshd.operator.control.Delivery;
+import io.meshd.protocol.MemberState;
+import io.meshd.protocol.invitation.RecoveryLine;
+import io.meshd.trust.AdministratorCommands;
+import io.meshd.trust.Change;
+import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.DecisionSummary;
+import io.meshd.trust.DomainName;
+import io.meshd.trust.HostCommands;
+import io.meshd.trust.LocalTrust;
+import io.meshd.trust.LogEntry;
+import io.meshd.trust.LoggedMesh;
+import io.meshd.trust.Mesh;
+import io.meshd.trust.Meshes;
+import io.meshd.trust.Replay;
+import io.meshd.trust.Roster;
+import io.meshd.trust.TrustFile;
+import io.meshd.trust.TrustKeeper;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Answers the operator's requests about decisions and administrators. Thread-safe. */
+public final class DecisionHandler {
+    /** How long a command waits for members to confirm a decision. */
+    private static final long DELIVERY_MILLIS = 2_000;
+    private static final long LOOK_MILLIS = 25;
+    private static final long NODE_MILLIS = 2_000;
+
+    private final TrustService trust;
+    private final NodeThread thread;
+
+    public DecisionHandler(TrustService trust, NodeThread thread) {
+        this.trust = trust;
+        this.thread = thread;
+    }
+
+    // Administrators.
+
+    public AdministratorsReport administrators(AdministratorRequest request)
+            throws ControlException, InterruptedException {
+        if (request.action() == AdministratorRequest.Action.LIST
+                || request.action() == AdministratorRequest.Action.RECOVERY_NOTED) {
+            return trust.ask((keeper, local) -> report(keeper, local, null, null));
+        }
+        RecoveryLine typed = recoveryLine(request.recovery());
+        // A host that was just started or restored should vote in knowledge of what the others have decided.
+        Delivery _ = delivery();
+        Optional<RecoveryLine> made = trust.command((keeper, local) -> {
+            AdministratorCommands commands = new AdministratorCommands(keeper, local, typed);
+            String target = Objects.requireNonNullElse(request.target(), "");
+            switch (request.action()) {
+                case ADD -> {
+                    return Optional.ofNullable(commands.add(find(keeper, local, target), new SecureRandom()));
+                }
+                case RECOVERY -> {
+                    return Optional.ofNullable(commands.replaceRecovery(new SecureRandom()));
+                }
+                case REMOVE -> commands.end(find(keeper, local, target));
+                default -> commands.withdraw(_ -> true);
+            }
+            return Optional.empty();
+        });
+        Delivery delivery = delivery();
+        return trust.ask((keeper, local) -> report(keeper, local, made.map(RecoveryLine::text).orElse(null), delivery));
+    }
+
+    /** Null if nothing was typed. */
+    static @Nullable RecoveryLine recoveryLine(@Nullable String typed) throws ControlException {
+        RecoveryLine line = typed == null ? null : RecoveryLine.parse(typed);
+        if (typed != null && line == null) {
+            throw new ControlException(ControlException.Code.INVALID_ARGUMENT,
+                    "a character of the recovery line is missing or wrong: type it again");
+        }
+        return line;
+    }
+
+    private static PublicKey find(TrustKeeper keeper, LocalTrust local, String text) throws ControlException {
+        HostCommands hosts = new HostCommands(keeper, local);
+        PublicKey key = Optional.ofNullable(hosts.find(text))
+                .orElseGet(() -> hosts.find(DomainName.without(local.host().domain(), text)));
+        if (key == null) {
+            throw new ControlException(ControlException.Code.NOT_FOUND,
+                    "there is no host " + text + ": see `meshd peers`");
+        }
+        return key;
+    }
+
+    private static AdministratorsReport report(TrustKeeper keeper, LocalTrust local, @Nullable String recovery,
+            @Nullable Delivery delivery) {
+        Mesh mesh = keeper.meshes().home();
+        if (mesh == null) {
+            return new AdministratorsReport(List.of(), List.of(), null, null);
+        }
+        Function<@Nullable PublicKey, List<String>> name = key -> key == null
+                ? List.of()
+                : List.of(TrustKeeper.name(key, local, keeper.meshes()));
+        return new AdministratorsReport(
+                mesh.roster().administrators().stream()
+                        .map(key -> new AdministratorsReport.Administrator(name.apply(key).getFirst(), key.peerId(),
+                                key.equals(local.host().key())))
+                        .sorted(Comparator.comparing(AdministratorsReport.Administrator::name)).toList(),
+                mesh.pending().stream().map(pending -> new AdministratorsReport.Proposal(
+                        name.apply(pending.proposal().add()), name.apply(pending.proposal().end()),
+                        pending.voters().stream().map(name).flatMap(List::stream).toList(),
+                        pending.proposal().isTheft())).toList(),
+                recovery, delivery);
+    }
+
+    // Hosts.
+
+    public DecideReport decide(DecideRequest request) throws ControlException, InterruptedException {
+        if (request.action() == DecideRequest.Action.AWAIT) {
+            trust.settle();
+            return new DecideReport(List.of(), true, null, delivery());
+        }
+        RecoveryLine typed = recoveryLine(request.recovery());
+        return trust.command((keeper, local) -> {
+            HostCommands hosts = new HostCommands(keeper, local);
+            AuthorizedKey.Member entry = request.entry();
+            List<PublicKey> keys = request.action() == DecideRequest.Action.CONFIRM
+                    ? held(keeper, local, request.host())
+                    : List.of(entry != null ? entry.key() : find(keeper, local, String.valueOf(request.host())));
+            List<String> names = keys.stream().map(hosts::name).toList();
+            HostCommands.Outcome outcome = new HostCommands.Outcome(false, null);
+            for (PublicKey key : keys) {
+                outcome = switch (request.action()) {
+                    case REMOVE -> new HostCommands.Outcome(remove(keeper, local, key, request, typed), null);
+                    case CHANGE, SHARE -> hosts.change(Objects.requireNonNull(entry),
+                            request.action() == DecideRequest.Action.SHARE);
+                    default -> hosts.admit(key, entry);
+                };
+            }
+            TrustFile file = outcome.file();
+            return new DecideReport(names, outcome.isDecided(), file == null ? null : file.entry().source(), null);
+        });
+    }
+
+    /** The named host, or all on hold. */
+    private static List<PublicKey> held(TrustKeeper keeper, LocalTrust local, @Nullable String name)
+            throws ControlException, DecisionRefused {
+        AdministratorCommands _ = new AdministratorCommands(keeper, local, null);
+        Roster roster = Objects.requireNonNull(keeper.meshes().home()).roster();
+        if (name == null) {
+            return roster.hosts().stream().filter(host -> host.state() == Roster.State.ON_HOLD).map(Roster.Host::key)
+                    .toList();
+        }
+        PublicKey key = find(keeper, local, name);
+        if (roster.is(key, Roster.State.REMOVED)) {
+            throw new DecisionRefused(name + " was removed: to admit it again, run `meshd trust " + name + "`");
+        }
+        return List.of(key);
+    }
+
+    private static boolean remove(TrustKeeper keeper, LocalTrust local, PublicKey key, DecideRequest request,
+            @Nullable RecoveryLine typed) throws ControlException, DecisionRefused {
+        HostCommands hosts = new HostCommands(keeper, local);
+        Mesh mesh = keeper.meshes().home();
+        boolean isCalledStolen = request.since() != null || typed != null;
+        if (isCalledStolen || (mesh != null && hosts.isHome(key) && mesh.roster().administrators().contains(key))) {
+            AdministratorCommands commands = new AdministratorCommands(keeper, local, typed);
+            if (!commands.wasAdministrator(key)) {
+                throw new DecisionRefused(hosts.name(key) + " is no administrator: leave out --since and --recovery");
+            }
+            List<PublicKey> kept = new ArrayList<>();
+            for (String name : request.keep()) {
+                kept.add(find(keeper, local, name));
+            }
+            commands.endStolen(key, request.since(), kept);
+        }
+        hosts.remove(key);
+        return mesh != null && hosts.isHome(key) && mesh.roster().is(key, Roster.State.REMOVED);
+    }
+
+    /** Waits a moment for the members, and says who has this host's decisions. */
+    private Delivery delivery() throws ControlException, InterruptedException {
+        Map<PublicKey, String> members = new LinkedHashMap<>();
+        List<String> earlier = new ArrayList<>();
+        trust.ask((keeper, local) -> {
+            Mesh mesh = keeper.meshes().home();
+            for (Roster.Host host : mesh == null
+                    ? List.<Roster.Host>of()
+                    : mesh.roster().hostsFor(local.host().key())) {
+                String name = TrustKeeper.name(host.key(), local, keeper.meshes());
+                if (local.isUntrusted(host.key()) || host.admitted().isExpired(local.now())) {
+                    continue;
+                }
+                if (mesh instanceof LoggedMesh && !local.host().isEarlier(host.key())) {
+                    members.put(host.key(), name);
+                } else {
+                    earlier.add(name);
+                }
+            }
+            return true;
+        });
+        long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(DELIVERY_MILLIS);
+        Map<PublicKey, Answer> answers = new HashMap<>();
+        while (!ask(members.keySet(), answers) && System.nanoTime() - endNanos < 0) {
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        }
+        Function<Set<Answer>, List<String>> names = wanted -> members.entrySet().stream()
+                .filter(member -> wanted.contains(answers.getOrDefault(member.getKey(), Answer.AWAY)))
+                .map(Map.Entry::getValue).toList();
+        return new Delivery(names.apply(Set.of(Answer.HAS)), names.apply(Set.of(Answer.AWAY)),
+                names.apply(Set.of(Answer.IGNORES)), earlier);
+    }
+
+    private enum Answer {
+        HAS, IGNORES, AWAY
+    }
+
+    /** Adds what members have answered. Returns whether no more answers are to be expected. */
+    private boolean ask(Set<PublicKey> members, Map<PublicKey, Answer> answers) throws InterruptedException {
+        try {
+            thread.ask((node, now) -> {
+                Map<PublicKey, Answer> found = new HashMap<>();
+                for (NeighbourView view : node.neighbours(now)) {
+                    PublicKey key = view.grant().key();
+                    if (key != null && node.hasDecisions(key)) {
+                        found.put(key, Answer.HAS);
+                    } else if (key != null && node.ignoresDecisions(key)) {
+                        found.put(key, Answer.IGNORES);
+                    } else if (key != null && (view.state() == MemberState.DEAD || view.state() == MemberState.LEFT)) {
+                        found.put(key, Answer.AWAY);
+                    }
+                }
+                return found;
+            }, NODE_MILLIS).forEach((key, answer) -> answers.merge(key, answer, (a, b) -> a == Answer.HAS ? a : b));
+            return answers.keySet().containsAll(members);
+        } catch (TimeoutException _) {
+            return true;
+        }
+    }
+
+    // The log.
+
+    public DecisionsReport decisions(@Nullable String host) throws ControlException {
+        return trust.ask((keeper, local) -> {
+            Meshes meshes = keeper.meshes();
+            Function<PublicKey, String> names = key -> TrustKeeper.name(key, local, meshes);
+            PublicKey key = host == null ? null : find(keeper, local, host);
+            Roster.Host known = key == null ? null : meshes.host(key);
+            Set<PublicKey> keys = known != null ? known.keys() : key == null ? Set.of() : Set.of(key);
+            List<DecisionsReport.Decided> all = new ArrayList<>();
+            for (Mesh mesh : meshes.all()) {
+                Replay replay = mesh instanceof LoggedMesh logged ? logged.replay() : null;
+                // A decision is told with the names that its hosts had then.
+                Map<PublicKey, String> then = new HashMap<>();
+                for (LogEntry entry : replay == null ? List.<LogEntry>of() : replay.entries()) {
+                    DecisionSummary summary = DecisionSummary.of(entry.change(),
+                            one -> then.computeIfAbsent(one, names));
+                    switch (entry.change()) {
+                        case Change.Admit admit -> then.put(admit.host(), admit.facts().name());
+                        case Change.Rename(PublicKey renamed, String name) -> then.put(renamed, name);
+                        default -> {}
+                    }
+                    PublicKey about = summary.host();
+                    if (key == null || keys.contains(entry.author()) || (about != null && keys.contains(about))) {
+                        all.add(new DecisionsReport.Decided(entry.decision().id(), entry.decision().time(),
+                                entry.received(), names.apply(entry.author()), summary.kind(),
+                                about == null ? null : names.apply(about), about == null ? null : about.peerId(),
+                                summary.text(),
+                                Objects.requireNonNull(replay).effect(entry).name().toLowerCase(Locale.ROOT)));
+                    }
+                }
+            }
+            return new DecisionsReport(all, meshes.all().stream().allMatch(LoggedMesh.class::isInstance));
+        });
+    }
+}

@@ -1,0 +1,574 @@
+package io.meshd.daemon.trust;
+
+import io.meshd.config.Config;
+import io.meshd.config.Invitations;
+import io.meshd.config.Invited;
+import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.FileException;
+import io.meshd.config.files.Home;
+import io.meshd.daemon.core.EventLog;
+import io.meshd.daemon.core.Inbox;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Bytes;
+import io.meshd.identity.Expiry;
+import io.meshd.identity.HostPort;
+import io.meshd.identity.Identity;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.KeyCheck;
+import io.meshd.identity.OverlayAddresses;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.nat.AddressScope;
+import io.meshd.nat.observed.OwnEndpoint;
+import io.meshd.node.MeshNode;
+import io.meshd.operator.control.AdmitReport;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.InvitationsReport;
+import io.meshd.operator.control.InviteReport;
+import io.meshd.operator.control.InviteRequest;
+import io.meshd.protocol.Contact;
+import io.meshd.protocol.Frame;
+import io.meshd.protocol.Invitation;
+import io.meshd.protocol.JoinRefusal;
+import io.meshd.protocol.JoinStatement;
+import io.meshd.protocol.Meeting;
+import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.invitation.InvitationToken;
+import io.meshd.protocol.invitation.MeetingAnswer;
+import io.meshd.trust.Admission;
+import io.meshd.trust.Change;
+import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.Founders;
+import io.meshd.trust.HostCommands;
+import io.meshd.trust.LocalTrust;
+import io.meshd.trust.LogEntry;
+import io.meshd.trust.Mesh;
+import io.meshd.trust.Replay;
+import io.meshd.trust.Roster;
+import io.meshd.trust.TakenNames;
+import io.meshd.trust.TrustFile;
+import io.meshd.trust.TrustLine;
+import io.meshd.trust.earlier.Decisions;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates invitations and admits the hosts that use them. Thread-safe, one request at a time; the node is told through
+ * its inbox.
+ *
+ * <p>The admission is saved before the newcomer is told. If that is interrupted, the same key may ask again until the
+ * invitation expires.
+ */
+public final class InvitationHandler {
+    private static final System.Logger LOG = System.getLogger("io.meshd.node");
+
+    private final Home home;
+    private final InstantSource clock;
+    private final Inbox inbox;
+    private final EventLog log;
+    private final TrustService trust;
+    private final Supplier<Snapshot> snapshot;
+    private final TrustService.BackgroundExecutor background;
+    private final Invitations invitations;
+    /** Why the invitations could not be read at the start; null if they could. */
+    private final @Nullable String unread;
+    /** The present warning about the newcomer of each invitation, by the guest's key. */
+    private final Map<PublicKey, String> warned = new HashMap<>();
+
+    /** The subject of a guest's request. */
+    private record Request(PublicKey guest) {}
+
+    /** Reads the saved invitations. */
+    public InvitationHandler(Home home, InstantSource clock, Inbox inbox, EventLog log, TrustService trust,
+            Supplier<Snapshot> snapshot, TrustService.BackgroundExecutor background) {
+        this.home = home;
+        this.clock = clock;
+        this.inbox = inbox;
+        this.log = log;
+        this.trust = trust;
+        this.snapshot = snapshot;
+        this.background = background;
+        this.invitations = Invitations.asFarAsReadable(home);
+        this.unread = invitations.problem();
+        if (unread != null) {
+            log.warning(unread);
+        }
+        trust.invitations(invitations.all());
+    }
+
+    /** Must be called when there is a new node. */
+    public void begin() {
+        // This may have to wait for the lock, which is held while an invitation is saved.
+        background.execute("guests", this::open);
+    }
+
+    /** Tells the node which guests to answer. */
+    private synchronized void open() {
+        trust.invitations(invitations.all());
+        List<PublicKey> guests = invitations.answered(clock.instant()).stream().map(Invited::guest).toList();
+        boolean _ = inbox.offer((node, now) -> node.invite(now, guests));
+        Map<PublicKey, Duration> unexpired = invitations.unexpired(clock.instant());
+        boolean _ = inbox.offer((node, now) -> node.inviteThroughContacts(now, unexpired));
+    }
+
+    /** Takes over what the log says about open invitations, which a restored backup does not know. */
+    private void followLog(HostCommands hosts) throws IOException {
+        Instant now = clock.instant();
+        for (Replay decided : hosts.logs()) {
+            for (Invited one : invitations.all().stream().filter(invited -> invited.isOpen(now)).toList()) {
+                LogEntry use = decided.use(one.guest());
+                if (decided.isCancelled(one.guest())) {
+                    invitations.cancel(one, now);
+                } else if (use != null && use.change() instanceof Change.Admit admit) {
+                    invitations.use(one, new Invited.Use(admit.host(), admit.facts().name(), use.decision().time()));
+                }
+            }
+        }
+    }
+
+    /**
+     * The names that a newcomer cannot have, apart from those in trust entries.
+     *
+     * @param invited the name in the newcomer's invitation, which other open invitations may have too; else empty
+     */
+    private TakenNames names(LocalTrust local, String invited) {
+        TakenNames names = local.names();
+        invitations.all().stream().filter(one -> one.isOpen(local.now())).map(Invited::name)
+                .filter(name -> !name.isEmpty() && !name.equals(invited)).forEach(name -> names.add(name, null));
+        return names;
+    }
+
+    /** The addresses at which this node may be reached, best first. Node thread only. */
+    public static List<InetSocketAddress> ownAddresses(MeshNode node, long nowNanos) {
+        Set<InetSocketAddress> places = new LinkedHashSet<>(node.inspection().ownEndpoints().forRecord(nowNanos));
+        for (OwnEndpoint own : node.inspection().ownEndpoints().all(nowNanos)) {
+            if (AddressScope.of(own.endpoint()) != AddressScope.USELESS) {
+                places.add(own.endpoint());
+            }
+        }
+        return List.copyOf(places);
+    }
+
+    /** Whether this key was untrusted here or removed from the mesh. True if that is unknown, so that nobody gets in. */
+    public boolean isEnded(PublicKey key) {
+        try {
+            return trust.ask((keeper, local) -> trust.ended(local).containsKey(key)
+                    || keeper.meshes().is(key, Roster.State.REMOVED) || keeper.meshes().is(key, Roster.State.ON_HOLD));
+        } catch (ControlException _) {
+            // The operator has a warning about the file.
+            trust.settleSoon();
+            return true;
+        }
+    }
+
+    /** Creates an invitation without contacts. */
+    public InviteReport invite(InviteRequest request, @Nullable Meeting meeting, List<InetSocketAddress> ownAddresses)
+            throws ControlException {
+        return invite(request, meeting, ownAddresses, List.of());
+    }
+
+    /** Creates an invitation, and saves it before anybody can use it. */
+    public synchronized InviteReport invite(InviteRequest request, @Nullable Meeting meeting,
+            List<InetSocketAddress> ownAddresses, List<Contact> contacts) throws ControlException {
+        return trust.command((keeper, local) -> {
+            Mesh mesh = keeper.meshes().home();
+            // Other members would not admit the newcomer that they forward.
+            List<Contact> following = contacts.stream()
+                    .filter(contact -> mesh != null && mesh.roster().administrators().contains(local.host().key())
+                            && mesh.roster().is(contact.key(), Roster.State.IN))
+                    .toList();
+            return invite(request, new HostCommands(keeper, local), local,
+                    (guest, made) -> issue(snapshot.get(), request, meeting, ownAddresses, following, guest, made));
+        });
+    }
+
+    /** Makes the token for a guest. */
+    private interface Issuer {
+        InviteReport issue(Identity guest, Instant made) throws ControlException;
+    }
+
+    private InviteReport invite(InviteRequest request, HostCommands hosts, LocalTrust local, Issuer issuer)
+            throws ControlException, DecisionRefused, IOException {
+        Snapshot now = snapshot.get();
+        TakenNames names = names(local, request.name() == null ? "" : request.name());
+        Admission admission = local.admission(names, trust.ended(local));
+        Instant made = clock.instant();
+        if (now.trust().peers().size() >= Decisions.NODES_MAX) {
+            throw new ControlException(ControlException.Code.FAILED, "this host trusts " + Decisions.NODES_MAX
+                    + " peers, the maximum: untrust those that are gone");
+        }
+        if (invitations.all().stream().filter(one -> one.isOpen(made)).count() >= Invitations.OPEN_MAX) {
+            throw new ControlException(ControlException.Code.FAILED, Invitations.OPEN_MAX
+                    + " invitations are open, the maximum: cancel some of those in `meshd invite list`");
+        }
+        Identity guest = Identity.generate(new SecureRandom());
+        try {
+            requirePossibleName(names, request.name(), guest.publicKey(), now.config().node().name());
+            requireFree(admission, request, guest.publicKey(), made);
+            hosts.invite(guest.publicKey(), request.trustSeconds() > 0);
+            return issuer.issue(guest, made);
+        } finally {
+            guest.destroy();
+        }
+    }
+
+    private InviteReport issue(Snapshot now, InviteRequest request, @Nullable Meeting meeting,
+            List<InetSocketAddress> ownAddresses, List<Contact> contacts, Identity guest, Instant made)
+            throws ControlException {
+        Config config = now.config();
+        Instant expires = made.truncatedTo(ChronoUnit.SECONDS).plusSeconds(request.expiresSeconds());
+        OverlayAddresses ranges = config.tun().deriveFrom();
+        List<HostPort> own = ownAddresses.stream()
+                .map(at -> new HostPort(IpAddress.of(at.getAddress()).toString(), at.getPort())).toList();
+        // A newcomer whose network blocks UDP tries TCP at each endpoint that does not answer.
+        HostPort overTcp = now.node().settings().relay().streamPlace(ownAddresses);
+        List<HostPort> endpoints = Stream
+                .of(request.endpoints().stream(), Stream.ofNullable(overTcp), own.stream())
+                .flatMap(Function.identity()).distinct().limit(Invitation.ENDPOINTS_MAX).toList();
+        if (endpoints.isEmpty()) {
+            throw new ControlException(ControlException.Code.FAILED,
+                    "this host has no address where others can reach it: connect it to a network first");
+        }
+        Invitation invitation = new Invitation(now.identity().publicKey(), guest.publicKey(),
+                config.node().networkId(), config.node().name(), config.configuredPrefixes(), config.relay().serve(),
+                ranges.equals(OverlayAddresses.DEFAULT)
+                        ? List.of()
+                        : Stream.of(ranges.v4(), ranges.v6()).filter(Objects::nonNull).toList(),
+                request.name() == null ? "" : request.name(), request.prefixes(), request.relay(),
+                expires.getEpochSecond(), endpoints, meeting);
+        InvitationToken token = InvitationToken.issue(now.identity(), guest, invitation)
+                .through(now.identity(), contacts);
+        try {
+            // Only an existing directory is watched. With it, this node trusts a newcomer before the newcomer's daemon
+            // connects.
+            AtomicFile.makeDirectory(home.admittedTrust(), home.access());
+            invitations.add(new Invited(guest.publicKey(), invitation.name(), request.prefixes(), request.relay(), made,
+                    expires, null, null, request.trustSeconds()), made);
+        } catch (IOException e) {
+            throw failed("cannot save the invitation", e);
+        }
+        if (unread != null) {
+            log.resolved(unread);
+        }
+        open();
+        return new InviteReport(token.text(), guest.publicKey().peerId().substring(0, Invited.ID_CHARACTERS),
+                request.name(), request.prefixes().stream().map(Prefix::toString).toList(), request.relay(), expires,
+                endpoints.stream().map(HostPort::toString).toList());
+    }
+
+    /**
+     * Refuses a name that no newcomer can have. The name of a peer is possible, because that peer may join again.
+     *
+     * @param own the name of this host
+     */
+    private static void requirePossibleName(TakenNames names, @Nullable String name, PublicKey guest, String own)
+            throws ControlException {
+        String conflict = name == null || (names.isUsed(name, guest) && !name.equals(own))
+                ? null
+                : names.conflict(name, guest);
+        if (conflict != null) {
+            throw new ControlException(ControlException.Code.INVALID_ARGUMENT, conflict + ": choose another --name");
+        }
+    }
+
+    /**
+     * Refuses prefixes that are taken. The guest's key stands for the newcomer's, which is not known yet. A name that
+     * is taken is no reason to refuse.
+     */
+    private void requireFree(Admission admission, InviteRequest request, PublicKey guest, Instant made)
+            throws ControlException {
+        String name = request.name() == null ? "newcomer" : request.name();
+        if (admission.judge(Admission.Wanted.peer(guest, name, request.prefixes(),
+                request.relay()), made) instanceof Admission.Contradicts(var _, String message)) {
+            throw new ControlException(ControlException.Code.INVALID_ARGUMENT,
+                    message + ": choose another --prefix");
+        }
+        for (Invited other : invitations.all()) {
+            if (!other.isOpen(made)) {
+                continue;
+            }
+            for (Prefix prefix : request.prefixes()) {
+                if (other.prefixes().stream().anyMatch(prefix::overlaps)) {
+                    throw new ControlException(ControlException.Code.INVALID_ARGUMENT, prefix
+                            + " overlaps a prefix of the invitation " + other.id() + ": choose another --prefix, or "
+                            + "run: meshd invite cancel " + other.id());
+                }
+            }
+        }
+    }
+
+    private static ControlException failed(String what, IOException cause) {
+        ControlException failure = new ControlException(ControlException.Code.FAILED,
+                what + ": " + FileException.line(cause));
+        failure.initCause(cause);
+        return failure;
+    }
+
+    /** Lists the invitations and their states. */
+    public synchronized InvitationsReport invitations() throws ControlException {
+        return trust.ask((keeper, local) -> {
+            followLog(new HostCommands(keeper, local));
+            return InvitationsReport.of(invitations.all(), local.now());
+        });
+    }
+
+    /** Cancels all open invitations, which name the key that this host gives up. */
+    synchronized void cancelAll() throws ControlException {
+        for (Invited one : invitations.all()) {
+            if (one.isOpen(clock.instant())) {
+                InvitationsReport _ = cancel(one.guest().peerId());
+            }
+        }
+    }
+
+    /** Cancels an invitation. */
+    public synchronized InvitationsReport cancel(String target) throws ControlException {
+        Instant now = clock.instant();
+        List<Invited> meant = invitations.all().stream().filter(one -> one.guest().peerId().startsWith(target)
+                && target.length() >= Invited.ID_CHARACTERS - 2).toList();
+        if (meant.isEmpty()) {
+            meant = invitations.all().stream().filter(one -> one.name().equals(target) && one.isOpen(now)).toList();
+        }
+        if (meant.size() != 1) {
+            throw new ControlException(ControlException.Code.NOT_FOUND, (meant.isEmpty()
+                    ? "there is no invitation " + target
+                    : target + " is the beginning of several IDs") + ": see `meshd invite list`");
+        }
+        Invited one = meant.getFirst();
+        switch (one.state(now)) {
+            case OPEN -> {}
+            case CANCELLED -> {
+                return InvitationsReport.of(meant, now);
+            }
+            case EXPIRED -> throw new ControlException(ControlException.Code.FAILED,
+                    "the invitation " + one.id() + " has already expired");
+            case USED -> throw new ControlException(ControlException.Code.FAILED, "the invitation " + one.id()
+                    + " was already used: to end the trust in the new host, run: meshd untrust "
+                    + Objects.requireNonNull(one.use()).name());
+        }
+        try {
+            invitations.cancel(one, now);
+        } catch (IOException e) {
+            throw failed("cannot cancel the invitation", e);
+        }
+        trust.command((keeper, local) -> {
+            new HostCommands(keeper, local).cancel(one.guest());
+            return true;
+        });
+        resolve(one.guest());
+        return InvitationsReport.of(List.of(Objects.requireNonNull(invitations.of(one.guest()))), now);
+    }
+
+    /**
+     * Handles a guest's request for a newcomer, whose signature is verified. Called on the node thread; another thread
+     * handles the files.
+     */
+    public void joining(PublicKey guest, Frame.Join join) {
+        background.execute(new Request(guest), () -> {
+            Frame answer = decide(guest, join);
+            if (answer != null) {
+                boolean _ = inbox.offer((node, now) -> node.answer(now, guest, join, answer));
+            }
+        });
+    }
+
+    /**
+     * Admits a newcomer that cannot reach this host, by the line that the operators have passed on. Then both hosts
+     * contact each other.
+     *
+     * @param ours the addresses of this host; null if they are unknown
+     */
+    public AdmitReport admit(String line, @Nullable Meeting ours) throws ControlException {
+        PublicKey self = snapshot.get().identity().publicKey();
+        MeetingAnswer answer = MeetingAnswer.read(line);
+        if (answer == null) {
+            throw new ControlException(ControlException.Code.INVALID_ARGUMENT,
+                    "this line is incomplete or damaged: copy the whole line " + MeetingAnswer.SCHEME
+                            + "… of `meshd join`");
+        }
+        Frame.Join join = answer.join();
+        if (answer.proof() == null) {
+            throw new ControlException(ControlException.Code.FAILED,
+                    "this line does not prove that its host was invited, because that host or the invitation is from "
+                            + "an older version of meshd: update meshd on that host, and create another invitation "
+                            + "with `meshd invite --meet`");
+        }
+        if (KeyCheck.weakness(join.newcomer()) != null || !JoinStatement.verify(join, answer.guest(), self)
+                || !answer.isProven(self)) {
+            throw new ControlException(ControlException.Code.NOT_FOUND,
+                    "this line answers an invitation of another host, or was changed: copy it again from the new host");
+        }
+        HostPort place = ours == null ? answer.meeting().places().getFirst() : answer.meeting().placeFor(ours);
+        return switch (decide(answer.guest(), join, place)) {
+            case Frame.Welcome welcome -> new AdmitReport(welcome.name(), join.newcomer().peerId());
+            case Frame.JoinRefused(JoinRefusal reason, String detail) ->
+                throw new ControlException(ControlException.Code.FAILED, "the new host " + join.name()
+                        + " is refused, because " + text(reason)
+                        + (detail.isEmpty() ? "" : " (" + detail + ")")
+                        + ": see `meshd invite list` and the log");
+            case null, default -> throw new ControlException(ControlException.Code.NOT_FOUND,
+                    "the invitation that this line answers no longer exists here: create another");
+        };
+    }
+
+    /** Returns the answer to a newcomer; null if this daemon has no such invitation. */
+    public @Nullable Frame decide(PublicKey guest, Frame.Join join) {
+        return decide(guest, join, null);
+    }
+
+    /** {@code place} is the address of a newcomer that cannot reach this host by itself, else null. */
+    private synchronized @Nullable Frame decide(PublicKey guest, Frame.Join join, @Nullable HostPort place) {
+        Invited known = invitations.of(guest);
+        if (known == null) {
+            return null;
+        }
+        try {
+            return trust.command((keeper, local) -> {
+                HostCommands hosts = new HostCommands(keeper, local);
+                followLog(hosts);
+                Invited invited = Objects.requireNonNullElse(invitations.of(guest), known);
+                Frame.JoinRefused refusal = refusal(snapshot.get(), invited, join);
+                return refusal == null ? admit(hosts, local, invited, join, place) : refusal;
+            });
+        } catch (ControlException e) {
+            warn(known, "cannot admit " + join.name() + " with the invitation " + known.id() + ": " + e.getMessage());
+            return refused(JoinRefusal.FAILED, "");
+        }
+    }
+
+    private static Frame.JoinRefused refused(JoinRefusal reason, String detail) {
+        return new Frame.JoinRefused(reason, detail);
+    }
+
+    private Frame.@Nullable JoinRefused refusal(Snapshot now, Invited invited, Frame.Join join) {
+        Instant moment = clock.instant();
+        PublicKey key = join.newcomer();
+        String network = now.config().node().networkId();
+        Invited.Use use = invited.use();
+        if (invited.cancelled() != null) {
+            return refused(JoinRefusal.CANCELLED, "");
+        }
+        if (invitations.of(key) != null) {
+            // Everybody who reads the invitation has the secret of this key, and must not get access by it.
+            return refused(JoinRefusal.ALTERED, "");
+        }
+        if (key.equals(now.identity().publicKey())) {
+            return refused(JoinRefusal.FOREIGN, "the new host has the key of the inviter");
+        }
+        if (!join.networkId().equals(network)) {
+            return refused(JoinRefusal.FOREIGN,
+                    "it is for the network " + join.networkId() + ", but its inviter is in " + network + " now");
+        }
+        if (use != null && !use.key().equals(key)) {
+            return refused(JoinRefusal.USED, "");
+        }
+        if (!moment.isBefore(invited.expires())) {
+            return refused(JoinRefusal.EXPIRED, "");
+        }
+        return null;
+    }
+
+    private Frame admit(HostCommands hosts, LocalTrust local, Invited invited, Frame.Join join,
+            @Nullable HostPort place)
+            throws DecisionRefused, IOException {
+        TrustFile present = local.file(join.newcomer());
+        // An invitation admits once: its host may only ask again whether it is in.
+        if (hosts.isEndedAfter(invited.guest(), join.newcomer())
+                || (invited.use() != null && (present == null || present.entry().isExpired(local.now())))) {
+            return refused(JoinRefusal.REVOKED, "");
+        }
+        String wanted = invited.name().isEmpty() ? join.name() : invited.name();
+        Admission admission = local.admission(names(local, invited.name()), trust.ended(local));
+        // A newcomer without a connection to this host cannot learn another name.
+        boolean isChosen = join.isChosen() || place != null;
+        Admission.Naming naming = !invited.name().isEmpty()
+                ? Admission.Naming.INVITED
+                : isChosen ? Admission.Naming.CHOSEN : Admission.Naming.NUMBERED;
+        // Nor can it learn another address.
+        List<Prefix> prefixes = invited.prefixes().isEmpty() && place == null
+                ? admission.freeAddress(join.newcomer())
+                : invited.prefixes();
+        Admission.Wanted newcomer = new Admission.Wanted(join.newcomer(), wanted, naming, prefixes, invited.relay(),
+                false, place);
+        return switch (admission.judge(newcomer, invited.created())) {
+            case Admission.Ended _ -> refused(JoinRefusal.REVOKED, "");
+            case Admission.Contradicts(String kinds, String message) -> {
+                warn(invited, "the new host " + join.name() + " (" + join.newcomer().fingerprint()
+                        + ") is refused with the invitation " + invited.id() + ": " + message);
+                yield refused(JoinRefusal.CONFLICT, kinds);
+            }
+            case Admission.Known(AuthorizedKey.Member known, var _) when known.prefixes()
+                    .size() > NodeRecord.PREFIXES_MAX -> {
+                warn(invited, known.name() + " cannot join with the invitation " + invited.id() + ": it has more than "
+                        + NodeRecord.PREFIXES_MAX + " prefixes here, which is too many");
+                yield refused(JoinRefusal.CONFLICT, "it has too many prefixes there");
+            }
+            case Admission.Known(AuthorizedKey.Member known, var _) ->
+                welcome(hosts, invited, place == null ? known : known.at(place));
+            case Admission.Fits(AuthorizedKey.Member entry) -> {
+                Frame welcome = welcome(hosts, invited, invited.trustSeconds() == 0
+                        ? entry
+                        : entry.until(Expiry.at(
+                                local.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(invited.trustSeconds()))));
+                LOG.log(System.Logger.Level.INFO, "{0} joined with the invitation {1}; hosts that do not follow this"
+                        + " one as administrator need: {2}", entry.name(), invited.id(),
+                        TrustLine.of(entry.key(), entry.name(), entry.prefixes(), entry.relay()));
+                yield welcome;
+            }
+        };
+    }
+
+    private Frame welcome(HostCommands hosts, Invited invited, AuthorizedKey.Member entry)
+            throws DecisionRefused, IOException {
+        Founders founders = hosts.join(invited.guest(), entry);
+        resolve(invited.guest());
+        if (invited.use() == null) {
+            invitations.use(invited, new Invited.Use(entry.key(), entry.name(), clock.instant()));
+        }
+        return new Frame.Welcome(entry.name(), entry.prefixes(), entry.relay(),
+                founders == null ? Bytes.EMPTY : founders.encode());
+    }
+
+    /**
+     * Keeps one warning for each invitation, so that a guest that changes its newcomer's name displaces no other
+     * warnings.
+     */
+    private void warn(Invited invited, String text) {
+        List.copyOf(warned.keySet()).stream().filter(guest -> invitations.of(guest) == null).forEach(this::resolve);
+        log.replace(warned.put(invited.guest(), text), text);
+    }
+
+    private void resolve(PublicKey guest) {
+        log.replace(warned.remove(guest), null);
+    }
+
+    /** Says why a newcomer is refused, on the inviter. */
+    private static String text(JoinRefusal reason) {
+        return switch (reason) {
+            case EXPIRED -> "the invitation has expired";
+            case USED -> "another host has used the invitation";
+            case CANCELLED -> "the invitation was cancelled";
+            case FOREIGN -> "the invitation is for another network, or the new host is this one";
+            case CONFLICT -> "it contradicts the trust here";
+            case ALTERED -> "its key is that of an invitation";
+            case REVOKED -> "its key was untrusted here";
+            case FAILED -> "it could not be saved";
+        };
+    }
+}

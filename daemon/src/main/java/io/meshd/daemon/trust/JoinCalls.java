@@ -1,0 +1,65 @@
+package io.meshd.daemon.trust;
+
+import io.meshd.config.ProxySetting;
+import io.meshd.operator.cli.common.JoinAnswer;
+import io.meshd.protocol.Contact;
+import io.meshd.protocol.Frame;
+import io.meshd.protocol.invitation.InvitationToken;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Asks an inviter directly and through each of its contacts, by one {@link JoinSocket} and thread for each. */
+public final class JoinCalls {
+    /** An inviter that can be reached answers first, so that the newcomer learns its address and needs no contact. */
+    private static final Duration CONTACTS_AFTER = Duration.ofMillis(500);
+
+    private JoinCalls() {}
+
+    /** Returns the first answer, or the inviter's silence. */
+    public static JoinAnswer call(InvitationToken token, Frame.Join question, @Nullable ProxySetting proxy,
+            Duration patience)
+            throws IOException, InterruptedException {
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            try {
+                CompletionService<JoinAnswer> calls = new ExecutorCompletionService<>(threads);
+                Future<JoinAnswer> direct = calls.submit(() -> call(token, null, question, proxy, patience));
+                for (Contact contact : token.contacts()) {
+                    var _ = calls.submit(() -> {
+                        TimeUnit.MILLISECONDS.sleep(CONTACTS_AFTER.toMillis());
+                        return call(token, contact, question, proxy, patience.minus(CONTACTS_AFTER));
+                    });
+                }
+                for (int i = 0; i <= token.contacts().size(); i++) {
+                    JoinAnswer answer = calls.take().get();
+                    if (!(answer instanceof JoinAnswer.Silence)) {
+                        return answer;
+                    }
+                }
+                return direct.get();
+            } catch (ExecutionException e) {
+                if (e.getCause() instanceof IOException cause) {
+                    throw cause;
+                }
+                throw new IllegalStateException(e);
+            } finally {
+                var _ = threads.shutdownNow();
+            }
+        }
+    }
+
+    private static JoinAnswer call(InvitationToken token, @Nullable Contact contact, Frame.Join question,
+            @Nullable ProxySetting proxy, Duration patience) throws IOException, InterruptedException {
+        try (JoinSocket socket = new JoinSocket(token, contact, question, proxy, InstantSource.system())) {
+            return socket.call(patience);
+        }
+    }
+}

@@ -1,0 +1,265 @@
+package io.meshd.daemon.trust;
+
+import io.meshd.config.ConfigException;
+import io.meshd.config.IdentityStore;
+import io.meshd.config.RenewedKeys;
+import io.meshd.config.Revocations;
+import io.meshd.config.files.FileException;
+import io.meshd.config.files.Home;
+import io.meshd.daemon.core.EventLog;
+import io.meshd.daemon.core.Inbox;
+import io.meshd.daemon.core.NodeThread;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.identity.Identity;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.TrustedPeer;
+import io.meshd.node.MeshNode;
+import io.meshd.node.NeighbourView;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.KeyRenewalReport;
+import io.meshd.protocol.Capability;
+import io.meshd.protocol.KeyRenewal;
+import io.meshd.protocol.MemberState;
+import io.meshd.protocol.invitation.RecoveryLine;
+import io.meshd.trust.AdministratorCommands;
+import io.meshd.trust.KeySuccession;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows hosts that have a new key, and tells the peers the next key of this host. Thread-safe, one statement at a
+ * time.
+ */
+public final class KeyRenewalHandler {
+    private static final System.Logger LOG = System.getLogger("io.meshd.node");
+    /** How long the operator waits for peers that are connected. */
+    private static final long ANSWERS_MILLIS = 5_000;
+    private static final long LOOK_MILLIS = 50;
+    /** Enough for a new list of administrators to reach those who are connected. */
+    private static final long DECISION_MILLIS = 1_500;
+    private static final long NODE_MILLIS = 3_000;
+    private static final long RECENT_NANOS = 5_000_000_000L;
+
+    private final RenewedKeys keys;
+    private final Revocations revocations;
+    private final InstantSource clock;
+    private final Inbox inbox;
+    private final EventLog log;
+    private final Supplier<@Nullable Snapshot> snapshot;
+    private final TrustService trust;
+    private final InvitationHandler invitations;
+    private @Nullable String conflict;
+
+    public KeyRenewalHandler(Home home, InstantSource clock, Inbox inbox, EventLog log,
+            Supplier<@Nullable Snapshot> snapshot, TrustService trust, InvitationHandler invitations) {
+        this.keys = RenewedKeys.of(home);
+        this.revocations = Revocations.of(home);
+        this.clock = clock;
+        this.inbox = inbox;
+        this.log = log;
+        this.snapshot = snapshot;
+        this.trust = trust;
+        this.invitations = invitations;
+    }
+
+    /** Tells a new node what is known. */
+    public synchronized void begin() {
+        try {
+            List<KeyRenewal> known = List.copyOf(keys.read().renewals().values());
+            boolean _ = inbox.offer((node, now) -> node.addRenewals(now, known));
+        } catch (IOException e) {
+            log.warning("cannot read the new keys of hosts: " + FileException.line(e));
+        }
+    }
+
+    /** Judges a statement about another host, whose signatures are valid. */
+    public synchronized void judge(KeyRenewal renewal) {
+        Snapshot now = snapshot.get();
+        if (now == null || renewal.next().equals(now.identity().publicKey())) {
+            return;
+        }
+        PublicKey former = renewal.former();
+        try {
+            KeySuccession known = keys.read();
+            KeyRenewal before = known.renewals().get(former);
+            if (before != null && !before.next().equals(renewal.next())) {
+                String name = log.name(known.present(former));
+                warn(name
+                        + " has two new keys, so somebody may have its former one. If it does not connect, run `meshd "
+                        + "untrust " + name + "`, and invite it again");
+            } else if (before != null) {
+                tell(before);
+            } else if (known.accepts(renewal)) {
+                judge(now, renewal);
+            }
+        } catch (IOException e) {
+            log.warning(log.name(former) + " has a new key, which cannot be saved: " + FileException.line(e));
+        }
+    }
+
+    private void judge(Snapshot now, KeyRenewal renewal) throws IOException {
+        PublicKey former = renewal.former();
+        TrustedPeer peer = now.trust().peer(former);
+        Map<PublicKey, Instant> revoked = revocations.read();
+        if (peer == null) {
+            if (revoked.containsKey(former) && !revoked.containsKey(renewal.next())) {
+                // Others may have heard of the new key before they heard that the host is untrusted.
+                revocations.add(renewal.next(), clock.instant());
+                trust.settleSoon();
+            }
+            return;
+        }
+        if (revoked.containsKey(renewal.next())) {
+            return;
+        }
+        if (trust.isAdministrator(former)) {
+            // The administrators must have the new key first. The peer repeats the statement.
+            return;
+        }
+        keys.add(renewal, trust.isAdministrator(renewal.next()));
+        LOG.log(System.Logger.Level.INFO, "{0} has a new key", log.name(former));
+        tell(renewal);
+        now.setup().store().renewed();
+    }
+
+    /** Answers the peer that has told this, and tells others. The session with the former key must not end before. */
+    private void tell(KeyRenewal renewal) {
+        boolean _ = inbox.offer((node, moment) -> node.addRenewals(moment, List.of(renewal)));
+    }
+
+    private void warn(String text) {
+        log.replace(conflict, text);
+        conflict = text;
+    }
+
+    /** Tells the peers that this host will have the key in {@code identity.next}. Answers who knows it. */
+    public KeyRenewalReport renew(ControlRequest.RenewKey request, NodeThread thread)
+            throws ControlException, InterruptedException {
+        Snapshot now = snapshot.get();
+        if (now == null) {
+            throw new ControlException(ControlException.Code.BUSY, "still starting: try again");
+        }
+        PublicKey self = now.identity().publicKey();
+        Identity next;
+        try {
+            next = IdentityStore.load(IdentityStore.next(now.config().node().identityPath()));
+        } catch (IOException | ConfigException e) {
+            throw new ControlException(ControlException.Code.FAILED, "cannot read the next key: " + e.getMessage());
+        }
+        boolean isAdministrator;
+        try {
+            KeyRenewal announced = announced(self, next.publicKey());
+            if (announced == null && !request.force()) {
+                requireListener(self, thread);
+            }
+            KeyRenewal statement = announced == null
+                    ? KeyRenewal.sign(now.identity(), next, clock.millis())
+                    : announced;
+            RecoveryLine typed = DecisionHandler.recoveryLine(request.recovery());
+            isAdministrator = trust.command((keeper, local) -> {
+                List<AdministratorCommands> meshes = AdministratorCommands.all(keeper, local, typed);
+                for (AdministratorCommands mesh : meshes) {
+                    mesh.renew(statement, next);
+                }
+                return !meshes.isEmpty();
+            });
+            if (isAdministrator) {
+                TimeUnit.MILLISECONDS.sleep(DECISION_MILLIS);
+            }
+            announce(statement);
+            invitations.cancelAll();
+        } finally {
+            next.destroy();
+        }
+        return awaitAnswers(self, isAdministrator, thread);
+    }
+
+    /** The statement of an interrupted command about the same key, or null. */
+    private @Nullable KeyRenewal announced(PublicKey self, PublicKey next) throws ControlException {
+        return trust.ask((keeper, local) -> keeper.renewals(self, local).filter(one -> one.next().equals(next))
+                .findFirst()).orElse(null);
+    }
+
+    /** Refuses to renew the key of a host whose peers would all lose it. */
+    private void requireListener(PublicKey self, NodeThread thread) throws ControlException, InterruptedException {
+        Answers answers = ask(self, false, thread);
+        KeyRenewalReport report = answers.report;
+        if (!answers.isHeard && !(report.told().isEmpty() && report.away().isEmpty() && report.earlier().isEmpty())) {
+            throw new ControlException(ControlException.Code.FAILED, "no other host is connected that could learn the "
+                    + "new key and tell it: try again when one is, or add --force and trust the new key on each host "
+                    + "yourself");
+        }
+    }
+
+    private synchronized void announce(KeyRenewal renewal) throws ControlException {
+        try {
+            keys.add(renewal, false);
+            tell(renewal);
+        } catch (IOException e) {
+            throw new ControlException(ControlException.Code.FAILED,
+                    "cannot save the next key: " + FileException.line(e));
+        }
+    }
+
+    private KeyRenewalReport awaitAnswers(PublicKey self, boolean isInLog, NodeThread thread)
+            throws ControlException, InterruptedException {
+        for (long left = ANSWERS_MILLIS;; left -= LOOK_MILLIS) {
+            Answers answers = ask(self, isInLog, thread);
+            if (answers.isComplete || left <= 0) {
+                return answers.report;
+            }
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        }
+    }
+
+    /**
+     * What the peers know.
+     *
+     * @param isHeard    whether a connected peer can learn the new key
+     * @param isComplete whether all of them know it
+     */
+    private record Answers(KeyRenewalReport report, boolean isHeard, boolean isComplete) {}
+
+    /** {@code isInLog} says whether the decisions of this host contain its new key. */
+    private static Answers ask(PublicKey self, boolean isInLog, NodeThread thread)
+            throws ControlException, InterruptedException {
+        try {
+            return thread.ask((node, now) -> answers(node, now, self, isInLog), NODE_MILLIS);
+        } catch (TimeoutException _) {
+            throw new ControlException(ControlException.Code.TIMEOUT, "the daemon did not answer in time: try again");
+        }
+    }
+
+    private static Answers answers(MeshNode node, long now, PublicKey self, boolean isInLog) {
+        List<String> told = new ArrayList<>();
+        List<String> away = new ArrayList<>();
+        List<String> earlier = new ArrayList<>();
+        boolean isHeard = false;
+        boolean isComplete = true;
+        for (NeighbourView peer : node.neighbours(now)) {
+            PublicKey key = peer.grant().key();
+            if (key == null) {
+                continue;
+            }
+            boolean isThere = peer.state() == MemberState.ALIVE
+                    // A host that has just started is not known as alive yet.
+                    || (peer.lastHeardNanos() != null && now - peer.lastHeardNanos() < RECENT_NANOS);
+            boolean canLearn = peer.record() == null
+                    || (peer.record().capabilities() & Capability.DECISIONS) != 0;
+            boolean knows = node.isRenewalKnown(key, self) || (isInLog && node.hasDecisions(key));
+            isHeard |= peer.state() == MemberState.ALIVE && canLearn;
+            isComplete &= knows || !isThere || !canLearn;
+            (knows ? told : isThere && !canLearn ? earlier : away).add(peer.grant().name());
+        }
+        return new Answers(new KeyRenewalReport(told, away, earlier), isHeard, isComplete);
+    }
+}

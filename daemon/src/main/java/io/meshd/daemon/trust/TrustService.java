@@ -1,0 +1,335 @@
+package io.meshd.daemon.trust;
+
+import io.meshd.config.Config;
+import io.meshd.config.IdentityStore;
+import io.meshd.config.Invited;
+import io.meshd.config.StoredTrust;
+import io.meshd.config.files.FileException;
+import io.meshd.config.files.Home;
+import io.meshd.daemon.core.DecidedGrants;
+import io.meshd.daemon.core.EventLog;
+import io.meshd.daemon.core.HostNetworks;
+import io.meshd.daemon.core.Inbox;
+import io.meshd.daemon.core.Overlay;
+import io.meshd.daemon.core.Part;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.discovery.KnownPeer;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.node.MeshNode;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.plan.Devices;
+import io.meshd.protocol.Capability;
+import io.meshd.protocol.Introduction;
+import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.Change;
+import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.Facts;
+import io.meshd.trust.Founders;
+import io.meshd.trust.LocalTrust;
+import io.meshd.trust.LogEntry;
+import io.meshd.trust.LogExchange;
+import io.meshd.trust.LoggedMesh;
+import io.meshd.trust.Roster;
+import io.meshd.trust.ThisHost;
+import io.meshd.trust.TrustKeeper;
+import io.meshd.trust.earlier.DecisionStore;
+import io.meshd.trust.earlier.EarlierVersions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the {@link TrustKeeper} of a daemon: gives it the files, the clock and what the node hears, and tells node and
+ * operator what it finds. Thread-safe; one thread at a time works with the keeper.
+ */
+public final class TrustService implements Part {
+    private static final System.Logger LOG = System.getLogger("io.meshd.node");
+
+    private final Home home;
+    private final InstantSource clock;
+    private final Inbox inbox;
+    private final EventLog log;
+    private final Supplier<Snapshot> snapshot;
+    private final BackgroundExecutor background;
+    private final Outside outside;
+    private final StoredTrust disk;
+    private final TrustKeeper keeper;
+
+    private final Map<PublicKey, Long> capabilities = new ConcurrentHashMap<>();
+    private volatile List<Invited> invitations = List.of();
+    private volatile boolean isWaiting;
+    private volatile boolean isInTrouble;
+    private List<String> warnings = List.of();
+    /** What the present node knows for hosts of earlier versions. */
+    private EarlierVersions.@Nullable Offer offered;
+
+    /** Runs work on a thread that may wait for files. New work replaces waiting work on the same subject. */
+    public interface BackgroundExecutor {
+        void execute(Object subject, Runnable work);
+    }
+
+    /**
+     * The other parts of the daemon.
+     *
+     * @param renamer gives this host another name, and returns whether that worked
+     */
+    public record Outside(HostNetworks networks, DecidedGrants grants, Predicate<String> renamer) {}
+
+    /** Works with the keeper, after it has looked at the files. */
+    public interface Work<T> {
+        T run(TrustKeeper keeper, LocalTrust local) throws DecisionRefused, ControlException, IOException;
+    }
+
+    /** The subject of what a peer has said last. */
+    private record Heard(PublicKey peer, Class<?> what) {}
+
+    /** Reads what earlier runs have left. */
+    public TrustService(Home home, InstantSource clock, Inbox inbox, EventLog log, Supplier<Snapshot> snapshot,
+            BackgroundExecutor background, Outside outside) throws IOException {
+        this.home = home;
+        this.clock = clock;
+        this.inbox = inbox;
+        this.log = log;
+        this.snapshot = snapshot;
+        this.background = background;
+        this.outside = outside;
+        this.disk = new StoredTrust(home, snapshot.get().setup().store(), clock);
+        this.keeper = new TrustKeeper(snapshot.get().identity(), disk);
+    }
+
+    /** Must be called before the first node starts, so that it never speaks without its decisions. */
+    public void begin(List<KnownPeer> known) {
+        known.stream().map(KnownPeer::record).filter(Objects::nonNull)
+                .forEach(record -> capabilities.put(record.node(), record.capabilities()));
+        settle();
+        reportRemovals();
+        reportUnfinishedRenewal();
+    }
+
+    /** The repeated command starts the daemon anew, which ends the warning. */
+    private void reportUnfinishedRenewal() {
+        try {
+            if (Files.exists(IdentityStore.next(snapshot.get().config().node().identityPath()))
+                    && ask((_, local) -> keeper.renewals(local.host().key(), local).findAny().isPresent())) {
+                log.warning("`meshd identity renew` was interrupted, and other hosts may know only the new key of this "
+                        + "host: run it again");
+            }
+        } catch (ControlException | IOException _) {
+            // The operator has a warning about the files.
+        }
+    }
+
+    /** Lets {@code status} show the removals from before this run. */
+    private synchronized void reportRemovals() {
+        if (keeper.meshes().home() instanceof LoggedMesh mesh) {
+            Map<PublicKey, Instant> removed = new LinkedHashMap<>();
+            for (LogEntry entry : mesh.replay().entries()) {
+                if (entry.change() instanceof Change.Remove(PublicKey host)
+                        && mesh.roster().is(host, Roster.State.REMOVED)) {
+                    removed.put(host, entry.received());
+                }
+            }
+            log.removed().add(removed);
+        }
+    }
+
+    /** Must be called when there is a new node, which knows nothing. */
+    public void restart() {
+        background.execute(MeshNode.class, () -> {
+            synchronized (this) {
+                offered = null;
+            }
+            settle();
+        });
+    }
+
+    @Override
+    public void follow(Snapshot now) {
+        settleSoon();
+    }
+
+    /** Any thread may call this when files, decisions or the host's networks have changed. */
+    public void settleSoon() {
+        background.execute(this, this::settle);
+    }
+
+    /** Must be called each second; {@code retries} is true now and then. */
+    public void tick(boolean retries) {
+        if (isWaiting && (retries || !isInTrouble)) {
+            settleSoon();
+        }
+    }
+
+    public void invitations(List<Invited> all) {
+        invitations = List.copyOf(all);
+    }
+
+    // From the node thread.
+
+    public void learned(NodeRecord record) {
+        long now = record.capabilities() & Capability.LOG;
+        Long before = capabilities.put(record.node(), now);
+        if (before == null ? now == 0 : (before & Capability.LOG) != now) {
+            settleSoon();
+        }
+    }
+
+    public void claimed(PublicKey peer, @Nullable Founders founders) {
+        hear(new Heard(peer, Founders.class), () -> keeper.claimed(peer, founders));
+    }
+
+    public void heard(DecisionStore.View decisions) {
+        hear(DecisionStore.class, () -> keeper.earlier().heard(decisions));
+    }
+
+    public void heard(PublicKey introducer, List<Introduction> introductions) {
+        hear(new Heard(introducer, Introduction.class), () -> keeper.earlier().heard(introducer, introductions));
+    }
+
+    private void hear(Object subject, Runnable telling) {
+        background.execute(subject, () -> {
+            synchronized (this) {
+                telling.run();
+            }
+            settleSoon();
+        });
+    }
+
+    // On threads that may wait for files.
+
+    /** Brings decisions, files and node into agreement now. */
+    public void settle() {
+        String name = settleFiles();
+        // A reload takes the lock of TrustUpdates, whose holder may wait for that of this object.
+        if (name != null && outside.renamer.test(name)) {
+            synchronized (this) {
+                keeper.renamed(name);
+            }
+        }
+    }
+
+    /** Returns the name that the administrators have just given this host, or null. */
+    private synchronized @Nullable String settleFiles() {
+        // While `meshd leave` deletes the files, that is no decision about their hosts.
+        if (Files.exists(home.leaving())) {
+            return null;
+        }
+        isWaiting = true;
+        isInTrouble = true;
+        TrustKeeper.State state;
+        try {
+            state = keeper.settle(thisHost(), clock.instant());
+        } catch (IOException e) {
+            warn(List.of("cannot apply the decisions of administrators: " + FileException.line(e)));
+            return null;
+        }
+        tellNode(state);
+        outside.grants.decided(state.devices(), state.held());
+        state.news().forEach(line -> LOG.log(System.Logger.Level.INFO, "{0}", line));
+        warn(Stream.concat(state.warnings().stream(), disk.problems().stream()).toList());
+        isInTrouble = disk.isInTrouble() && !state.isWaiting();
+        isWaiting = state.isWaiting() || isInTrouble;
+        return state.newName();
+    }
+
+    private void tellNode(TrustKeeper.State state) {
+        EarlierVersions.Offer offer = state.earlier().equals(offered) ? null : state.earlier();
+        offered = state.earlier();
+        List<LogExchange.Shared> logs = state.logs();
+        inbox.change((node, now) -> {
+            node.shareLogs(now, logs);
+            if (offer != null) {
+                node.offer(now, offer);
+            }
+        });
+    }
+
+    private void warn(List<String> now) {
+        warnings.stream().filter(text -> !now.contains(text)).forEach(log::resolved);
+        now.forEach(log::warning);
+        warnings = now;
+    }
+
+    private ThisHost thisHost() {
+        Snapshot now = snapshot.get();
+        Config config = now.config();
+        PublicKey self = now.identity().publicKey();
+        List<Prefix> devices = Devices.announced(now.trust(), config.tun().deriveFrom());
+        // A named prefix replaces the derived address of its family.
+        Stream<Prefix> prefixes = devices.isEmpty()
+                ? config.configuredPrefixes().stream()
+                : Stream.concat(now.trust().ownPrefixes().stream(), devices.stream());
+        List<Invited> all = invitations;
+        return new ThisHost(
+                new Facts(self, config.node().name(), prefixes.distinct().limit(NodeRecord.PREFIXES_MAX).toList(),
+                        config.relay().serve(), null),
+                config.node().networkId(), config.names().domain(), config.self(self),
+                () -> outside.networks.beside(now.overlays().stream().map(Overlay::address).toList()),
+                capabilities,
+                all.stream().map(Invited::use).filter(Objects::nonNull).map(Invited.Use::key)
+                        .collect(Collectors.toSet()),
+                all.stream().map(Invited::guest).collect(Collectors.toSet()));
+    }
+
+    /** Answers a question. */
+    public synchronized <T> T ask(Work<T> question) throws ControlException {
+        if (Files.exists(home.leaving())) {
+            throw new ControlException(ControlException.Code.BUSY,
+                    "this host is leaving its mesh: run `meshd leave` again");
+        }
+        try {
+            return question.run(keeper, keeper.look(thisHost(), clock.instant()));
+        } catch (DecisionRefused e) {
+            throw failed(String.valueOf(e.getMessage()), e);
+        } catch (IOException e) {
+            throw failed(FileException.line(e), e);
+        }
+    }
+
+    /** Carries out a command, and applies what it has decided. */
+    public synchronized <T> T command(Work<T> command) throws ControlException {
+        try {
+            return ask(command);
+        } finally {
+            if (settleFiles() != null) {
+                settleSoon();
+            }
+        }
+    }
+
+    private static ControlException failed(String message, Exception cause) {
+        ControlException failure = new ControlException(ControlException.Code.FAILED, message);
+        failure.initCause(cause);
+        return failure;
+    }
+
+    /** The keys that the operator has untrusted here, with the time, and the former keys of hosts. */
+    synchronized Map<PublicKey, Instant> ended(LocalTrust local) throws IOException {
+        Map<PublicKey, Instant> ended = new HashMap<>(disk.ends());
+        ended.keySet().retainAll(local.untrusted());
+        // What the disk had no room for has ended just now.
+        local.untrusted().forEach(key -> ended.putIfAbsent(key, Instant.MAX));
+        // Nobody may come back with a former key that an older invitation admitted.
+        local.renewals().renewals().forEach((former, renewal) -> ended.merge(former,
+                Instant.ofEpochMilli(renewal.millis()), (a, b) -> a.isAfter(b) ? a : b));
+        return ended;
+    }
+
+    /** Whether this host follows the decisions of this one. */
+    synchronized boolean isAdministrator(PublicKey key) {
+        return keeper.meshes().isAdministrator(key);
+    }
+}

@@ -1,0 +1,108 @@
+package io.meshd.daemon.it;
+
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.operator.demo.SystemCommands;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+
+/** The gateway office with a printer in its LAN, the member alpha, and a stranger. */
+abstract class GatewayLab {
+    static final Duration SOON = Duration.ofSeconds(15);
+    static final String LAN = "192.168.50.0/24";
+    static final String LAN6 = "fd50::/64";
+    static final String PRINTER = "192.168.50.30";
+    static final String PRINTER6 = "fd50::30";
+    /** Exit status of a script that lacks a program. */
+    static final int CANNOT_RUN = 77;
+    /** Everything that a claim may change on the host, without counters. */
+    private static final String STATE = """
+            sysctl -a 2>/dev/null | grep '^net\\.' | grep -v conntrack_count
+            nft -s list ruleset 2>/dev/null
+            for f in '' 6; do ip${f}tables-save | sed 's/ \\[[0-9:]*\\]$//;/^#/d'; done
+            cat /etc/ufw/*.rules
+            find "$MESHD/firewalld" -type f -exec cat {} + 2>/dev/null
+            ip -6 route show default | sed 's/ expires [0-9]*sec//'
+            """;
+
+    final Lab lab = Lab.open();
+    final LabHost host = lab.host("office");
+    private final OwnEtc etc = new OwnEtc(host);
+    final MeshdHost office = new MeshdHost(host, "");
+    final MeshdHost alpha = new MeshdHost(lab.host("alpha"), "");
+    final LabHost printer = lab.host("printer");
+    final LabHost stranger = lab.host("stranger");
+
+    @AfterEach
+    void end() {
+        lab.close();
+        etc.close();
+    }
+
+    SystemCommands.Result shell(String script) {
+        Path checkout = Objects.requireNonNull(
+                Path.of(office.command().getFirst()).toAbsolutePath().getParent());
+        return host.run("env", "MESHD=" + host.home(), "PATH=" + host.home().resolve("bin") + ":"
+                + checkout.resolve("build") + ":" + System.getenv("PATH") + ":/usr/sbin:/sbin", "sh", "-c", script);
+    }
+
+    /** Sorted, because a firewall that starts again puts its tables behind others. */
+    String state() {
+        return shell("{ " + STATE + "} | sort").out();
+    }
+
+    /** Sets up a host with this firewall, as in the tests of the advice. */
+    void firewall(String name) throws IOException {
+        if (name.equals("none")) {
+            return;
+        }
+        try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream("advice/" + name + ".txt"))) {
+            SystemCommands.Result made = shell("set -e\n"
+                    + new String(in.readAllBytes(), StandardCharsets.UTF_8).split("\n---\n", 2)[0]);
+            assumeTrue(made.status() != CANNOT_RUN, () -> name + " CANNOT RUN here: " + made.err());
+            made.orThrow();
+        }
+    }
+
+    /** Connects a LAN to office whose printer has no route to the mesh. */
+    void connect() {
+        host.run("ip", "link", "add", "lan0", "type", "veth", "peer", "name", "lan0", "netns", printer.namespace())
+                .orThrow();
+        shell("ip addr add 192.168.50.2/24 dev lan0; ip addr add fd50::2/64 dev lan0 nodad; ip link set lan0 up")
+                .orThrow();
+        printer.run("sh", "-ec", "ip link del eth0; ip addr add " + PRINTER + "/24 dev lan0; ip addr add " + PRINTER6
+                + "/64 dev lan0 nodad; ip link set lan0 up").orThrow();
+        office.trust(alpha, "--seed", alpha.seed());
+        alpha.trust(office);
+        alpha.up();
+        office.up();
+        await(SOON, () -> assertSucceeds(office.ping(alpha.overlay(false))));
+    }
+
+    void claim(String... networks) {
+        List<String> words = new ArrayList<>(List.of("claim"));
+        words.addAll(List.of(networks));
+        SystemCommands.Result result = office.meshd(words.toArray(String[]::new)).orThrow();
+        assertThat(result.err()).isEmpty();
+        for (String network : networks) {
+            alpha.meshd("trust", office.publicKeyLine(), "--name", "office", "--prefix", network, "--add").orThrow();
+        }
+    }
+
+    String warnings() {
+        return office.json("status").get("warnings").toString();
+    }
+}

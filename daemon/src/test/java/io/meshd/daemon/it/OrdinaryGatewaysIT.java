@@ -1,0 +1,189 @@
+package io.meshd.daemon.it;
+
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.operator.demo.SystemCommands;
+import io.meshd.operator.docs.Page;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** A gateway beside the programs and habits of ordinary hosts works, or says what stops it. */
+@NeedsLab
+class OrdinaryGatewaysIT extends GatewayLab {
+    private static final Duration WARNING_ENDS = Duration.ofSeconds(10);
+
+    /** Makes a program of Debian 13 the one that office finds. */
+    private void ofDebian13(String program, String path) {
+        SystemCommands.Result there = shell("trixie.sh run true");
+        assumeTrue(there.status() != CANNOT_RUN, () -> "CANNOT RUN here: " + there.err());
+        shell("""
+                mkdir -p "$MESHD/bin"
+                cat > "$MESHD/bin/%1$s" <<END
+                #!/bin/sh
+                DBUS_SYSTEM_BUS_ADDRESS=unix:path=$MESHD/bus exec $(command -v trixie.sh) run %2$s "\\$@"
+                END
+                chmod +x "$MESHD/bin/%1$s"
+                """.formatted(program, path)).orThrow();
+    }
+
+    /** Starts the daemon of office again, with the programs in its folder and under this command. */
+    private void restartUnder(String command) {
+        office.meshd("down").orThrow();
+        shell(command + " " + String.join(" ", office.command("up")) + " </dev/null >\"$MESHD/up.log\" 2>&1 &");
+        await(SOON.multipliedBy(2), () -> host.log("up.log"), () -> assertSucceeds(office.ping(alpha.overlay(false))));
+    }
+
+    private void claimInSpiteOfWarnings() {
+        office.meshd("claim", LAN).orThrow();
+        alpha.meshd("approve", "office").orThrow();
+    }
+
+    @Test
+    void adviceForAFirewalldThatOwnsItsTableOpensOnlyTheClaim() {
+        List.of("nft", "firewall-cmd", "firewalld", "dbus-daemon").forEach(program -> ofDebian13(program, program));
+        shell("""
+                mkdir "$MESHD/firewalld"
+                printf 'DefaultZone=public\\nNftablesTableOwner=yes\\n' > "$MESHD/firewalld/firewalld.conf"
+                dbus-daemon --session --address="unix:path=$MESHD/bus" --nofork </dev/null >/dev/null 2>&1 &
+                until [ -e "$MESHD/bus" ]; do sleep 0.1; done
+                firewalld --nofork --nopid --system-config "$MESHD/firewalld" </dev/null >"$MESHD/fw.log" 2>&1 &
+                """);
+        await(SOON, () -> host.log("fw.log"), () -> assertSucceeds(shell("firewall-cmd --state")));
+        connect();
+        restartUnder("");
+        host.start("iperf3.log", "iperf3", "-s");
+
+        claimInSpiteOfWarnings();
+
+        await(SOON, () -> assertThat(warnings()).contains(LAN, "firewall-cmd"));
+        assertThat(alpha.pings(PRINTER)).isFalse();
+        String advice = office.json("status").at("/warnings/0").asText().split("run as root: ", 2)[1];
+        assertThat(advice.replace(LAN, "").replace("10.99.0.0/16", "")).doesNotContainPattern("address=[^ ]");
+        shell(advice).orThrow();
+        await(SOON, () -> assertSucceeds(alpha.ping(PRINTER)));
+        await(WARNING_ENDS, () -> assertThat(warnings()).isEqualTo("[]"));
+        assertThat(alpha.host().run("iperf3", "-c", office.overlay(false), "-n", "1", "--connect-timeout", "2000")
+                .status()).as("a service of the gateway").isNotZero();
+    }
+
+    @Test
+    void containerThatPodmanStartsLaterHasIpv6AlsoAfterTheEnd() throws IOException {
+        ofDebian13("netavark", "env NETAVARK_FW=nftables /usr/lib/podman/netavark");
+        connect();
+        claim(LAN6);
+        await(SOON, () -> assertSucceeds(alpha.ping(PRINTER6)));
+        stranger.run("ip", "link", "del", "eth0").orThrow();
+        Process container = stranger.start("container.log", "sleep", "600");
+        Files.writeString(host.home().resolve("network.json"), """
+                {"container_id": "%1$s", "container_name": "c",
+                 "networks": {"n": {"static_ips": ["fd89::2"], "interface_name": "eth0"}},
+                 "network_info": {"n": {"name": "n", "id": "%1$s", "driver": "bridge", "network_interface": "podman1",
+                   "ipv6_enabled": true, "internal": false, "dns_enabled": false,
+                   "subnets": [{"subnet": "fd89::/64", "gateway": "fd89::1"}]}}}
+                """.formatted("c1".repeat(32)));
+
+        shell("netavark --config \"$MESHD\" setup /proc/" + container.pid() + "/ns/net < \"$MESHD/network.json\"")
+                .orThrow();
+
+        await(SOON, this::state, () -> assertSucceeds(stranger.ping(PRINTER6)));
+        office.meshd("down").orThrow();
+        assertSucceeds(stranger.ping(PRINTER6));
+    }
+
+    @Test
+    void serviceThatCannotReadIptablesLegacySaysThatPacketsAreDropped() {
+        shell("""
+                mkdir "$MESHD/bin"
+                for name in iptables iptables-save; do ln -s "$(command -v xtables-legacy-multi)" "$MESHD/bin/$name"; done
+                """)
+                .orThrow();
+        assumeTrue(shell("hash -r; iptables -P FORWARD DROP").status() == 0, "CANNOT RUN here: no iptables-legacy");
+        connect();
+        // The rights of the unit, and a TUN device with the usual mode.
+        restartUnder("""
+                chmod 755 "$MESHD/.."; chown -R 65534:65534 "$MESHD"
+                unshare -m sh -c 'mount -t tmpfs t /dev/net; mknod -m 666 /dev/net/tun c 10 200; exec "$@"' - \
+                setpriv --reuid 65534 --regid 65534 --clear-groups --inh-caps +net_admin --ambient-caps +net_admin""");
+
+        claimInSpiteOfWarnings();
+
+        assertThat(alpha.pings(PRINTER)).isFalse();
+        await(SOON, () -> assertThat(warnings()).contains(LAN, "iptables-legacy"));
+    }
+
+    @Test
+    void endOfAnIpv6ClaimKeepsADefaultRouteThatWasAdvertisedMeanwhile() {
+        connect();
+        shell("sysctl -qw net.ipv6.conf.eth0.forwarding=1").orThrow();
+        claim(LAN6);
+        await(SOON, () -> assertSucceeds(alpha.ping(PRINTER6)));
+        printer.run("sysctl", "-qw", "net.ipv6.conf.all.forwarding=1").orThrow();
+        await(SOON, () -> {
+            advertise();
+            assertThat(shell("ip -6 route show default").out()).contains("proto ra");
+        });
+
+        office.meshd("claim", "--remove", LAN6).orThrow();
+
+        assertThat(shell("ip -6 route show default").out()).contains("proto ra");
+    }
+
+    /** Java has no raw sockets. The message is a router advertisement with a lifetime of 1800 s (RFC 4861). */
+    private void advertise() {
+        printer.run("perl", "-MSocket=:all", "-e", """
+                socket(S, AF_INET6, SOCK_RAW, 58); setsockopt(S, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, 255);
+                $link = `cat /sys/class/net/lan0/ifindex`;
+                send(S, pack("CCnCCnNN", 134, 0, 0, 64, 0, 1800, 0, 0), 0,
+                    pack_sockaddr_in6(0, inet_pton(AF_INET6, "ff02::1"), 0 + $link))""");
+    }
+
+    @Test
+    void doctorNamesAMemberInALanWithoutMasquerade() {
+        connect();
+        printer.run("ip", "route", "add", "default", "via", "192.168.50.2").orThrow();
+        office.meshd("claim", "--no-masquerade", LAN).orThrow();
+        alpha.meshd("approve", "office").orThrow();
+        MeshdHost nas = new MeshdHost(printer, "");
+        office.trust(nas);
+        nas.trust(office, "--seed", "192.168.50.2:51821");
+
+        nas.up();
+
+        await(SOON, () -> assertThat(office.meshd("doctor").out())
+                .containsPattern("WARN +return-route +printer .*" + PRINTER + ".*--no-masquerade"));
+    }
+
+    @Test
+    void daemonWithALimitForRealTimeThreadsHasNone() {
+        connect();
+
+        restartUnder("prlimit --rttime=200000:200000");
+
+        assertSucceeds(alpha.host().run("ping", "-q", "-f", "-c", "2000", office.overlay(false)));
+        assertThat(host.run("ps", "-L", "-o", "cls=", "-p", office.json("status").get("pid").asText()).out())
+                .contains("TS").doesNotContain("RR");
+    }
+
+    @Test
+    void dnsmasqFindsNamesWithTheLineOfTheManual() throws IOException {
+        connect();
+        Matcher line = Pattern.compile("server=/mesh/[0-9]+\\.[0-9]+")
+                .matcher(Files.readString(Page.ROOT.resolve("docs/operations.md")));
+        assertThat(line.find()).isTrue();
+
+        host.start("dnsmasq.log", "dnsmasq", "-k", "-C", "/dev/null", "--no-resolv", "--no-hosts", "--pid-file=",
+                "--" + line.group() + "." + office.overlay(false).split("\\.", 3)[2]);
+
+        await(SOON, () -> assertThat(host.run("dig", "+short", "+time=1", "@127.0.0.1", "wiki.alpha.mesh").out())
+                .contains(alpha.overlay(false)));
+    }
+}

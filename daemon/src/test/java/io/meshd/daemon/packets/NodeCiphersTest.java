@@ -1,0 +1,96 @@
+package io.meshd.daemon.packets;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.config.Config;
+import io.meshd.netio.CpuFeatures;
+import io.meshd.netio.NativeCipher;
+import io.meshd.operator.control.StatusReport;
+import io.meshd.protocol.PacketCipher;
+import io.meshd.tunnel.CipherSuite;
+import io.meshd.tunnel.PacketCiphers;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.crypto.SecretKey;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class NodeCiphersTest {
+    private static final CipherSuite CHACHA20 = CipherSuite.CHACHA20_POLY1305;
+
+    @Test
+    void usesTheFasterOfTheHostsLibraryAndTheJdk() {
+        NodeCiphers chosen = NodeCiphers.choose(System::nanoTime);
+        String library = NativeCipher.library();
+        boolean hasAes = library != null && CpuFeatures.hasAesGcm();
+
+        assertThat(chosen.report()).hasSize(hasAes ? 2 : 1).allMatch(cipher -> cipher.megabytesPerSecond() > 0
+                && (cipher.source().equals(library)
+                        || (cipher.name().startsWith("chacha20")
+                                && cipher.source().equals("JDK " + Runtime.version().feature()))));
+        assertThat(chosen.ciphers().offered()).hasSize(hasAes ? 2 : 1).contains(CHACHA20);
+
+        chosen.want(new Config.Tunnel(false, false, true));
+        assertThat(chosen.ciphers().offered()).containsExactly(CHACHA20);
+        assertThat(chosen.report()).extracting(StatusReport.Cipher::name).containsExactly("chacha20-poly1305");
+
+        chosen.want(new Config.Tunnel(true, false, true));
+        assertThat(chosen.ciphers().offered()).hasSize(hasAes ? 2 : 1);
+    }
+
+    @Test
+    void saysWhyTheHostsLibraryIsNotUsed() {
+        AtomicLong calls = new AtomicLong();
+        AtomicLong nanos = new AtomicLong();
+
+        // Each message takes less time than the one before, so the library, which is measured first, seems slower.
+        NodeCiphers chosen = NodeCiphers.choose(() -> nanos.addAndGet(10_000_000 / calls.incrementAndGet()));
+
+        assertThat(chosen.report().getFirst()).returns("JDK " + Runtime.version().feature(),
+                StatusReport.Cipher::source).returns(
+                        NativeCipher.library() == null
+                                ? StatusReport.OpenSsl.MISSING
+                                : StatusReport.OpenSsl.SLOWER,
+                        StatusReport.Cipher::openssl);
+    }
+
+    @ParameterizedTest
+    @EnumSource(CipherSuite.class)
+    void knowsTheRightAnswers(CipherSuite suite) {
+        assertThat(NodeCiphers.isRight(suite, PacketCiphers.ofJdk(suite))).isTrue();
+    }
+
+    /** Checks that faults of a cipher library are detected. */
+    @ParameterizedTest
+    @ValueSource(strings = {"seals wrongly", "opens wrongly", "opens what was changed", "refuses all"})
+    void noticesAWrongCipher(String fault) {
+        PacketCipher right = PacketCiphers.ofJdk(CHACHA20);
+        PacketCipher broken = new PacketCipher() {
+            @Override
+            public int seal(SecretKey key, long counter, byte[] in, int offset, int length, int padding, byte[] out,
+                    int outOffset) {
+                int sealed = right.seal(key, counter, in, offset, length, padding, out, outOffset);
+                if (fault.equals("seals wrongly") && length > 64) {
+                    out[outOffset + sealed - 1] ^= 1;
+                }
+                return sealed;
+            }
+
+            @Override
+            public int open(SecretKey key, long counter, byte[] in, int offset, int length, byte[] out,
+                    int outOffset) {
+                if (fault.equals("refuses all")) {
+                    return REFUSED;
+                }
+                int opened = right.open(key, counter, in, offset, length, out, outOffset);
+                if (fault.equals("opens wrongly") && opened > 0) {
+                    out[outOffset] ^= 1;
+                }
+                return opened < 0 && fault.equals("opens what was changed") ? length - 16 : opened;
+            }
+        };
+
+        assertThat(NodeCiphers.isRight(CHACHA20, broken)).isFalse();
+    }
+}

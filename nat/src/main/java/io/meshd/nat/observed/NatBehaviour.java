@@ -1,0 +1,107 @@
+package io.meshd.nat.observed;
+
+import io.meshd.nat.AddressScope;
+import io.meshd.nat.PortSequence;
+import io.meshd.protocol.MappingBehaviour;
+import java.net.InetSocketAddress;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * How the NAT in front of this node behaves in one address family. Belongs to {@link OwnEndpoints}.
+ *
+ * <p>Compares only observations that were made after the NAT last forgot a mapping, and within a time in which it does
+ * not forget a mapping in use. Otherwise a new mapping would look like one that depends on the observer.
+ */
+final class NatBehaviour {
+    /** NATs keep a mapping in use longer (RFC 4787 section 4.3: two minutes), and keepalives renew each observation. */
+    static final long COMPARABLE_NANOS = 90_000_000_000L;
+
+    private final PortSequence ports = new PortSequence();
+    private MappingBehaviour mapping = MappingBehaviour.UNKNOWN;
+    private FilteringBehaviour filtering = FilteringBehaviour.UNKNOWN;
+    private long sinceNanos;
+    private boolean isSince;
+
+    /** Forgets everything, because this host is in another network. */
+    void forget(long nowNanos) {
+        mapping = MappingBehaviour.UNKNOWN;
+        filtering = FilteringBehaviour.UNKNOWN;
+        ports.clear();
+        compareFrom(nowNanos);
+    }
+
+    /** Excludes observations made before this moment from later comparisons. */
+    private void compareFrom(long nowNanos) {
+        sinceNanos = nowNanos;
+        isSince = true;
+    }
+
+    boolean isComparable(Observation observation, long nowNanos) {
+        return nowNanos - observation.lastNanos() <= COMPARABLE_NANOS && isOfThisMapping(observation);
+    }
+
+    private boolean isOfThisMapping(Observation observation) {
+        return !isSince || observation.lastNanos() - sinceNanos >= 0;
+    }
+
+    /**
+     * An observer sees another outside endpoint than before, so the NAT made a new mapping for it. Observations of the
+     * old mapping are no longer compared with new ones. If the NAT has forgotten all its mappings, only the first
+     * observer that reports a change has this effect.
+     */
+    void changed(Observation before, long nowNanos) {
+        if (isOfThisMapping(before)) {
+            compareFrom(nowNanos);
+        }
+    }
+
+    void filtering(FilteringBehaviour found) {
+        filtering = found;
+    }
+
+    void port(long question, int port) {
+        ports.seen(question, port);
+    }
+
+    /**
+     * Derives the mapping behaviour from the observations of this family. Keeps the last result if there is no new one.
+     */
+    void conclude(long nowNanos, Collection<Observation> observations, Collection<InetSocketAddress> local) {
+        List<Observation> current = observations.stream().filter(seen -> isComparable(seen, nowNanos)).toList();
+        List<Observation> outside = current.stream().filter(seen -> !local.contains(seen.self())).toList();
+        // An observer on this side of the outermost NAT sees an address that is useless to others, and not what that
+        // NAT does.
+        List<Observation> outermost = outside.stream()
+                .filter(seen -> outside.stream().noneMatch(other -> AddressScope.of(other.self())
+                        .compareTo(AddressScope.of(seen.self())) > 0))
+                .toList();
+        if (outermost.isEmpty()) {
+            mapping = current.isEmpty() ? mapping : MappingBehaviour.NONE;
+            return;
+        }
+        mapping = switch (new MappingComparison(outermost).finding()) {
+            // One observer alone proves only that there is a NAT.
+            case NOTHING -> mapping == MappingBehaviour.NONE ? MappingBehaviour.UNKNOWN : mapping;
+            case INDEPENDENT -> MappingBehaviour.ENDPOINT_INDEPENDENT;
+            case BY_ADDRESS -> MappingBehaviour.ADDRESS_DEPENDENT;
+            case BY_ADDRESS_AND_PORT -> MappingBehaviour.ADDRESS_AND_PORT_DEPENDENT;
+            // Assumes the stronger dependence, unless the weaker one was found before.
+            case DEPENDENT -> mapping == MappingBehaviour.ADDRESS_DEPENDENT
+                    ? mapping
+                    : MappingBehaviour.ADDRESS_AND_PORT_DEPENDENT;
+        };
+    }
+
+    MappingBehaviour mapping() {
+        return mapping;
+    }
+
+    FilteringBehaviour filtering() {
+        return filtering;
+    }
+
+    NatView view() {
+        return new NatView(mapping, filtering, ports.ports(), ports.step());
+    }
+}

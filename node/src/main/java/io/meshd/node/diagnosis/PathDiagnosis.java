@@ -1,0 +1,415 @@
+package io.meshd.node.diagnosis;
+
+import io.meshd.identity.PublicKey;
+import io.meshd.nat.PathState;
+import io.meshd.nat.PathView;
+import io.meshd.nat.PeerPaths;
+import io.meshd.nat.Signalling;
+import io.meshd.nat.SignallingView;
+import io.meshd.nat.observed.OwnEndpoints;
+import io.meshd.nat.relay.ClientChannelView;
+import io.meshd.node.Neighbour;
+import io.meshd.node.Neighbours;
+import io.meshd.node.OwnRecord;
+import io.meshd.node.Relaying;
+import io.meshd.protocol.Capability;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.MappingBehaviour;
+import io.meshd.protocol.MemberState;
+import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.time.Deadlines;
+import java.net.Inet6Address;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Explains why a peer is reached in the way that it is, from the state of all parts of the node. Node thread; changes
+ * nothing.
+ *
+ * <p>Checks decisions about known paths first, then what makes a direct path impossible or forbids it, then failed
+ * attempts. The first that explains the situation becomes the verdict. {@link RelayDiagnosis} explains why no relay
+ * helps.
+ */
+public final class PathDiagnosis {
+    /** Time for a handshake with its copies, and for a signal and its answer. Before that, the result is open. */
+    private static final long PATIENCE_NANOS = 5_000_000_000L;
+    /** Time for two rounds of signals through two peers each. One of the four reaches a peer that can be reached. */
+    private static final long CALLS_NANOS = 8_000_000_000L;
+    private static final int ADDRESSES_SHOWN_MAX = 3;
+    private static final String BOTH_HARD = "Both NATs use another port for each destination, which usually prevents a "
+            + "direct path.";
+
+    private final OwnRecord own;
+    private final Neighbours neighbours;
+    private final OwnEndpoints endpoints;
+    private final Signalling signalling;
+    private final RelayDiagnosis relayDiagnosis;
+    private final Relaying relaying;
+
+    public PathDiagnosis(OwnRecord own, Neighbours neighbours, OwnEndpoints endpoints, Signalling signalling,
+            Relaying relaying) {
+        this.own = own;
+        this.neighbours = neighbours;
+        this.endpoints = endpoints;
+        this.signalling = signalling;
+        this.relaying = relaying;
+        this.relayDiagnosis = new RelayDiagnosis(own, neighbours, relaying);
+    }
+
+    /** Returns the content of the peer's last signal and the results of signals to it; null when there were none. */
+    public @Nullable SignallingView call(PublicKey peer) {
+        return signalling.view(peer);
+    }
+
+    /** Returns the results of asking relays for a channel to the peer. */
+    public List<ClientChannelView> channels(PublicKey peer) {
+        return relaying.channels(peer);
+    }
+
+    /** Explains how a neighbour is reached. {@code state} is its state in membership. */
+    public Verdict about(long nowNanos, Neighbour peer, MemberState state) {
+        PeerPaths paths = peer.paths;
+        if (paths == null) {
+            return stock(nowNanos, peer);
+        }
+        boolean hasSession = peer.tunnel.hasSession(nowNanos);
+        if (peer.framesOnly) {
+            return new Verdict(Cause.OTHER_NETWORK, "No packets are exchanged with " + peer.name() + ".",
+                    "It is in another network or uses another version of the protocol.",
+                    "Compare node.network_id and `meshd version` on both hosts.");
+        }
+        // The session of a peer that has left remains until it expires.
+        if (!hasSession || state == MemberState.LEFT) {
+            return unreached(nowNanos, peer, paths, state).after(peer.name() + " is not reached now.");
+        }
+        return switch (paths.pathClass()) {
+            case DIRECT -> direct(nowNanos, peer, paths, Cause.DIRECT);
+            case SIGNALING_THEN_DIRECT -> direct(nowNanos, peer, paths, Cause.PUNCHED);
+            case RELAY -> notDirect(nowNanos, peer, paths)
+                    .after(peer.name() + " is reached by the relay " + relay(paths) + figures(nowNanos, paths)
+                            + lasting(nowNanos, paths) + ".");
+            case NONE -> notDirect(nowNanos, peer, paths)
+                    .after(peer.name() + " has a session, but no path to it works now.");
+        };
+    }
+
+    private static Verdict stock(long nowNanos, Neighbour peer) {
+        Endpoint at = peer.chosen();
+        String reached = !peer.tunnel.hasSession(nowNanos)
+                ? peer.name() + " has no session now."
+                : peer.name() + " is reached at " + at + ".";
+        String remedy = at == null
+                ? "It must contact this host first, or you add endpoint=\"HOST:PORT\" to its trust file."
+                : null;
+        return new Verdict(Cause.STOCK_DEVICE, reached,
+                at == null
+                        ? "It is a WireGuard device, and its address is not known."
+                        : "It is a WireGuard device, so meshd uses only the address that it last sent from, or its "
+                                + "configured endpoint.",
+                remedy);
+    }
+
+    private static Verdict overTcp(long nowNanos, Neighbour peer, PeerPaths paths) {
+        return new Verdict(Cause.UDP_BLOCKED,
+                peer.name() + " is reached over TCP at " + paths.chosen() + figures(nowNanos, paths) + ".",
+                "UDP is blocked between the two hosts. meshd uses it again as soon as it works.",
+                null);
+    }
+
+    private Verdict direct(long nowNanos, Neighbour peer, PeerPaths paths, Cause cause) {
+        PathView chosen = chosen(nowNanos, paths);
+        if (chosen != null && !chosen.isDirect()) {
+            return overTcp(nowNanos, peer, paths);
+        }
+        PublicKey helper = chosen == null ? null : chosen.signaler();
+        String how = cause == Cause.DIRECT
+                ? ""
+                : ", by hole punching" + (helper == null ? "" : " with the help of " + name(helper));
+        Double loss = chosen == null ? null : chosen.loss();
+        boolean isLossy = chosen != null && chosen.state() == PathState.UNSOUND && loss != null;
+        return new Verdict(cause,
+                peer.name() + " is reached directly at " + paths.chosen() + figures(nowNanos, paths) + how + ".",
+                isLossy ? "This path loses packets, but there is no better one." : null, null);
+    }
+
+    private static @Nullable PathView chosen(long nowNanos, PeerPaths paths) {
+        return paths.candidates(nowNanos).stream().filter(PathView::chosen).findFirst().orElse(null);
+    }
+
+    private String relay(PeerPaths paths) {
+        return paths.chosen() instanceof Endpoint.Relayed(PublicKey relay, PublicKey _) ? name(relay) : "";
+    }
+
+    private static String figures(long nowNanos, PeerPaths paths) {
+        PathView chosen = chosen(nowNanos, paths);
+        Double rtt = chosen == null ? null : chosen.rttMillis();
+        Double loss = chosen == null ? null : chosen.loss();
+        return rtt == null
+                ? ""
+                : String.format(Locale.ROOT, " (%.1f ms, %.0f %% lost)", rtt, loss == null ? 0 : loss * 100);
+    }
+
+    private static String lasting(long nowNanos, PeerPaths paths) {
+        long since = paths.relayedSinceNanos();
+        return since == Deadlines.NEVER ? "" : ", for " + duration(nowNanos - since);
+    }
+
+    static String duration(long nanos) {
+        long seconds = nanos / 1_000_000_000L;
+        return seconds < 120 ? seconds + " s" : seconds < 7_200 ? seconds / 60 + " min" : seconds / 3_600 + " h";
+    }
+
+    private String name(PublicKey key) {
+        return neighbours.name(key);
+    }
+
+    // Reasons for a missing direct path.
+
+    private Reason notDirect(long nowNanos, Neighbour peer, PeerPaths paths) {
+        Neighbour relay = paths.chosen() instanceof Endpoint.Relayed(PublicKey by, PublicKey _)
+                ? neighbours.of(by)
+                : null;
+        PathView toRelay = relay == null || relay.paths == null ? null : chosen(nowNanos, relay.paths);
+        if (toRelay != null && toRelay.isCalledOverTcp() && neighbours.all().stream()
+                .noneMatch(other -> Relaying.isDirect(nowNanos, other)
+                        && other.chosen() instanceof Endpoint.Direct direct && !direct.isByStream())) {
+            return new Reason(Cause.UDP_BLOCKED, "UDP is blocked here, so packets go over TCP to the relay.");
+        }
+        List<PathView> direct = paths.candidates(nowNanos).stream().filter(PathView::isDirect).toList();
+        Reason decided = decided(direct);
+        if (decided != null) {
+            return decided;
+        }
+        if (!direct.isEmpty() && direct.stream().noneMatch(path -> endpoints.has(isV6(path)))) {
+            return noCommonFamily(peer, direct);
+        }
+        SignallingView call = signalling.view(paths.peer());
+        boolean isHardHere = endpoints.mapping().isDependent();
+        boolean isHardThere = call != null && call.farMapping().isDependent();
+        if (isHardHere && isHardThere) {
+            return new Reason(Cause.HARD_NATS, BOTH_HARD,
+                    "Enable UPnP, NAT-PMP or PCP on one of the routers, forward the UDP port there, or use IPv6 on "
+                            + "both hosts.");
+        }
+        Reason forbidden = forbidden(peer);
+        if (forbidden != null) {
+            return forbidden;
+        }
+        if (nowNanos - paths.relayedSinceNanos() < PATIENCE_NANOS) {
+            return new Reason(Cause.TRYING, "meshd is looking for a direct path.");
+        }
+        if (isHardHere || isHardThere) {
+            return new Reason(Cause.HARD_NAT,
+                    "The NAT " + (isHardHere ? "here" : "there")
+                            + " uses another port for each destination, and a NAT or firewall "
+                            + (isHardHere ? "there" : "here") + " accepts only replies. meshd searches for the port "
+                            + "from time to time.",
+                    "Map a port on one of the routers, or use IPv6 on both hosts.");
+        }
+        return inVain(nowNanos, peer, direct, call);
+    }
+
+    /** Explains why a known direct path is not used; null when there is none. */
+    private static @Nullable Reason decided(List<PathView> direct) {
+        for (PathView path : direct) {
+            switch (path.state()) {
+                case UNSOUND -> {
+                    boolean isLosing = path.loss() != null && path.loss() > 0;
+                    return new Reason(Cause.PATH_LOSSY, "The direct path at " + path.endpoint()
+                            + (isLosing
+                                    ? " loses " + percent(path) + " of its packets."
+                                    : " has lost packets again and again.")
+                            + again(path, "meshd checks it again in"));
+                }
+                case ALIVE -> {
+                    return new Reason(Cause.PATH_ON_TRIAL, "The direct path at " + path.endpoint()
+                            + " failed before. It answers again, and meshd uses it once it is stable."
+                            + again(path, "That takes at least"));
+                }
+                case DEAD, UNPROVEN -> {}
+            }
+        }
+        return direct.stream().filter(path -> path.state() == PathState.DEAD).findFirst()
+                .map(path -> new Reason(Cause.PATH_DIED, "The direct path at " + path.endpoint()
+                        + " worked in this session, but no longer answers. meshd keeps trying it.",
+                        "Look for a firewall, a restarted router or a changed network between the two hosts."))
+                .orElse(null);
+    }
+
+    private static String percent(PathView path) {
+        Double loss = path.loss();
+        return loss == null ? "some" : String.format(Locale.ROOT, "%.0f %%", loss * 100);
+    }
+
+    private static String again(PathView path, String what) {
+        return path.heldNanos() == 0 ? "" : " " + what + " " + duration(path.heldNanos()) + ".";
+    }
+
+    private @Nullable Reason forbidden(Neighbour peer) {
+        if (!signalling.isAllowed()) {
+            return new Reason(Cause.SIGNALS_OFF_HERE, "policy.allow_signaling_upgrade is false here, so hole "
+                    + "punching is off.", "Set policy.allow_signaling_upgrade to true here.");
+        }
+        if (peer.hasCapability(Capability.NO_SIGNALS)) {
+            return new Reason(Cause.SIGNALS_OFF_THERE, "policy.allow_signaling_upgrade is false on "
+                    + peer.name() + ", so hole punching is off.",
+                    "Set policy.allow_signaling_upgrade to true on " + peer.name() + ".");
+        }
+        return null;
+    }
+
+    private static Reason noCommonFamily(Neighbour peer, List<PathView> direct) {
+        String family = isV6(direct.getFirst()) ? "IPv6" : "IPv4";
+        return new Reason(Cause.NO_COMMON_FAMILY, "This host has no " + family + " address, and " + peer.name()
+                + " is only known at " + family + " addresses.",
+                "Use IPv4 on both hosts, or IPv6 on both.");
+    }
+
+    private static boolean isV6(PathView path) {
+        return path.endpoint() instanceof Endpoint.Direct(var at, int _)
+                && at.getAddress() instanceof Inet6Address;
+    }
+
+    private Reason inVain(long nowNanos, Neighbour peer, List<PathView> direct, @Nullable SignallingView call) {
+        if (direct.isEmpty()) {
+            return new Reason(Cause.UNKNOWN_PLACE, "This host knows no address of it.");
+        }
+        boolean areNatsKnown = call != null && call.farMapping() != MappingBehaviour.UNKNOWN
+                && endpoints.mapping() != MappingBehaviour.UNKNOWN;
+        if (call == null || call.heardNanos() == Deadlines.NEVER) {
+            String unheard = isCalledInVain(nowNanos, call)
+                    ? " It does not answer requests for hole punching either."
+                    : "";
+            return new Reason(Cause.NO_ANSWER, noAnswer(direct) + "." + unheard, dropped());
+        }
+        if (!areNatsKnown) {
+            return new Reason(Cause.NO_ANSWER,
+                    noAnswer(direct) + ". Either UDP is blocked between the two networks, or their NATs use another "
+                            + "port for each destination. meshd cannot tell yet which.",
+                    "To find out, add a server to nat.stun_servers on both hosts.");
+        }
+        return new Reason(Cause.NO_ANSWER, noAnswer(direct) + ", although no NAT prevents a direct path. UDP between "
+                + "this network and " + peer.name() + "'s is probably blocked.", dropped());
+    }
+
+    private static String dropped() {
+        return "Look for a firewall on either host or network that drops UDP.";
+    }
+
+    private static String noAnswer(List<PathView> direct) {
+        String addresses = direct.stream().limit(ADDRESSES_SHOWN_MAX).map(path -> path.endpoint().toString())
+                .collect(Collectors.joining(", "));
+        return direct.size() == 1
+                ? "No answer from its only known address (" + addresses + ")"
+                : "No answer from any of its " + direct.size() + " addresses (" + addresses
+                        + (direct.size() > ADDRESSES_SHOWN_MAX ? ", …)" : ")");
+    }
+
+    private static boolean isCalledInVain(long nowNanos, @Nullable SignallingView call) {
+        return call != null && call.unansweredNanos() != Deadlines.NEVER
+                && nowNanos - call.unansweredNanos() >= CALLS_NANOS;
+    }
+
+    // Reasons for a missing session.
+
+    private Reason unreached(long nowNanos, Neighbour peer, PeerPaths paths, MemberState state) {
+        List<PathView> direct = paths.candidates(nowNanos).stream().filter(PathView::isDirect).toList();
+        NodeRecord record = peer.record();
+        if (state == MemberState.LEFT) {
+            return new Reason(Cause.LEFT, "meshd was stopped there.", "Start meshd there.");
+        }
+        if (direct.isEmpty() && record == null) {
+            return new Reason(Cause.UNKNOWN_PLACE, "No address of it is known.",
+                    giveAddress(peer) + " Or give the address of another peer in the same way.");
+        }
+        // If this node is the only one that could reach it, the peer may be alive but not trust this node.
+        if (state == MemberState.DEAD && !relayDiagnosis.isUnknownToSome(paths.peer())) {
+            return isAnyDirect(nowNanos)
+                    ? new Reason(Cause.GONE, "No host of the mesh can reach it.",
+                            "Check that the host is on, that meshd runs there, and that its network allows UDP.")
+                    : new Reason(Cause.GONE, "It no longer answers, and no other peer is reached.",
+                            "Check that both hosts are online, that meshd runs on " + peer.name()
+                                    + ", and that both networks allow UDP.");
+        }
+        boolean hasGivenUp = peer.gaveUpNanos != Deadlines.NEVER;
+        if (!peer.wantsSession() && !hasGivenUp) {
+            return new Reason(Cause.IDLE, "No packets are sent to it. The first one opens a session.");
+        }
+        if (!hasGivenUp && peer.waitedNanos(nowNanos) < PATIENCE_NANOS) {
+            return new Reason(Cause.TRYING, "meshd has been trying to connect for "
+                    + duration(peer.waitedNanos(nowNanos)) + ".");
+        }
+        return unanswered(nowNanos, peer, paths, state, direct);
+    }
+
+    private Reason unanswered(long nowNanos, Neighbour peer, PeerPaths paths, MemberState state,
+            List<PathView> direct) {
+        boolean isHere = state == MemberState.ALIVE || state == MemberState.SUSPECT;
+        SignallingView call = signalling.view(paths.peer());
+        boolean isCalledInVain = isCalledInVain(nowNanos, call) && !peer.hasCapability(Capability.NO_SIGNALS)
+                && (call == null || call.heardNanos() == Deadlines.NEVER);
+        if (isHere && (isCalledInVain || relayDiagnosis.hasOpen(paths.peer()))) {
+            return new Reason(Cause.UNTRUSTED_THERE, "Others reach it, but it does not answer this host. It may not "
+                    + "trust this host.", "To change that, " + trustThere());
+        }
+        if (neighbours.all().stream().allMatch(other -> other == peer || other.isStock())) {
+            return silent(peer, direct, false);
+        }
+        if (!isAnyDirect(nowNanos)) {
+            return new Reason(Cause.UDP_BLOCKED, (direct.isEmpty()
+                    ? "No peer answers."
+                    : noAnswer(direct) + ", and no other peer answers either.") + " This network may block UDP.",
+                    "Allow outgoing UDP in the firewall here, or try another network. If UDP works here, and "
+                            + peer.name() + " does not trust this host, " + trustThere());
+        }
+        if (!direct.isEmpty() && direct.stream().noneMatch(path -> endpoints.has(isV6(path)))) {
+            return join(noCommonFamily(peer, direct), relayDiagnosis.none(nowNanos, peer));
+        }
+        Reason forbidden = forbidden(peer);
+        boolean areHard = endpoints.mapping().isDependent() && call != null && call.farMapping().isDependent();
+        Reason direction = forbidden != null
+                ? forbidden
+                : areHard
+                        ? new Reason(Cause.HARD_NATS, BOTH_HARD, "Map a port on one of the routers.")
+                        : silent(peer, direct, isHere);
+        return join(direction, relayDiagnosis.none(nowNanos, peer));
+    }
+
+    private Reason silent(Neighbour peer, List<PathView> direct, boolean isHere) {
+        return direct.isEmpty()
+                ? new Reason(Cause.NO_ANSWER, "This host knows no address of it.", giveAddress(peer))
+                : new Reason(Cause.NO_ANSWER, noAnswer(direct) + (isHere ? ", although others reach it." : "."),
+                        "If it does not trust this host, " + trustThere()
+                                + "; otherwise look for a firewall that drops UDP.");
+    }
+
+    /** Whether any peer is reached directly, so that this host's own network works. */
+    private boolean isAnyDirect(long nowNanos) {
+        return neighbours.all().stream().anyMatch(other -> Relaying.isDirect(nowNanos, other));
+    }
+
+    private static String giveAddress(Neighbour peer) {
+        return "Give its address: `meshd trust " + (peer.key() == null ? "KEY" : peer.key().peerId())
+                + " --add --seed HOST:PORT`.";
+    }
+
+    /** Combines the reasons for a missing direct path and a missing relay, since either would help. */
+    private static Reason join(Reason direct, Reason relayed) {
+        String first = direct.remedy();
+        String second = relayed.remedy();
+        String remedy = first == null ? second : second == null ? first : first + " Or " + lowerFirst(second);
+        Cause cause = direct.cause() == Cause.NO_ANSWER ? relayed.cause() : direct.cause();
+        return new Reason(cause, direct.because() + " " + relayed.because(), remedy);
+    }
+
+    private static String lowerFirst(String sentence) {
+        return Character.toLowerCase(sentence.charAt(0)) + sentence.substring(1);
+    }
+
+    /** {@code meshd doctor} recognises one-sided trust by the beginning of this text. */
+    private String trustThere() {
+        return "run there: meshd trust " + own.current().node().peerId() + " --add --name " + own.settings().name();
+    }
+}

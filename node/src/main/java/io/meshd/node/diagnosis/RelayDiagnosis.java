@@ -1,0 +1,105 @@
+package io.meshd.node.diagnosis;
+
+import io.meshd.identity.PublicKey;
+import io.meshd.nat.relay.ClientChannelView;
+import io.meshd.node.Neighbour;
+import io.meshd.node.Neighbours;
+import io.meshd.node.OwnRecord;
+import io.meshd.node.Relaying;
+import io.meshd.protocol.Capability;
+import io.meshd.protocol.RelayReason;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Explains why no relay helps to reach a peer that has no direct path. Part of {@link PathDiagnosis}. */
+final class RelayDiagnosis {
+    private final OwnRecord own;
+    private final Neighbours neighbours;
+    private final Relaying relaying;
+
+    RelayDiagnosis(OwnRecord own, Neighbours neighbours, Relaying relaying) {
+        this.own = own;
+        this.neighbours = neighbours;
+        this.relaying = relaying;
+    }
+
+    /** Returns whether a relay has an open channel to the peer, so that datagrams reach it. */
+    boolean hasOpen(PublicKey peer) {
+        return relaying.channels(peer).stream().anyMatch(ClientChannelView::isOpen);
+    }
+
+    /** Returns whether any relay does not trust the peer. */
+    boolean isUnknownToSome(PublicKey peer) {
+        return relaying.channels(peer).stream().anyMatch(channel -> channel.reason() == RelayReason.UNKNOWN_PEER);
+    }
+
+    /** Explains why no relay is used for the peer. */
+    Reason none(long nowNanos, Neighbour peer) {
+        if (!own.settings().relay().allowed()) {
+            return new Reason(Cause.RELAYS_OFF_HERE, "policy.allow_relay is false here, so no relay is used.",
+                    "Set policy.allow_relay to true here.");
+        }
+        if (peer.hasCapability(Capability.NO_RELAYED)) {
+            return new Reason(Cause.RELAYS_OFF_THERE, "policy.allow_relay is false on " + peer.name() + ".",
+                    "Set policy.allow_relay to true on " + peer.name() + ".");
+        }
+        List<Neighbour> marked = neighbours.all().stream()
+                .filter(other -> other != peer && other.grant().relayCapable()).toList();
+        if (marked.isEmpty()) {
+            return new Reason(Cause.NO_RELAY, "No other peer is trusted as a relay here.", trustCommonRelay());
+        }
+        List<Neighbour> serving = marked.stream().filter(other -> other.hasCapability(Capability.RELAY)).toList();
+        if (serving.isEmpty()) {
+            return new Reason(Cause.NO_RELAY, "No trusted relay offers to relay (" + names(marked) + ").",
+                    "Check that meshd runs on " + names(marked) + ", with relay.serve = true.");
+        }
+        List<Neighbour> reached = serving.stream().filter(relay -> Relaying.isDirect(nowNanos, relay)).toList();
+        if (reached.isEmpty()) {
+            return new Reason(Cause.NO_RELAY, "This host has no direct path to a trusted relay ("
+                    + names(serving) + ").", "See `meshd why " + serving.getFirst().name() + "`.");
+        }
+        PublicKey key = peer.key();
+        for (ClientChannelView channel : key == null ? List.<ClientChannelView>of() : relaying.channels(key)) {
+            if (channel.reason() != null) {
+                return refused(peer, neighbours.name(channel.relay()), channel.relay(), channel.reason());
+            }
+        }
+        return new Reason(Cause.TRYING, "meshd is asking a relay.");
+    }
+
+    private Reason refused(Neighbour peer, String relay, PublicKey relayKey, RelayReason reason) {
+        String the = "The relay " + relay;
+        return new Reason(Cause.RELAY_REFUSES, switch (reason) {
+            case GONE, WHICH -> "The connection through the relay " + relay + " has ended. meshd asks it again.";
+            case NOT_SERVING -> the + " refuses, because relay.serve is false there.";
+            case UNKNOWN_PEER -> the + " does not trust " + peer.name() + ".";
+            case UNREACHABLE -> the + " has no direct path to " + peer.name() + ".";
+            case QUOTA -> the + " already serves as many peers as relay.max_peers allows.";
+            case REFUSED -> peer.name() + " does not trust " + relay + " as a relay, or does not trust this host.";
+        }, remedy(peer, relay, relayKey, reason));
+    }
+
+    private @Nullable String remedy(Neighbour peer, String relay, PublicKey relayKey, RelayReason reason) {
+        PublicKey key = peer.key();
+        return switch (reason) {
+            case GONE, WHICH -> null;
+            case NOT_SERVING -> "Set relay.serve to true on " + relay + ".";
+            case UNKNOWN_PEER -> "Run on " + relay + ": meshd trust " + (key == null ? "KEY" : key.peerId())
+                    + " --add --name " + peer.name();
+            case UNREACHABLE -> trustCommonRelay();
+            case QUOTA -> "Increase relay.max_peers on " + relay + ", or use another relay.";
+            case REFUSED -> "Run on " + peer.name() + ": meshd trust " + relayKey.peerId() + " --add --name " + relay
+                    + " --relay, and: meshd trust " + own.current().node().peerId() + " --add --name "
+                    + own.settings().name();
+        };
+    }
+
+    private static String trustCommonRelay() {
+        return "Run on both hosts, for a peer that both reach directly: `meshd trust NAME --add --relay`.";
+    }
+
+    private static String names(List<Neighbour> some) {
+        return some.stream().map(Neighbour::name).collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,20 @@
+package io.meshd.node.diagnosis;
+
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Explains to an operator how a peer is reached, why in this way, and what would change it.
+ *
+ * @param cause   the reason in one word
+ * @param reached one sentence: how the peer is reached
+ * @param because one or two sentences: why in this way, and why not directly; null when there is nothing to explain
+ * @param remedy  what the operator can do; null when there is nothing to do
+ */
+public record Verdict(Cause cause, String reached, @Nullable String because, @Nullable String remedy) {
+    /** Returns all sentences. */
+    public String text() {
+        return Stream.of(reached, because, remedy).filter(part -> part != null).collect(Collectors.joining(" "));
+    }
+}

@@ -1,0 +1,25 @@
+package io.meshd.node.forwarding;
+
+import io.meshd.identity.Prefix;
+import java.util.Map;
+
+/**
+ * Where this host's kernel sends packets, apart from its default route.
+ *
+ * @param prefixes by the longest prefix; all other packets go to the internet
+ */
+public record HostRoutes(Map<Prefix, Network> prefixes) {
+    public HostRoutes {
+        prefixes = Map.copyOf(prefixes);
+    }
+
+    /** What a route leads to. */
+    public enum Network {
+        /** This mesh, or nowhere: the kernel refuses the packets. */
+        MESH,
+        /** Another network of the host: a LAN, containers, a VPN or another mesh. Also the host's addresses in them. */
+        OTHER,
+        /** The internet, which also has the host's own public addresses. */
+        INTERNET
+    }
+}

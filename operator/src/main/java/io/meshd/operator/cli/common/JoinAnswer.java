@@ -1,0 +1,44 @@
+package io.meshd.operator.cli.common;
+
+import io.meshd.identity.HostPort;
+import io.meshd.protocol.Contact;
+import io.meshd.protocol.Frame;
+import org.jspecify.annotations.Nullable;
+
+/** The result of contacting an inviter. */
+public sealed interface JoinAnswer {
+    /**
+     * The inviter admitted the newcomer.
+     *
+     * @param at      the endpoint from which the answer came
+     * @param contact the member at that endpoint; null if it is the inviter
+     */
+    record Welcome(Frame.Welcome welcome, HostPort at, @Nullable Contact contact) implements JoinAnswer {
+        /** Creates an answer from the inviter itself. */
+        public Welcome(Frame.Welcome welcome, HostPort at) {
+            this(welcome, at, null);
+        }
+
+        /** The inviter's endpoint; null if it is not known. */
+        public @Nullable HostPort inviterAt() {
+            return contact == null ? at : null;
+        }
+    }
+
+    /** The inviter refused the newcomer. */
+    record Refused(Frame.JoinRefused refusal) implements JoinAnswer {}
+
+    /**
+     * No answer came in time.
+     *
+     * @param shookHands whether the inviter completed the handshake, so it runs and knows the invitation
+     * @param tcpProblem why an endpoint of the invitation could not be reached over TCP either; null if that was not
+     *                   tried
+     */
+    record Silence(boolean shookHands, @Nullable String tcpProblem) implements JoinAnswer {
+        /** Creates the result of an attempt without TCP. */
+        public Silence(boolean shookHands) {
+            this(shookHands, null);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+package io.meshd.operator.cli.common;
+
+import io.meshd.config.ConfigException;
+import io.meshd.config.IdentityStore;
+import io.meshd.identity.Identity;
+import io.meshd.identity.PublicKey;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.NotRunningException;
+import io.meshd.operator.control.StatusReport;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the public key of this host. */
+public final class OwnKey {
+    private OwnKey() {}
+
+    /** Reads the key from the identity. If this user may not read that, asks the running daemon. */
+    public static PublicKey read(Invocation invocation, Path identity)
+            throws CommandException, ConfigException, IOException {
+        try {
+            return of(IdentityStore.load(identity));
+        } catch (AccessDeniedException e) {
+            PublicKey key = ask(invocation);
+            if (key == null) {
+                throw e;
+            }
+            return key;
+        }
+    }
+
+    /** Returns the public key of an identity, and wipes the identity. */
+    public static PublicKey of(Identity identity) {
+        PublicKey key = identity.publicKey();
+        identity.destroy();
+        return key;
+    }
+
+    private static @Nullable PublicKey ask(Invocation invocation) throws CommandException, IOException {
+        try {
+            return PublicKey.ofPeerId(
+                    invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).node().peerId());
+        } catch (NotRunningException | ControlException _) {
+            return null;
+        }
+    }
+}

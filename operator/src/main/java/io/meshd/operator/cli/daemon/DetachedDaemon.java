@@ -1,0 +1,197 @@
+package io.meshd.operator.cli.daemon;
+
+import io.meshd.config.ConfigException;
+import io.meshd.config.ConfigLoader;
+import io.meshd.config.Overrides;
+import io.meshd.config.Setup;
+import io.meshd.config.files.AppendedFile;
+import io.meshd.config.files.FileException;
+import io.meshd.config.files.Home;
+import io.meshd.config.files.Owner;
+import io.meshd.config.files.PidFile;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.GlobalOptions;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.control.ControlClient;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import java.io.BufferedReader;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Starts a daemon in its own process and session, and waits until it is ready or has failed. */
+public final class DetachedDaemon {
+    /**
+     * The launcher script sets this property to its own path. Starting the daemon by it gives the daemon the right JVM
+     * flags.
+     */
+    private static final String LAUNCHER_PROPERTY = "meshd.launcher";
+    private static final String MAIN_CLASS = "io.meshd.daemon.Main";
+    private static final Path SETSID = Path.of("/usr/bin/setsid");
+    private static final Path NOWHERE = Path.of("/dev/null");
+    // A daemon is usually ready in less than a second, but on an overloaded machine it can take minutes. The start
+    // therefore fails only if the process is idle in several checks in a row, or is still starting after many.
+    private static final int IDLE_LOOKS_MAX = 3;
+    private static final int LOOKS_MAX = 90;
+    private static final Duration END_MAX = Duration.ofSeconds(30);
+    private static final long LOG_MAX_BYTES = 10L * 1024 * 1024;
+    private static final int ERROR_MAX_BYTES = 64 * 1024;
+
+    private DetachedDaemon() {}
+
+    /** Starts the daemon and prints its ready line. */
+    static int start(Invocation invocation, Overrides overrides, List<String> arguments)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        invocation.line(launch(invocation, invocation.configFile(), overrides, arguments));
+        return ExitStatus.DONE;
+    }
+
+    /**
+     * Starts the daemon. Reads the configuration here first, so that its errors look as they do for {@code up}.
+     *
+     * @param config the configuration file of its first network; null for the default
+     * @return the line that the daemon prints when it is ready
+     */
+    static String launch(Invocation invocation, @Nullable Path config, Overrides overrides, List<String> arguments)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        Home home = invocation.home().first();
+        Setup.check(home, new ConfigLoader(home, config, overrides), invocation.environment().clock().instant());
+        OptionalLong running = PidFile.runningPid(home);
+        if (running.isPresent()) {
+            throw new FileException("meshd is already running with pid " + running.getAsLong()
+                    + ": `meshd reload` applies changes, and `meshd down` stops it");
+        }
+        try (AppendedFile log = openLog(invocation, home)) {
+            Process process = new ProcessBuilder(command(home, config, arguments))
+                    .redirectInput(new File("/dev/null"))
+                    .redirectError(ProcessBuilder.Redirect.appendTo(log.forProcess()))
+                    .directory(workingDirectory(home.state()))
+                    .start();
+            String ready = awaitReady(process);
+            if (ready == null) {
+                process.destroy();
+                process.waitFor(END_MAX.toSeconds(), TimeUnit.SECONDS);
+                String error = lastError(log.appended(ERROR_MAX_BYTES));
+                throw CommandException.failed(error.isEmpty()
+                        ? "the daemon did not start, and " + home.log() + " does not say why: run `meshd up` to see"
+                        : error);
+            }
+            return ready;
+        }
+    }
+
+    /**
+     * The JVM writes its crash report to the working directory, and follows links there. So this is the directory of
+     * the log only if no other user owns it.
+     */
+    private static File workingDirectory(Path state) throws IOException {
+        boolean isOwn = Files.isDirectory(state) && Owner.of(state).uid() == Owner.ofThisProcess().uid();
+        return isOwn ? state.toFile() : new File("/");
+    }
+
+    /**
+     * Starts the further network of this command line in the running daemon; starts a daemon first if none runs.
+     *
+     * @return the line that the network reports when it is ready
+     */
+    public static String startNetwork(Invocation invocation)
+            throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
+        Home network = invocation.home();
+        Setup.check(network, invocation.loader(Overrides.NONE), invocation.environment().clock().instant());
+        if (PidFile.runningPid(network.first()).isEmpty()) {
+            String _ = launch(invocation, null, Overrides.NONE, List.of("up"));
+        }
+        return new ControlClient(network.first().socket())
+                .report(new ControlRequest.StartNetwork(Objects.requireNonNull(network.network()))).path("ready")
+                .asText();
+    }
+
+    private static List<String> command(Home home, @Nullable Path config, List<String> arguments) {
+        List<String> command = new ArrayList<>();
+        // In its own session, the daemon gets no signal when this terminal closes.
+        if (Files.isExecutable(SETSID)) {
+            command.add(SETSID.toString());
+        }
+        String launcher = System.getProperty(LAUNCHER_PROPERTY);
+        if (launcher != null) {
+            command.add(launcher);
+        } else {
+            command.addAll(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow", "-cp",
+                    System.getProperty("java.class.path"), MAIN_CLASS));
+        }
+        command.addAll(arguments);
+        if (home.directory() != null) {
+            command.addAll(List.of("--" + GlobalOptions.HOME, home.directory().toString()));
+        }
+        if (config != null) {
+            command.addAll(List.of("--" + GlobalOptions.CONFIG, config.toString()));
+        }
+        return command;
+    }
+
+    /** Returns the first line of the daemon's standard output, which is the ready line; null if none came. */
+    private static @Nullable String awaitReady(Process process) throws IOException, InterruptedException {
+        CompletableFuture<@Nullable String> line = new CompletableFuture<>();
+        Thread.ofVirtual().start(() -> {
+            // Do not close the reader: that would wait for a daemon that keeps its end of the pipe open.
+            BufferedReader reader = new BufferedReader(
+                    new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
+            try {
+                line.complete(reader.readLine());
+            } catch (IOException e) {
+                line.completeExceptionally(e);
+            }
+        });
+        StartProgress progress = new StartProgress(process.toHandle());
+        int idle = 0;
+        for (int look = 0; look < LOOKS_MAX && idle < IDLE_LOOKS_MAX; look++) {
+            try {
+                return line.get(StartProgress.LOOK_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (TimeoutException _) {
+                idle = progress.hasWorked() ? 0 : idle + 1;
+            } catch (ExecutionException e) {
+                throw new IOException("cannot read the output of the daemon", e);
+            }
+        }
+        return null;
+    }
+
+    /** Opens the log. If that is impossible, as on a full or read-only disk, the daemon starts without one. */
+    private static AppendedFile openLog(Invocation invocation, Home home) throws IOException {
+        try {
+            return AppendedFile.open(home.log(), LOG_MAX_BYTES);
+        } catch (IOException e) {
+            invocation.warn("the daemon starts without its log: " + FileException.line(e));
+            return AppendedFile.open(NOWHERE, LOG_MAX_BYTES);
+        }
+    }
+
+    /** Returns the last error in the daemon's log, without the prefix "error: ". */
+    private static String lastError(String written) {
+        String prefix = "error: ";
+        List<String> lines = written.lines().toList();
+        String error = lines.isEmpty() ? "" : lines.getLast();
+        for (String line : lines) {
+            if (line.startsWith(prefix)) {
+                error = line;
+            }
+        }
+        return error.startsWith(prefix) ? error.substring(prefix.length()) : error;
+    }
+}

@@ -1,0 +1,67 @@
+package io.meshd.operator.cli.join;
+
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.InvitationsReport;
+import io.meshd.protocol.invitation.InvitationToken;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+
+/** Cancels an invitation. */
+public final class InviteCancelCommand implements Command {
+    @Override
+    public CommandSpec spec() {
+        return CommandSpec.of("invite cancel", "Withdraw an invitation, so that nobody can use it.")
+                .taking("ID", 1, 1)
+                .saying("ID is the one that `meshd invite list` shows, the name that the invitation grants, or the",
+                        "token. If the invitation was used, end the trust in the new host with `meshd untrust NAME`.")
+                .reporting()
+                .example("sudo meshd invite cancel k3vqmzpa", "by ID")
+                .example("sudo meshd invite cancel beta", "by name");
+    }
+
+    @Override
+    public List<String> rewrite(List<String> tokens) {
+        return JoinInput.asOneArgument(tokens);
+    }
+
+    @Override
+    public int run(Invocation invocation) throws CommandException, ControlException, IOException {
+        boolean asJson = invocation.isJson();
+        // A token is case-sensitive, an id is in lower case.
+        String text = Objects.requireNonNull(invocation.argument(0));
+        if (invocation.peer().isEmpty()) {
+            // It would match an invitation without a name.
+            throw invocation.usage("the ID is empty: use one that `meshd invite list` shows");
+        }
+        InvitationsReport report = invocation.daemon().ask(
+                new ControlRequest.CancelInvitation(target(text, invocation.peer())), InvitationsReport.class);
+        if (asJson) {
+            invocation.json(report);
+        } else {
+            report.invitations().forEach(one -> invocation.line("cancelled the invitation " + one.id()));
+        }
+        return ExitStatus.DONE;
+    }
+
+    private static String target(String text, String id) throws CommandException {
+        return switch (InvitationToken.read(text)) {
+            case InvitationToken.Genuine(InvitationToken token) -> {
+                token.destroy();
+                yield token.invitation().guest().peerId();
+            }
+            case InvitationToken.NoToken _ -> id;
+            case InvitationToken.Several _ -> throw CommandException
+                    .usage("this text contains several different invitations: give only the one to cancel");
+            case InvitationToken.Altered _,InvitationToken.OfLaterVersion _ ->
+                throw CommandException
+                        .failed("the token is damaged or incomplete: use the ID that `meshd invite list` shows");
+        };
+    }
+}

@@ -1,0 +1,175 @@
+package io.meshd.operator.cli.join;
+
+import io.meshd.config.ConfigException;
+import io.meshd.config.files.Access;
+import io.meshd.config.files.AtomicFile;
+import io.meshd.identity.Expiry;
+import io.meshd.identity.HostPort;
+import io.meshd.identity.NodeName;
+import io.meshd.identity.Parsed;
+import io.meshd.identity.Prefix;
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.ExpiryOption;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.trust.AdminCommand;
+import io.meshd.operator.cli.trust.TrustFiles;
+import io.meshd.operator.control.AdministratorsReport;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.InviteReport;
+import io.meshd.operator.control.InviteRequest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Creates an invitation: one line that lets one host join. */
+public final class InviteCommand implements Command {
+    private static final String NAME = "name";
+    private static final String EXPIRES = "expires";
+    private static final String FOR = "for";
+    private static final String PREFIX = "prefix";
+    private static final String RELAY = "relay";
+    private static final String ENDPOINT = "endpoint";
+    private static final String OUT = "out";
+    private static final String MEET = "meet";
+    private static final String STUN = "stun";
+
+    @Override
+    public CommandSpec spec() {
+        return CommandSpec.of("invite", "Create an invitation: one line that lets one host join.")
+                .saying("Run `meshd join TOKEN` on the other host with the line that this command prints. Keep the",
+                        "line secret: whoever has it can join, once.",
+                        "",
+                        "On an administrator, all hosts of the mesh then trust the new one. On another host, only",
+                        "that host does.",
+                        "",
+                        "Use --meet if neither host can reach the other, because both are behind NATs. `meshd join`",
+                        "then prints a line. Type it here, where this command waits for it.")
+                .reporting()
+                .with(CommandSpec.value(NAME, "N", "name of the new host; default: its own"),
+                        CommandSpec.value(EXPIRES, "24h", "how long it is valid: 90s, 30m, 24h, 7d, or until a DATE"),
+                        CommandSpec.value(FOR, "7d", "admit the host only for this time after it has joined"),
+                        CommandSpec.values(PREFIX, "CIDR",
+                                "prefix of the new host, whose first address it gets"),
+                        CommandSpec.flag(RELAY, "use the new host as a relay"),
+                        CommandSpec.values(ENDPOINT, "HOST:PORT",
+                                "another address where this host can be reached"),
+                        CommandSpec.value(OUT, "FILE", "write the line to FILE, readable only by its owner"),
+                        CommandSpec.flag(MEET, "invite a host that cannot reach this one"),
+                        CommandSpec.values(STUN, "HOST:PORT",
+                                "with --meet: public STUN server, best two of them"))
+                .example("sudo meshd invite", "valid for a day")
+                .example("sudo meshd invite --name beta --prefix 10.42.1.0/24 --expires 1h --out beta.token",
+                        "valid for an hour, with name and prefix, in a file")
+                .example("sudo meshd invite --name carl --for 7d", "all hosts drop carl a week after it has joined")
+                .example("sudo meshd invite --meet --stun stun.example.org:3478", "for a host behind another NAT");
+    }
+
+    @Override
+    public int run(Invocation invocation)
+            throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
+        boolean asJson = invocation.isJson();
+        InviteRequest request = request(invocation);
+        Path out = invocation.outputFile(OUT);
+        InviteReport report = invocation.daemon().ask(request, InviteReport.class);
+        if (out != null) {
+            AtomicFile.write(out, report.token() + "\n", Access.SECRET);
+            invocation.note("written to " + out);
+        }
+        if (asJson) {
+            invocation.json(report);
+        } else if (out == null) {
+            invocation.line(report.token());
+        }
+        invocation.note("valid once, until " + report.expires() + "; " + (out == null
+                ? "on the other host run: sudo meshd join TOKEN"
+                : "copy the file to the other host, and run there: sudo meshd join FILE"));
+        AdministratorsReport administrators = AdminCommand.administrators(invocation);
+        if (administrators != null && !administrators.administrators().isEmpty()
+                && !administrators.includesThisHost()) {
+            invocation.warn("this host is no administrator, so the new host will reach this host only. To admit it to "
+                    + "the mesh, invite it on " + AdminCommand.names(administrators));
+        }
+        String name = request.name();
+        if (name != null && TrustFiles.of(invocation).names().contains(name)) {
+            invocation.note("there is a peer " + name + " already. If another host joins with this invitation, it is "
+                    + "refused until you run `meshd untrust " + name + "`");
+        }
+        String places = LocalInvitation.places(report.token());
+        if (places != null) {
+            invocation.note("only a host in the same local network can join with it, because this host knows no other "
+                    + "address than " + places + ". For others, forward the UDP port on the router and add --endpoint "
+                    + "HOST:PORT, or add --meet");
+        }
+        String contacts = LocalInvitation.contacts(report.token());
+        if (contacts != null) {
+            invocation.note("keep this host online until the other host has joined: its request comes here through "
+                    + contacts);
+        }
+        if (request.stunServers() != null) {
+            new MeetingCommands(invocation).awaitAnswer();
+        }
+        return ExitStatus.DONE;
+    }
+
+    private static InviteRequest request(Invocation invocation) throws CommandException {
+        String typed = invocation.value(NAME);
+        String name = typed == null ? null : NodeName.fit(typed);
+        List<Prefix> prefixes = invocation.prefixes(PREFIX);
+        List<HostPort> endpoints = new ArrayList<>();
+        for (String text : invocation.values(ENDPOINT)) {
+            endpoints.add(invocation.parsed(ENDPOINT, text, HostPort::parse));
+        }
+        List<HostPort> servers = new ArrayList<>();
+        for (String text : invocation.values(STUN)) {
+            servers.add(invocation.parsed(STUN, text, HostPort::parse));
+        }
+        if (!servers.isEmpty() && !invocation.has(MEET)) {
+            throw invocation.usage("option --stun needs --meet");
+        }
+        try {
+            return new InviteRequest(name, prefixes, invocation.has(RELAY), seconds(invocation), endpoints,
+                    invocation.has(MEET) ? servers : null, trustSeconds(invocation));
+        } catch (IllegalArgumentException e) {
+            throw invocation.usage(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static long seconds(Invocation invocation) throws CommandException {
+        String text = invocation.value(EXPIRES);
+        if (text == null) {
+            return InviteRequest.EXPIRES_SECONDS_DEFAULT;
+        }
+        Instant now = invocation.environment().clock().instant();
+        if (ExpiryOption.isNever(text)) {
+            throw invocation.usage("option --expires: an invitation is valid for at most 366 days");
+        }
+        return switch (ExpiryOption.parse(text, now)) {
+            case Parsed.Valid(Expiry expiry) when expiry.isPast(now) -> throw invocation.malformed(EXPIRES, text,
+                    "a time in the future");
+            // The parser adds a duration to the beginning of the current second, so count from there.
+            case Parsed.Valid(Expiry expiry) ->
+                Duration.between(now.truncatedTo(ChronoUnit.SECONDS), expiry.moment()).toSeconds();
+            case Parsed.Invalid<Expiry> invalid -> throw invocation.usage("option --expires: " + invalid.message());
+        };
+    }
+
+    private static int trustSeconds(Invocation invocation) throws CommandException {
+        String text = invocation.value(FOR);
+        if (text == null) {
+            return 0;
+        }
+        Instant now = invocation.environment().clock().instant().truncatedTo(ChronoUnit.SECONDS);
+        Expiry end = ExpiryOption.isSpan(text) ? ExpiryOption.parse(text, now).orNull() : null;
+        if (end == null || end.isPast(now) || Duration.between(now, end.moment()).toSeconds() > Integer.MAX_VALUE) {
+            throw invocation.malformed(FOR, text, "a duration of up to 68 years, such as 12h, 7d or 6 weeks");
+        }
+        return (int) Duration.between(now, end.moment()).toSeconds();
+    }
+}

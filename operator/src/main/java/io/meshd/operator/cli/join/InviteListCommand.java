@@ -1,0 +1,60 @@
+package io.meshd.operator.cli.join;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.TextTable;
+import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.control.ControlClient;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.InvitationsReport;
+import java.io.IOException;
+
+/** Lists the invitations, their states and who used them. */
+public final class InviteListCommand implements Command {
+    @Override
+    public CommandSpec spec() {
+        return CommandSpec.of("invite list", "Show the invitations of this host, and who used them.")
+                .saying("For used invitations it also prints the `meshd trust` line for hosts that do not follow",
+                        "this host as administrator. The output contains no secrets.")
+                .reporting()
+                .example("meshd invite list", "open, used, expired and cancelled ones")
+                .example("meshd invite list --json", "the same as JSON");
+    }
+
+    @Override
+    public int run(Invocation invocation) throws CommandException, ControlException, IOException {
+        boolean asJson = invocation.isJson();
+        JsonNode document = invocation.daemon().report("invitations");
+        InvitationsReport report = ControlClient.read(document, InvitationsReport.class);
+        if (asJson) {
+            invocation.json(document);
+        } else if (report.invitations().isEmpty()) {
+            invocation.line("no invitations: create one with `meshd invite`");
+        } else {
+            invocation.text(text(report, invocation.columns()));
+        }
+        return ExitStatus.DONE;
+    }
+
+    public static String text(InvitationsReport report, int columns) {
+        TextTable table = new TextTable().row("ID", "STATE", "NAME", "PREFIXES", "RELAY", "EXPIRES", "USED BY")
+                .leavingOut("RELAY", "PREFIXES").wrapping("PREFIXES", "USED BY").below("USED BY");
+        StringBuilder lines = new StringBuilder();
+        for (InvitationsReport.Entry one : report.invitations()) {
+            table.row(one.id(), Texts.constant(one.state()), Texts.orDash(one.name()), Texts.list(one.prefixes()),
+                    one.relayCapable() ? "yes" : "no", one.expires().toString(), one.peer() == null
+                            ? "-"
+                            : one.peer() + ", " + one.usedAt());
+            if (one.trustLine() != null) {
+                lines.append(one.trustLine()).append('\n');
+            }
+        }
+        return lines.isEmpty()
+                ? table.text(columns)
+                : table.text(columns) + "\non hosts that do not follow this host as administrator, run:\n" + lines;
+    }
+}

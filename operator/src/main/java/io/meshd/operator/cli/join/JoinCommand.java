@@ -1,0 +1,232 @@
+package io.meshd.operator.cli.join;
+
+import io.meshd.config.ConfigException;
+import io.meshd.identity.NodeName;
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.JoinAnswer;
+import io.meshd.operator.cli.common.NodeRunner;
+import io.meshd.operator.control.ControlException;
+import io.meshd.protocol.Frame;
+import io.meshd.protocol.Invitation;
+import io.meshd.protocol.JoinRefusal;
+import io.meshd.protocol.Meeting;
+import io.meshd.protocol.invitation.InvitationToken;
+import io.meshd.protocol.invitation.MeetingAnswer;
+import io.meshd.trust.TrustLine;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Joins a mesh with an invitation: creates identity, configuration and trust, and starts the daemon. */
+public final class JoinCommand implements Command {
+    private static final String NAME = "name";
+    private static final String FORCE = "force";
+    private static final String MERGE = "merge";
+    private static final String NO_INTRODUCER = "no-introducer";
+    /**
+     * Time limit for the whole command, unless both hosts are behind NATs and {@link MeetingCommands} connects them, or
+     * the daemon starts slowly.
+     */
+    private static final Duration TIME_MAX = Duration.ofSeconds(20);
+    /**
+     * The part of {@link #TIME_MAX} for contacting the inviter. The rest is for the daemon to start and get an answer.
+     */
+    private static final Duration CONTACT_MAX = Duration.ofSeconds(12);
+    /**
+     * The least time for the inviter's answer after the daemon has started. The time of the start is added, because a
+     * host that starts slowly is also slow in its first handshakes.
+     */
+    private static final Duration ANSWER_MIN = Duration.ofSeconds(6);
+
+    private final NodeRunner runner;
+
+    public JoinCommand(NodeRunner runner) {
+        this.runner = runner;
+    }
+
+    @Override
+    public CommandSpec spec() {
+        return CommandSpec.of("join", "Join a mesh with an invitation.")
+                .taking("TOKEN|FILE|-", 1, 1)
+                .saying("TOKEN is the line that `meshd invite` printed. With - the command reads it from standard",
+                        "input, so that other users of this host cannot see it. The text can be a whole mail: the",
+                        "command finds the line, also if it is wrapped, quoted, or in quoted-printable.",
+                        "",
+                        "The command creates a key if there is none, writes the configuration and the trust in the",
+                        "inviter, starts or reloads the daemon, and returns when the inviter has answered. You can",
+                        "repeat it until the invitation expires.",
+                        "",
+                        "If this host is already in another mesh, the command refuses, because it would merge both.",
+                        "With --network NAME the host is in both, and they stay apart.",
+                        "",
+                        "This host then follows the inviter as administrator and trusts its hosts, unless you give",
+                        "--no-introducer. If the inviter used --meet, the command prints a line to type there, and",
+                        "waits.")
+                .reporting()
+                .with(CommandSpec.value(NAME, "N",
+                        "name of this host; default: node.name, or its hostname"),
+                        CommandSpec.flag(FORCE, "leave the configured network, or give up the configured address"),
+                        CommandSpec.flag(MERGE, "merge the present mesh of this host with that of the inviter"),
+                        CommandSpec.flag(NO_INTRODUCER, "trust only the inviter, and follow no administrator"))
+                .example("sudo meshd join meshd://AZ…", "with the token")
+                .example("sudo meshd join - < beta.token", "with the token from a file");
+    }
+
+    @Override
+    public List<String> rewrite(List<String> tokens) {
+        return JoinInput.asOneArgument(tokens);
+    }
+
+    @Override
+    public int run(Invocation invocation)
+            throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
+        boolean asJson = invocation.isJson();
+        JoinInput input = JoinInput.read(invocation);
+        MeetingAnswer answer = input.answer();
+        if (answer != null) {
+            new MeetingCommands(invocation).admit(answer);
+            return ExitStatus.DONE;
+        }
+        long endNanos = System.nanoTime() + TIME_MAX.toNanos();
+        String typed = invocation.value(NAME);
+        String name = typed == null ? null : NodeName.fit(typed);
+        InvitationToken token = input.token();
+        Invitation invitation = token.invitation();
+        try {
+            Instant now = invocation.environment().clock().instant();
+            if (invitation.isExpired(now.getEpochSecond())) {
+                throw CommandException.failed("this invitation expired at "
+                        + Instant.ofEpochSecond(invitation.expiresSeconds()) + askAgain(invitation));
+            }
+            Joining joining = Joining.prepare(invocation, invitation,
+                    new Joining.JoinOptions(name, invocation.has(FORCE), invocation.has(MERGE),
+                            !invocation.has(NO_INTRODUCER)),
+                    runner);
+            try {
+                Meeting meeting = invitation.meeting();
+                Frame.Join question = joining.question(token);
+                JoinAnswer.Welcome welcome = meeting != null
+                        ? MeetingCommands.welcome(invitation, meeting.places().getFirst(), joining.name())
+                        : welcome(token, runner.call(token, question, joining.proxy(), CONTACT_MAX));
+                joining.writeGrants(welcome);
+                JoinedDaemon daemon = new JoinedDaemon(invocation);
+                long begunNanos = System.nanoTime();
+                String started = daemon.bringUp();
+                long readyNanos = System.nanoTime();
+                endNanos += Math.max(0, readyNanos + ANSWER_MIN.toNanos() + (readyNanos - begunNanos) - endNanos);
+                if (meeting != null) {
+                    new MeetingCommands(invocation).answer(joining, token, question, meeting);
+                    endNanos = System.nanoTime() + MeetingCommands.TIME_MAX.toNanos();
+                }
+                JoinReport report = new JoinReport(joining, welcome.welcome(), daemon.awaitAnswer(invitation.inviter(),
+                        joining.inviterName(), "this host has joined", endNanos), started);
+                joining.tellNewName(welcome.welcome().name());
+                if (asJson) {
+                    invocation.json(report.document());
+                } else {
+                    invocation.text(report.text());
+                }
+            } finally {
+                joining.identity().destroy();
+            }
+        } finally {
+            token.destroy();
+        }
+        return ExitStatus.DONE;
+    }
+
+    private static String askAgain(Invitation invitation) {
+        return ": create another with `meshd invite` on " + invitation.inviterName();
+    }
+
+    private static JoinAnswer.Welcome welcome(InvitationToken token, JoinAnswer answer) throws CommandException {
+        Invitation invitation = token.invitation();
+        String contacts = LocalInvitation.contacts(token);
+        String inviter = invitation.inviterName();
+        return switch (answer) {
+            case JoinAnswer.Welcome welcome -> welcome;
+            case JoinAnswer.Refused(Frame.JoinRefused(JoinRefusal reason, String detail)) ->
+                throw CommandException.failed(inviter + " refused this invitation, because " + text(reason, invitation)
+                        + (detail.isEmpty() ? "" : " (" + detail + ")"));
+            case JoinAnswer.Silence(boolean shookHands, @Nullable String tcpProblem) ->
+                throw CommandException.failed(shookHands
+                        ? inviter + " was reached, but did not answer in time: try again, and see its log"
+                        : "no answer from " + inviter + " at " + invitation.endpoints().stream().map(Object::toString)
+                                .collect(Collectors.joining(", "))
+                                + (contacts == null
+                                        ? ": check that meshd runs there, that the firewall there accepts its UDP "
+                                                + "port, "
+                                        : ", nor through " + contacts + ": check that " + inviter + " is online, ")
+                                + "and that `meshd invite list` there still shows the invitation"
+                                + (contacts != null || LocalInvitation.places(invitation) == null
+                                        ? ""
+                                        : ". Only hosts in the same local network reach this address: for others, "
+                                                + "`meshd invite` needs --endpoint HOST:PORT or --meet")
+                                + (tcpProblem == null ? "" : ". Over TCP: " + tcpProblem)
+                                + (SudoEnvironment.hidesProxy(System.getenv())
+                                        ? ". Sudo hides your HTTPS_PROXY, and the service does not have it either: set "
+                                                + "nat.proxy in the configuration"
+                                        : ""));
+        };
+    }
+
+    private static String text(JoinRefusal reason, Invitation invitation) {
+        return switch (reason) {
+            case EXPIRED -> "it has expired" + askAgain(invitation);
+            case USED -> "another host has used it" + askAgain(invitation);
+            case CANCELLED -> "it was cancelled" + askAgain(invitation);
+            case FOREIGN -> "it is not for this host";
+            case CONFLICT -> "it conflicts with the trust there: see the log of " + invitation.inviterName();
+            case ALTERED -> "it was changed on the way: try again";
+            case REVOKED -> "this host was untrusted there: `meshd trust` on " + invitation.inviterName()
+                    + ", or a newer invitation, admits it again";
+            case FAILED -> "it could not be saved: see the log of " + invitation.inviterName();
+        };
+    }
+
+    /**
+     * The result of a successful `join`.
+     *
+     * @param joining   the host and its invitation
+     * @param welcome   name and rights that the inviter granted
+     * @param addresses of the host in the mesh
+     * @param started   text that says how the daemon was started or reloaded
+     */
+    private record JoinReport(Joining joining, Frame.Welcome welcome, List<String> addresses, String started) {
+        JoinReport {
+            addresses = List.copyOf(addresses);
+        }
+
+        Map<String, Object> document() {
+            Map<String, Object> document = new LinkedHashMap<>();
+            document.put("network_id", joining.invitation().networkId());
+            document.put("name", welcome.name());
+            document.put("peer_id", joining.identity().publicKey().peerId());
+            document.put("addresses", addresses);
+            document.put("inviter", joining.inviterName());
+            document.put("inviter_peer_id", joining.invitation().inviter().peerId());
+            document.put("trust_line", trustLine());
+            return document;
+        }
+
+        String text() {
+            String inviter = joining.inviterName();
+            return started + "\njoined " + joining.invitation().networkId() + " as " + welcome.name()
+                    + (addresses.isEmpty() ? "" : " with " + String.join(", ", addresses)) + "; " + inviter
+                    + " has answered\n";
+        }
+
+        private String trustLine() {
+            return TrustLine.of(joining.identity().publicKey(), welcome.name(), welcome.prefixes(), welcome.relay());
+        }
+    }
+}

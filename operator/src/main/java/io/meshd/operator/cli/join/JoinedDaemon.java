@@ -1,0 +1,184 @@
+package io.meshd.operator.cli.join;
+
+import io.meshd.config.ConfigException;
+import io.meshd.config.files.PidFile;
+import io.meshd.identity.PublicKey;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.daemon.DetachedDaemon;
+import io.meshd.operator.cli.daemon.DownCommand;
+import io.meshd.operator.cli.daemon.Supervisor;
+import io.meshd.operator.cli.daemon.UpCommand;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.NotRunningException;
+import io.meshd.operator.control.PeersReport;
+import io.meshd.operator.control.ReloadReport;
+import io.meshd.operator.control.StatusReport;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+
+/** Starts or reloads the daemon of a host that has just joined, and waits until the inviter has answered it. */
+final class JoinedDaemon {
+    private static final long LOOK_MILLIS = 50;
+    /** Only units of another type than notify are started before the daemon is ready. */
+    private static final Duration READY_MAX = Duration.ofSeconds(60);
+    /** On an overloaded host, the first answers of a new daemon take longer than a request may. */
+    private static final int SLOW_REQUESTS_MAX = 4;
+
+    private final Invocation invocation;
+    private final Supervisor supervisor;
+    /** What has succeeded before, for error messages. */
+    private final String done;
+    /** What to do after a restart of the container. */
+    private final String next;
+
+    JoinedDaemon(Invocation invocation) {
+        this(invocation, new Supervisor());
+    }
+
+    JoinedDaemon(Invocation invocation, Supervisor supervisor) {
+        this(invocation, supervisor, "this host has joined", ", and run `meshd join` again");
+    }
+
+    JoinedDaemon(Invocation invocation, Supervisor supervisor, String done, String next) {
+        this.invocation = invocation;
+        this.supervisor = supervisor;
+        this.done = done;
+        this.next = next;
+    }
+
+    /**
+     * Applies the written configuration: reloads the running daemon, restarts it if a changed key needs that, or starts
+     * the package's service, or else a daemon in the background. A daemon that systemd runs stays in its unit.
+     *
+     * @return a line for the operator that says what was done
+     */
+    String bringUp() throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
+        OptionalLong pid = PidFile.runningPid(invocation.home());
+        List<String> options = List.of();
+        if (pid.isPresent()) {
+            try {
+                if (invocation.daemon().ask(ControlRequest.Simple.RELOAD, ReloadReport.class).applied()) {
+                    return "the running daemon (pid " + pid.getAsLong() + ") has joined the network";
+                }
+            } catch (NotRunningException _) {
+                // The daemon is starting or ending, so it may not have read the new configuration.
+            }
+            // A further network starts again in the same process.
+            if (invocation.home().network() == null) {
+                if (supervisor.isContainer(pid.getAsLong())) {
+                    throw CommandException.failed(done + ", but the daemon must restart to apply it, which would end "
+                            + "this container: restart the container" + next);
+                }
+                String unit = supervisor.unit(invocation.home(), pid.getAsLong());
+                if (!unit.isEmpty()) {
+                    return restart(unit);
+                }
+                options = supervisor.options(invocation.home(), pid.getAsLong());
+            }
+            DownCommand.stop(invocation, pid);
+        } else if (invocation.home().network() == null && invocation.configFile() == null
+                && supervisor.hasUnit(invocation.home())) {
+            return enable();
+        }
+        try {
+            return invocation.home().network() == null
+                    ? UpCommand.launch(invocation, options)
+                    : DetachedDaemon.startNetwork(invocation);
+        } catch (CommandException e) {
+            throw notRunning(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private CommandException notRunning(String reason) {
+        return CommandException.failed(done + ", but its daemon does not run: " + reason);
+    }
+
+    /** Otherwise the host would leave the mesh at its next reboot. */
+    private String enable() throws CommandException, ControlException, IOException, InterruptedException {
+        try {
+            supervisor.enable();
+        } catch (CommandException e) {
+            throw notRunning(e.getMessage() + " Run as root: systemctl enable --now meshd");
+        }
+        awaitListening("meshd");
+        return "started the service meshd, now and at each boot";
+    }
+
+    private String restart(String unit) throws CommandException, ControlException, IOException, InterruptedException {
+        try {
+            supervisor.restart(unit);
+        } catch (CommandException e) {
+            throw CommandException.failed(done + ", but " + unit + " did not restart: " + e.getMessage()
+                    + " Run as root: systemctl restart " + unit);
+        }
+        awaitListening(unit);
+        return "restarted " + unit;
+    }
+
+    private void awaitListening(String unit)
+            throws CommandException, ControlException, IOException, InterruptedException {
+        long endNanos = System.nanoTime() + READY_MAX.toNanos();
+        while (!isListening()) {
+            if (System.nanoTime() - endNanos > 0) {
+                throw notRunning("see `journalctl -u " + unit + "`");
+            }
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        }
+    }
+
+    private boolean isListening() throws CommandException, ControlException, IOException {
+        try {
+            StatusReport _ = ask(ControlRequest.Simple.STATUS, StatusReport.class, done);
+            return true;
+        } catch (NotRunningException _) {
+            return false;
+        }
+    }
+
+    /**
+     * Waits until the daemon has completed a handshake with the other host. Returns the addresses of this host in the
+     * mesh.
+     *
+     * @param done what has succeeded before, for the error message
+     */
+    List<String> awaitAnswer(PublicKey peer, String name, String done, long endNanos)
+            throws CommandException, ControlException, IOException, InterruptedException {
+        while (!isThere(peer, done)) {
+            if (System.nanoTime() - endNanos > 0) {
+                throw CommandException.failed(done + ", but " + name
+                        + " has not answered yet: see `meshd why " + name + "` and `meshd doctor`");
+            }
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        }
+        return ask(ControlRequest.Simple.STATUS, StatusReport.class, done).node().addresses();
+    }
+
+    private boolean isThere(PublicKey inviter, String done) throws CommandException, ControlException, IOException {
+        return ask(ControlRequest.Simple.PEERS, PeersReport.class, done).peers().stream()
+                .anyMatch(peer -> inviter.peerId().equals(peer.peerId()) && peer.lastHandshake() != null);
+    }
+
+    /** Asks the daemon, and repeats a request that took too long. */
+    private <T> T ask(ControlRequest request, Class<T> type, String done)
+            throws CommandException, ControlException, IOException {
+        for (int i = 0; i < SLOW_REQUESTS_MAX; i++) {
+            try {
+                return invocation.daemon().ask(request, type);
+            } catch (SocketTimeoutException _) {
+                // The daemon was even too slow to say so.
+            } catch (ControlException e) {
+                if (e.code() != ControlException.Code.TIMEOUT) {
+                    throw e;
+                }
+            }
+        }
+        throw CommandException.failed(
+                done + ", but the daemon does not answer: see the load of this host, and later `meshd status`");
+    }
+}

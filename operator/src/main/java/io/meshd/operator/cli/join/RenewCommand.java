@@ -1,0 +1,180 @@
+package io.meshd.operator.cli.join;
+
+import io.meshd.config.Config;
+import io.meshd.config.ConfigEdit;
+import io.meshd.config.ConfigException;
+import io.meshd.config.ConfigTemplate;
+import io.meshd.config.IdentityStore;
+import io.meshd.config.InterfaceAddress;
+import io.meshd.config.files.Access;
+import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.Owner;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.OwnKey;
+import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.cli.daemon.Supervisor;
+import io.meshd.operator.cli.trust.AdminCommand;
+import io.meshd.operator.cli.trust.TrustFiles;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.KeyRenewalReport;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * Gives this host a new key.
+ *
+ * <p>The new key waits in its own file until the others know it. So a command that was interrupted continues with the
+ * same key when it is repeated.
+ */
+public final class RenewCommand implements Command {
+    private static final String FORCE = "force";
+
+    private final Supervisor supervisor;
+
+    public RenewCommand() {
+        this(new Supervisor());
+    }
+
+    RenewCommand(Supervisor supervisor) {
+        this.supervisor = supervisor;
+    }
+
+    @Override
+    public CommandSpec spec() {
+        return CommandSpec.of("identity renew", "Give this host a new key. Its name, addresses and grants stay.")
+                .saying("Other hosts learn the new key at once; those that are away learn it from others when they",
+                        "return. WireGuard devices of this host need a new configuration.",
+                        "",
+                        "If somebody has stolen the present key, run `meshd untrust` on an administrator instead: the",
+                        "thief could renew the key, too.")
+                .reporting()
+                .with(AdminCommand.recovery(),
+                        CommandSpec.flag(FORCE, "continue even if no other host learns the new key now"))
+                .example("sudo meshd identity renew", "create a key, tell the others, restart the daemon")
+                .example("sudo meshd identity renew --recovery", "on one of several administrators");
+    }
+
+    @Override
+    public int run(Invocation invocation)
+            throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
+        boolean asJson = invocation.isJson();
+        Config config = invocation.config();
+        Path path = config.node().identityPath();
+        PublicKey former = OwnKey.of(IdentityStore.load(path));
+        String recovery = AdminCommand.recoveryLine(invocation);
+        Path next = IdentityStore.next(path);
+        if (!Files.exists(next)) {
+            IdentityStore.create(next).destroy();
+            Owner.inherit(next, path);
+        }
+        PublicKey key = OwnKey.of(IdentityStore.load(next));
+        // Whatever can fail comes before the others learn the key. With the former key, the addresses change nothing.
+        keepAddresses(invocation, config, former, key);
+        KeyRenewalReport report = invocation.daemon()
+                .ask(new ControlRequest.RenewKey(recovery, invocation.has(FORCE)), KeyRenewalReport.class);
+        Files.move(next, path.toRealPath(), StandardCopyOption.ATOMIC_MOVE);
+        if (config.node().fingerprint() != null) {
+            edit(invocation, new ConfigEdit().set("node", "fingerprint", "\"" + key.fingerprint() + "\""));
+        }
+        CommandException failure = null;
+        try {
+            String _ = new JoinedDaemon(invocation, supervisor, "this host has a new key", "").bringUp();
+        } catch (CommandException e) {
+            failure = e;
+        }
+        tell(invocation, config, key, report, asJson);
+        if (failure != null) {
+            throw failure;
+        }
+        return ExitStatus.DONE;
+    }
+
+    /**
+     * Writes the present addresses into the configuration if they are derived from the former key, and removes the
+     * fingerprint of that key.
+     */
+    private static void keepAddresses(Invocation invocation, Config config, PublicKey former, PublicKey next)
+            throws CommandException, ConfigException, IOException {
+        List<InterfaceAddress> addresses = config.interfaceAddresses(former);
+        List<Prefix> prefixes = TrustFiles.of(invocation).read().trust().ownPrefixes();
+        ConfigEdit edit = new ConfigEdit();
+        if (!config.interfaceAddresses(next).equals(addresses)) {
+            edit.remove("tun", "address").remove("tun", "prefix_len").set("tun", "addresses", list(addresses));
+            edit.set("node", "prefixes", list(prefixes));
+        }
+        if (config.node().fingerprint() != null) {
+            edit.remove("node", "fingerprint");
+        }
+        edit(invocation, edit);
+    }
+
+    private static void edit(Invocation invocation, ConfigEdit edit)
+            throws CommandException, ConfigException, IOException {
+        if (edit.isEmpty()) {
+            return;
+        }
+        Path file = invocation.usedLoader().file();
+        boolean isNew = !Files.exists(file);
+        Config config = invocation.config();
+        String edited = edit.apply(isNew
+                ? ConfigTemplate.text(config.node().name(), config.node().networkId(), null, 0,
+                        invocation.home().identity())
+                : edit.text(file, "run `meshd identity renew` again"));
+        if (edited == null) {
+            throw CommandException.failed(file + " has a form that this command cannot edit. Change it yourself, and "
+                    + "run `meshd identity renew` again: " + String.join("; ", edit.lines()));
+        }
+        AtomicFile.write(file, edited, isNew ? Access.PUBLIC : Access.KEPT);
+    }
+
+    private static String list(Collection<?> values) {
+        return values.stream().map(value -> "\"" + value + "\"").collect(Collectors.joining(", ", "[", "]"));
+    }
+
+    private static void tell(Invocation invocation, Config config, PublicKey key, KeyRenewalReport report,
+            boolean asJson) throws CommandException, ConfigException, IOException {
+        List<String> devices = TrustFiles.of(invocation).entries().stream()
+                .filter(entry -> entry.key() instanceof AuthorizedKey.Stock).map(entry -> entry.key().name()).toList();
+        if (asJson) {
+            Map<String, Object> document = new LinkedHashMap<>();
+            document.put("peer_id", key.peerId());
+            document.put("fingerprint", key.fingerprint());
+            document.put("told", report.told());
+            document.put("away", report.away());
+            document.put("earlier_version", report.earlier());
+            document.put("devices", devices);
+            invocation.json(document);
+            return;
+        }
+        invocation.line("this host has a new key: " + key.fingerprint()
+                + (report.told().isEmpty() ? "" : "\nknown to " + Texts.list(report.told())));
+        if (!report.away().isEmpty()) {
+            invocation.note(Texts.list(report.away())
+                    + " will learn it from another host when they are connected again");
+        }
+        if (!report.earlier().isEmpty()) {
+            invocation.warn(Texts.list(report.earlier()) + " cannot learn it, because of an earlier version. There, "
+                    + "unless an administrator decides, run: sudo meshd untrust " + config.node().name()
+                    + "; sudo meshd trust " + key.peerId() + " --name " + config.node().name());
+        }
+        if (!devices.isEmpty()) {
+            invocation.warn("the WireGuard " + (devices.size() == 1 ? "device " : "devices ") + Texts.list(devices)
+                    + " must get this host's new key: see `meshd peer config " + devices.getFirst() + "`");
+        }
+    }
+}

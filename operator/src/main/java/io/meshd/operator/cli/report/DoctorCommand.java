@@ -1,0 +1,173 @@
+package io.meshd.operator.cli.report;
+
+import io.meshd.config.ConfigLoader;
+import io.meshd.config.Overrides;
+import io.meshd.config.files.FileException;
+import io.meshd.operator.cli.common.Colour;
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.LineBreaks;
+import io.meshd.operator.cli.common.TextTable;
+import io.meshd.operator.cli.common.Version;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.NetcheckReport;
+import io.meshd.operator.control.NotRunningException;
+import io.meshd.operator.control.SnapshotReport;
+import io.meshd.operator.doctor.Check;
+import io.meshd.operator.doctor.Doctor;
+import io.meshd.operator.doctor.HostView;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Checks this host, and the mesh as the daemon sees it, for faults. */
+public final class DoctorCommand implements Command {
+    private static final String ALL = "all";
+    /** The width of a result and the gap after it. */
+    private static final int INDENT = 6;
+
+    private final HostView host;
+
+    public DoctorCommand(HostView host) {
+        this.host = host;
+    }
+
+    @Override
+    public CommandSpec spec() {
+        return CommandSpec.of("doctor", "Check this host and, if the daemon runs, the mesh.")
+                .saying("Each check passes, warns or fails, and the remedy is printed below the fault. The command",
+                        "changes nothing. The exit status is 1 if a check fails. As root it checks more, such as the",
+                        "firewall.",
+                        "",
+                        "On a terminal it prints the checks that warn or fail, and counts those that pass. A pipe, a",
+                        "file and JSON get all checks, numbered.")
+                .reporting()
+                .with(CommandSpec.flag(ALL, "on a terminal, also print the checks that pass"))
+                .example("meshd doctor", "what needs attention")
+                .example("meshd doctor --all", "all checks")
+                .example("meshd doctor -c new.toml --json", "with another configuration, for a script");
+    }
+
+    @Override
+    public int run(Invocation invocation) throws CommandException, IOException {
+        boolean asJson = invocation.isJson();
+        List<Check> checks = examine(invocation);
+        if (asJson) {
+            invocation.json(document(checks));
+        } else if (invocation.environment().isTerminal()) {
+            showOnTerminal(invocation, checks);
+        } else {
+            show(invocation, checks);
+        }
+        return count(checks, Check.Result.FAIL) == 0 ? ExitStatus.DONE : ExitStatus.FAILED;
+    }
+
+    private Doctor doctor(Invocation invocation, ConfigLoader loader) throws CommandException {
+        return new Doctor(host, invocation.home(), loader, Version.text(), invocation.environment().clock().instant());
+    }
+
+    private List<Check> examine(Invocation invocation) throws CommandException {
+        Doctor doctor = doctor(invocation, invocation.loader(Overrides.NONE));
+        try {
+            SnapshotReport snapshot = invocation.daemon().ask(ControlRequest.Simple.SNAPSHOT, SnapshotReport.class);
+            return doctor(invocation, invocation.usedLoader())
+                    .examine(new Doctor.Mesh(snapshot, netcheck(invocation)));
+        } catch (NotRunningException _) {
+            return doctor.examine(new Doctor.Silence("not running, so the mesh was not checked",
+                    doctor.start(), false));
+        } catch (FileException e) {
+            return doctor.examine(new Doctor.Silence("could not be asked: " + FileException.line(e),
+                    "sudo meshd doctor, or run it as the daemon's user", true));
+        } catch (IOException e) {
+            return doctor.examine(new Doctor.Silence(FileException.line(e), doctor.restart(), true));
+        } catch (ControlException e) {
+            return doctor.examine(new Doctor.Silence("does not answer: " + e.getMessage(),
+                    doctor.restart(), true));
+        }
+    }
+
+    private static @Nullable NetcheckReport netcheck(Invocation invocation) throws CommandException {
+        try {
+            return invocation.daemon().ask(ControlRequest.Simple.NETCHECK, NetcheckReport.class);
+        } catch (IOException | ControlException _) {
+            // The NAT check reports that this is missing.
+            return null;
+        }
+    }
+
+    private static void showOnTerminal(Invocation invocation, List<Check> checks) {
+        boolean isAll = invocation.has(ALL);
+        for (Check check : checks) {
+            if (isAll || check.result() != Check.Result.PASS) {
+                indented(invocation, result(invocation, check) + "  " + check.topic().label() + ": " + check.message());
+            }
+            if (check.remedy() != null) {
+                indented(invocation, " ".repeat(INDENT) + "do: " + check.remedy());
+            }
+        }
+        invocation.line(summary(checks) + (isAll ? "" : "; `meshd doctor --all` shows all checks"));
+    }
+
+    private static void indented(Invocation invocation, String line) {
+        invocation.verbatim(
+                LineBreaks.hanging(invocation.commands().inResult(line), invocation.columns(), INDENT) + "\n");
+    }
+
+    private static void show(Invocation invocation, List<Check> checks) {
+        TextTable table = new TextTable();
+        for (int i = 0; i < checks.size(); i++) {
+            Check check = checks.get(i);
+            table.row(String.valueOf(i + 1), result(invocation, check), check.topic().label(), check.message());
+            if (check.remedy() != null) {
+                table.row("", "", "", "do: " + check.remedy());
+            }
+        }
+        invocation.text(table.text());
+        invocation.line(summary(checks));
+    }
+
+    private static String result(Invocation invocation, Check check) {
+        return invocation.coloured(switch (check.result()) {
+            case PASS -> Colour.GREEN;
+            case WARN -> Colour.YELLOW;
+            case FAIL -> Colour.RED;
+        }, check.result().name());
+    }
+
+    private static String summary(List<Check> checks) {
+        return count(checks, Check.Result.PASS) + " passed, " + count(checks, Check.Result.WARN) + " warned, "
+                + count(checks, Check.Result.FAIL) + " failed";
+    }
+
+    private static Map<String, Object> document(List<Check> checks) {
+        List<Map<String, Object>> list = new ArrayList<>();
+        for (int i = 0; i < checks.size(); i++) {
+            Check check = checks.get(i);
+            Map<String, Object> one = new LinkedHashMap<>();
+            one.put("number", i + 1);
+            one.put("id", check.topic().label());
+            one.put("name", check.topic().label().replace('-', ' '));
+            one.put("result", check.result());
+            one.put("message", check.message());
+            one.put("remedy", check.remedy());
+            list.add(one);
+        }
+        Map<String, Object> document = new LinkedHashMap<>();
+        document.put("checks", list);
+        document.put("passed", count(checks, Check.Result.PASS));
+        document.put("warned", count(checks, Check.Result.WARN));
+        document.put("failed", count(checks, Check.Result.FAIL));
+        return document;
+    }
+
+    private static long count(List<Check> checks, Check.Result result) {
+        return checks.stream().filter(check -> check.result() == result).count();
+    }
+}

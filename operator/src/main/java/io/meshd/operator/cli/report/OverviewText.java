@@ -1,0 +1,65 @@
+package io.meshd.operator.cli.report;
+
+import io.meshd.operator.cli.common.Colour;
+import io.meshd.operator.cli.common.Paint;
+import io.meshd.operator.cli.common.TextTable;
+import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.control.Overview;
+import io.meshd.operator.control.StatusReport;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Formats the first lines of {@code status}: what matters now. */
+final class OverviewText {
+    /** More names would hide the lines below. */
+    private static final int NAMES_MAX = 10;
+
+    private OverviewText() {}
+
+    /** The lines, and an empty one; nothing if there is nothing to say. */
+    static String of(StatusReport report, Paint paint, Instant now) {
+        Overview overview = report.overview();
+        if (overview == null) {
+            return "";
+        }
+        TextTable table = new TextTable().wrapping(1);
+        if (!overview.reached().isEmpty()) {
+            table.row("reached", names(overview.reached(), paint, Colour.GREEN));
+        }
+        if (!overview.notReached().isEmpty()) {
+            table.row("not reached", names(overview.notReached().stream().map(peer -> peer.name() + " ("
+                    + (peer.lastSeen() == null ? "never seen" : "seen " + Texts.ago(peer.lastSeen(), now)) + ")")
+                    .toList(), paint, Colour.RED));
+        }
+        Overview.Exit exit = overview.exitNode();
+        if (exit != null) {
+            table.row("exit node", exit.available()
+                    ? paint.in(Colour.GREEN, exit.name())
+                    : paint.in(Colour.RED, exit.name()) + ", which is not available");
+        }
+        StringBuilder commands = new StringBuilder();
+        for (Overview.Offer offer : overview.offers()) {
+            String prefixes = Texts.list(offer.prefixes());
+            table.row("offered", prefixes + " by " + offer.peer());
+            // Not in the table, which would break the command.
+            commands.append("to use ").append(prefixes).append(", if it belongs to ").append(offer.peer())
+                    .append(": `meshd approve ").append(offer.peer()).append("`\n");
+        }
+        if (!overview.removed().isEmpty()) {
+            table.row("removed", names(overview.removed().stream()
+                    .map(peer -> (peer.name() == null ? peer.peerId().substring(0, 8) : peer.name()) + " ("
+                            + Texts.ago(peer.at(), now) + ")")
+                    .toList(), paint, Colour.FAINT));
+        }
+        String text = table.text(paint.columns()) + commands;
+        return text.isEmpty() ? "" : text + "\n";
+    }
+
+    private static String names(List<String> names, Paint paint, Colour colour) {
+        return names.stream().limit(NAMES_MAX).map(name -> paint.in(colour, name)).collect(Collectors.joining(", "))
+                + (names.size() > NAMES_MAX
+                        ? " and " + (names.size() - NAMES_MAX) + " more: see `meshd peers`"
+                        : "");
+    }
+}

@@ -1,0 +1,139 @@
+package io.meshd.operator.cli.report;
+
+import io.meshd.operator.cli.common.Colour;
+import io.meshd.operator.cli.common.LineBreaks;
+import io.meshd.operator.cli.common.Paint;
+import io.meshd.operator.cli.common.TextTable;
+import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.control.PeersReport;
+import io.meshd.operator.control.RoutesReport;
+import io.meshd.operator.control.SessionsReport;
+import io.meshd.operator.control.StatusReport;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Formats the reports of the daemon as text. */
+final class ReportText {
+    private ReportText() {}
+
+    static String status(StatusReport report, Paint paint, Instant now) {
+        Colour phase = switch (report.daemon().phase()) {
+            case STARTING -> Colour.YELLOW;
+            case RUNNING -> Colour.GREEN;
+            case STOPPING -> Colour.RED;
+        };
+        StatusReport.PeerCounts peers = report.peers();
+        TextTable table = new TextTable()
+                .row("host", paint.in(Colour.BOLD, report.node().name()) + " in network " + report.node().networkId())
+                .row("phase",
+                        paint.in(phase, Texts.constant(report.daemon().phase())) + ", pid " + report.daemon().pid()
+                                + ", up "
+                                + Texts.duration(report.uptimeSeconds()) + ", version " + report.daemon().version())
+                .row("peer id", report.node().peerId())
+                .row("interface", Texts.orDash(report.node().interfaceName()))
+                .row("addresses", Texts.list(report.node().addresses()))
+                .row("names", report.node().domain() == null
+                        ? "-"
+                        : "NAME." + report.node().domain()
+                                + (report.node().namesUnregistered() ? ", unknown to programs: no own /etc/hosts" : ""))
+                .row("listen port", Integer.toString(report.node().listenPort()))
+                .row("public", Texts.list(report.publicEndpoints()))
+                .row("nat", Texts.constant(report.nat().mapping()).replace('_', ' ')
+                        + (report.nat().portMapped() ? ", port mapped" : ""))
+                .row("peers", peers.alive() + " alive of " + peers.configured() + " trusted: " + peers.direct()
+                        + " direct, " + peers.signalingThenDirect() + " punched, " + peers.relay() + " by relay"
+                        + (peers.kernel() == 0 ? "" : "; " + peers.kernel() + " carried by the kernel"))
+                .row("routes", report.routes().installed() + " installed of " + report.routes().total())
+                .row("home", Texts.orDash(report.files().home()))
+                .row("config", Texts.orDash(report.files().configPath()));
+        StringBuilder text = new StringBuilder(OverviewText.of(report, paint, now));
+        text.append(table.wrapping(1).text(paint.columns()));
+        if (!report.seeds().isEmpty()) {
+            TextTable seeds = new TextTable().row("SEED", "FROM", "PEER", "STATE", "LAST TRIED", "ERROR")
+                    .leavingOut("FROM", "LAST TRIED", "PEER").wrapping("ERROR").below("ERROR");
+            report.seeds().forEach(seed -> seeds.row(seed.address(), seed.source(), Texts.orDash(seed.peer()),
+                    seed.state(), Texts.ago(seed.lastAttempt(), now), Texts.orDash(seed.lastError())));
+            text.append('\n').append(seeds.text(paint.columns()));
+        }
+        report.warnings().forEach(
+                warning -> text.append(paint.in(Colour.YELLOW, "warning: " + warning)).append('\n'));
+        report.networks().forEach(further -> text.append('\n')
+                .append(paint.in(Colour.BOLD, "NETWORK " + further.network())).append('\n')
+                .append(status(further, paint, now)));
+        return text.toString();
+    }
+
+    static String peers(PeersReport report, Paint paint, Instant now) {
+        if (report.peers().isEmpty()) {
+            return "no trusted peers: add one with `meshd trust` or `meshd invite`\n";
+        }
+        // Scripts count the columns, so only a terminal gets the one with the address.
+        boolean hasAddress = paint.columns() > 0;
+        TextTable table = new TextTable().row(peerRow(hasAddress, "PEER", "ADDRESS", "STATE", "PATH", "RTT", "LOSS",
+                "OWNS", "RECEIVED", "SENT", "LAST SEEN"))
+                .leavingOut("SENT", "RECEIVED", "OWNS", "LOSS", "LAST SEEN", "RTT").cutting("PATH", 27)
+                .below("PATH", "ADDRESS", "STATE");
+        for (PeersReport.Peer peer : report.peers()) {
+            PeersReport.Path path = peer.path();
+            String name = peer.source() == PeersReport.Source.OPEN ? peer.name() + " (open)" : peer.name();
+            table.row(peerRow(hasAddress, name, address(peer),
+                    paint.in(Texts.colour(peer.state()), Texts.constant(peer.state())),
+                    Texts.path(path.pathClass(), path.endpoint(), path.relay())
+                            + (path.kernel() ? ", by the kernel" : ""),
+                    Texts.ms(path.rttMs()),
+                    Texts.percent(path.loss()), Texts.list(peer.prefixes()), Texts.bytes(peer.rxBytes()),
+                    Texts.bytes(peer.txBytes()), Texts.ago(peer.lastSeen(), now)));
+        }
+        StringBuilder text = new StringBuilder(table.text(paint.columns()));
+        report.peers().stream().filter(peer -> peer.why() != null).forEach(
+                peer -> text.append(paint.in(Colour.YELLOW, peer.name() + ": " + peer.why())).append('\n'));
+        return text.toString();
+    }
+
+    private static String[] peerRow(boolean hasAddress, String name, String address, String... rest) {
+        return Stream.concat(hasAddress ? Stream.of(name, address) : Stream.of(name), Stream.of(rest))
+                .toArray(String[]::new);
+    }
+
+    /** The address of a peer, IPv4 if it has both. For a peer without a single address, its first prefix. */
+    private static String address(PeersReport.Peer peer) {
+        List<String> own = peer.addresses().isEmpty() ? peer.prefixes() : peer.addresses();
+        return Texts.orDash(own.stream().min(Comparator.comparing(address -> address.contains(":"))).orElse(null));
+    }
+
+    static String routes(RoutesReport report, Paint paint, Instant now) {
+        if (report.routes().isEmpty()) {
+            return "no routes: no trusted peer has a prefix\n";
+        }
+        TextTable table = new TextTable().row("PREFIX", "PEER", "PATH", "INSTALLED", "REASON")
+                .leavingOut("PATH", "INSTALLED").wrapping("REASON").below("REASON", "PEER");
+        report.routes().forEach(route -> table.row(route.prefix(), route.peer(), Texts.constant(route.pathClass()),
+                route.installed() ? paint.in(Colour.GREEN, "yes") : paint.in(Colour.YELLOW, "no"),
+                Texts.orDash(route.reason())));
+        return table.text(paint.columns());
+    }
+
+    static String sessions(SessionsReport report, Paint paint, Instant now) {
+        SessionsReport.ByClass by = report.byClass();
+        StringBuilder text = new StringBuilder(Texts.count(report.configuredPeers(), "trusted peer") + ", "
+                + Texts.count(report.sessions().size(), "session") + ": " + by.direct() + " direct, "
+                + by.signalingThenDirect() + " punched, " + by.relay() + " by relay\n");
+        for (SessionsReport.Session session : report.sessions()) {
+            String first = paint.in(Colour.BOLD, session.peer()) + "  "
+                    + Texts.path(session.pathClass(), session.endpoint(), session.relay())
+                    + ", established " + Texts.ago(session.establishedAt(), now)
+                    + (session.relayCapable() ? ", may relay" : "")
+                    + (session.cipher() == null ? "" : ", " + session.cipher())
+                    + (session.postQuantum() ? " with post-quantum keys" : "");
+            text.append('\n').append(LineBreaks.hanging(first, paint.columns(), 4))
+                    .append('\n');
+            TextTable table = new TextTable();
+            session.candidates().forEach(candidate -> table.row("  " + candidate.endpoint(), candidate.kind(),
+                    candidate.state(), Texts.ms(candidate.rttMs()), Texts.percent(candidate.loss())));
+            text.append(LineBreaks.text(table.text(), paint.columns()));
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,133 @@
+package io.meshd.operator.cli.trust;
+
+import io.meshd.config.Config;
+import io.meshd.config.ConfigException;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.TrafficOptions;
+import io.meshd.identity.TrustEntry;
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.control.AdministratorsReport;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.Delivery;
+import io.meshd.operator.control.Overview;
+import io.meshd.operator.control.StatusReport;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Grants a host the networks that it claims: here, and if this is an administrator, in the whole mesh. */
+public final class ApproveCommand implements Command {
+    private static final String PREFIX = "prefix";
+    private static final String REMOVE = "remove";
+    private static final int LOOKS = 8;
+    private static final long LOOK_MILLIS = 250;
+
+    @Override
+    public CommandSpec spec() {
+        return CommandSpec.of("approve", "Give access to the networks that a host offers.")
+                .taking("NAME", 1, 1)
+                .saying("These are the networks behind the host that it claims with `meshd claim`. `meshd status` shows",
+                        "which offers wait. On an administrator of the mesh, the approval applies to all hosts. To use",
+                        "an exit node, run `meshd exit NAME` instead.")
+                .reporting()
+                .with(CommandSpec.values(PREFIX, "CIDR", "approve only this network of the offer"),
+                        CommandSpec.flag(REMOVE, "take back the approval of all networks of the host, or of --prefix"))
+                .example("sudo meshd approve office", "all hosts can reach the LAN behind office")
+                .example("sudo meshd approve office --remove", "end this access")
+                .example("sudo meshd approve office --json", "also print which networks these are");
+    }
+
+    /** Returns the networks that a host offers. It may have claimed them a moment ago. */
+    private static List<Prefix> offered(Invocation invocation, String name)
+            throws CommandException, ControlException, IOException, InterruptedException {
+        for (int left = LOOKS;; left--) {
+            Overview overview = invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).overview();
+            List<Prefix> offered = overview == null
+                    ? List.of()
+                    : overview.offers().stream().filter(offer -> offer.peer().equals(name))
+                            .flatMap(offer -> offer.prefixes().stream()).map(text -> Prefix.parse(text).orThrow())
+                            .toList();
+            if (!offered.isEmpty() || left == 0) {
+                return offered;
+            }
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        }
+    }
+
+    /** Returns the prefixes of a host, except default routes and those that contain its address in the mesh. */
+    private static List<Prefix> approved(Invocation invocation, AuthorizedKey entry)
+            throws CommandException, ConfigException, IOException {
+        Config config = invocation.config();
+        List<IpAddress> own = TrustFiles.of(invocation).side().trust().peers().stream()
+                .filter(peer -> peer.name().equals(entry.name())).flatMap(peer -> config.addressesOf(peer).stream())
+                .toList();
+        return entry.prefixes().stream().filter(prefix -> entry instanceof AuthorizedKey.Member
+                && !prefix.isDefaultRoute() && own.stream().noneMatch(prefix::contains)).toList();
+    }
+
+    private static AuthorizedKey.Member without(AuthorizedKey.Member entry, List<Prefix> networks) {
+        TrafficOptions traffic = entry.traffic();
+        return new AuthorizedKey.Member(entry.name(), entry.key(),
+                entry.prefixes().stream().filter(prefix -> !networks.contains(prefix)).toList(),
+                new TrafficOptions(traffic.mappings().stream().filter(one -> !networks.contains(one.there())).toList(),
+                        traffic.metric(), traffic.accept()),
+                entry.relay(), entry.introducer(), entry.expires(), entry.seed(), entry.pskFile(), entry.comment());
+    }
+
+    /** The answer for scripts. */
+    record Approved(String name, List<String> prefixes, boolean everywhere, @Nullable Delivery delivery) {}
+
+    @Override
+    public int run(Invocation invocation)
+            throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
+        boolean asJson = invocation.isJson();
+        TrustFiles files = TrustFiles.of(invocation);
+        String name = files.nameOf(invocation.peer());
+        TrustEntry present = files.entries().stream().filter(entry -> entry.key().name().equals(name)).findFirst()
+                .orElseThrow(() -> CommandException.failed("there is no host " + name + ": see `meshd peers`"));
+        List<Prefix> chosen = invocation.prefixes(PREFIX);
+        boolean isRemoval = invocation.has(REMOVE);
+        List<Prefix> all = isRemoval ? approved(invocation, present.key()) : offered(invocation, name);
+        if (!all.containsAll(chosen)) {
+            throw CommandException
+                    .failed((isRemoval ? "the approval of " + name : "the offer of " + name + " that waits")
+                            + " is "
+                            + (all.isEmpty() ? "empty" : Texts.list(all.stream().map(Prefix::toString).toList()))
+                            + ": give only such networks with --prefix");
+        }
+        List<Prefix> offered = chosen.isEmpty() ? all : chosen;
+        AdministratorsReport administrators = AdminCommand.administrators(invocation);
+        boolean isAdministrator = administrators != null && administrators.includesThisHost();
+        MeshDecisions decisions = new MeshDecisions(invocation);
+        if (!offered.isEmpty() && present.key() instanceof AuthorizedKey.Member member) {
+            AuthorizedKey.Member changed = isRemoval
+                    ? without(member, offered)
+                    : files.adding(new AuthorizedKey.Member(name, member.key(), offered, TrafficOptions.NONE, false,
+                            false, null, null, null, name));
+            isAdministrator = decisions.change(files, changed, present, !isRemoval);
+        }
+        Delivery delivery = isAdministrator && !offered.isEmpty() ? decisions.await() : null;
+        if (asJson) {
+            invocation.json(
+                    new Approved(name, offered.stream().map(Prefix::toString).toList(), isAdministrator, delivery));
+        } else if (offered.isEmpty()) {
+            invocation.line(name + (isRemoval
+                    ? " has no approved network"
+                    : " offers no network that this host does not grant already"));
+        } else {
+            invocation
+                    .line((isAdministrator ? "the mesh " : "this host ") + (isRemoval ? "no longer " : "") + "reaches "
+                            + Texts.list(offered.stream().map(Prefix::toString).toList()) + " through " + name);
+        }
+        return ExitStatus.DONE;
+    }
+}

@@ -1,0 +1,75 @@
+package io.meshd.operator.cli.trust;
+
+import io.meshd.config.ConfigException;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.NodeName;
+import io.meshd.identity.TrustEntry;
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.control.AdministratorsReport;
+import io.meshd.operator.control.Delivery;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Gives a host another name: on this host, and if this is an administrator, in the whole mesh. */
+public final class RenameCommand implements Command {
+    @Override
+    public CommandSpec spec() {
+        return CommandSpec.of("rename", "Give a host another name.")
+                .taking("NAME NEW", 2, 2)
+                .saying("On an administrator of the mesh, the new name applies on all hosts, and the",
+                        "host itself takes it. On others, only this host uses it.")
+                .reporting()
+                .example("sudo meshd rename raspberrypi attic", "the host raspberrypi is attic from now on")
+                .example("sudo meshd rename k3vqmzpa attic", "by the beginning of its key");
+    }
+
+    /** The answer for scripts. */
+    record Renamed(String former, String name, boolean everywhere, @Nullable Delivery delivery) {}
+
+    @Override
+    public int run(Invocation invocation) throws CommandException, ConfigException, IOException {
+        boolean asJson = invocation.isJson();
+        TrustFiles files = TrustFiles.of(invocation);
+        String given = files.nameOf(invocation.peer());
+        List<TrustEntry> found = files.names().contains(given) ? List.of() : files.find(given).entries();
+        String former = found.isEmpty() ? given : found.getFirst().key().name();
+        String name = Objects.requireNonNull(invocation.argument(1));
+        if (!NodeName.isValid(name)) {
+            throw invocation.usage("expected a name that matches " + NodeName.RULE + ", found \"" + name + "\"");
+        }
+        TrustEntry present = files.entries().stream().filter(entry -> entry.key().name().equals(former)).findFirst()
+                .orElse(null);
+        boolean isDone = present == null && files.entries().stream().anyMatch(entry -> entry.key().name().equals(name));
+        AdministratorsReport administrators = AdminCommand.administrators(invocation);
+        boolean isAdministrator = administrators != null && administrators.includesThisHost();
+        if (administrators != null && !former.equals(name) && administrators.administrators().stream()
+                .anyMatch(one -> one.name().equals(former) || one.name().equals(invocation.argument(0)))) {
+            throw CommandException.failed(former + " is an administrator, which decides itself about its name: set "
+                    + "node.name there, and run `meshd reload`");
+        }
+        if (present == null && !isDone) {
+            throw CommandException.failed("there is no host " + former + ": see `meshd trust list`");
+        }
+        MeshDecisions decisions = new MeshDecisions(invocation);
+        if (present != null && !former.equals(name)) {
+            if (!(present.key() instanceof AuthorizedKey.Member member)) {
+                throw CommandException.failed(former + " is a WireGuard device: rename its file " + present.source());
+            }
+            isAdministrator = decisions.change(files, member.named(name, name), present, true);
+        }
+        if (!asJson) {
+            invocation.line(former + " is " + name + " now" + (isAdministrator ? "" : " on this host"));
+        }
+        Delivery delivery = isAdministrator ? decisions.await() : null;
+        if (asJson) {
+            invocation.json(new Renamed(former, name, isAdministrator, delivery));
+        }
+        return ExitStatus.DONE;
+    }
+}

@@ -1,0 +1,141 @@
+package io.meshd.operator.cli.trust;
+
+import io.meshd.config.ConfigException;
+import io.meshd.config.Problem;
+import io.meshd.config.TrustReading;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PrefixMapping;
+import io.meshd.identity.TrafficOptions;
+import io.meshd.identity.TrustEntry;
+import io.meshd.identity.TrustedPeer;
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.TextTable;
+import io.meshd.operator.cli.common.Texts;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Lists the trusted peers with their options. */
+public final class TrustListCommand implements Command {
+    @Override
+    public CommandSpec spec() {
+        return CommandSpec.of("trust list", "Show the trusted peers, and their options.")
+                .reporting()
+                .example("meshd trust list", "name, fingerprint, prefixes, expiry, source")
+                .example("meshd trust list --json", "the same as JSON");
+    }
+
+    @Override
+    public int run(Invocation invocation) throws CommandException, ConfigException, IOException {
+        boolean asJson = invocation.isJson();
+        TrustFiles files = TrustFiles.toLook(invocation);
+        TrustReading reading = files.read();
+        List<TrustEntry> entries = files.entries().stream()
+                .sorted(Comparator.comparing((TrustEntry entry) -> entry.key().name())
+                        .thenComparing(TrustEntry::source))
+                .toList();
+        if (entries.isEmpty() && !reading.problems().isEmpty()) {
+            throw CommandException.failed(reading.problems().getFirst().toString());
+        }
+        if (asJson) {
+            Map<String, Object> document = new LinkedHashMap<>();
+            document.put("trust", entries.stream().map(entry -> document(entry, reading, files.now())).toList());
+            invocation.json(document);
+        } else if (entries.isEmpty()) {
+            invocation.line("no trusted peers: add one with `meshd trust` or `meshd invite`");
+        } else {
+            invocation.text(text(entries, reading, files.now(), invocation.columns()));
+        }
+        reading.problems().stream().map(Problem::toString).forEach(invocation::warn);
+        reading.notes().forEach(note -> invocation.warn(note.toString()));
+        return ExitStatus.DONE;
+    }
+
+    private static String text(List<TrustEntry> entries, TrustReading reading, Instant now, int columns) {
+        TextTable table = new TextTable().row("NAME", "PEER ID", "FINGERPRINT", "PREFIXES", "RELAY", "EXPIRES", "SEED",
+                "SOURCE", "OPTIONS").leavingOut("PEER ID", "FINGERPRINT", "SOURCE", "SEED", "RELAY", "OPTIONS")
+                .wrapping("PREFIXES", "EXPIRES", "OPTIONS").below("PREFIXES");
+        for (TrustEntry entry : entries) {
+            List<String> prefixes = prefixes(entry, reading);
+            switch (entry.key()) {
+                case AuthorizedKey.Member member -> table.row(member.name(), member.key().peerId(),
+                        member.key().fingerprint(), Texts.list(prefixes), member.relay() ? "yes" : "no",
+                        member.expires() == null ? "never" : member.expires() + (entry.isExpired(now) ? " (past)" : ""),
+                        Texts.orDash(member.seed()), entry.source(), options(member));
+                case AuthorizedKey.Stock stock -> table.row(stock.name(), "wireguard " + stock.tunnelKey().base64(),
+                        "-", Texts.list(prefixes), "no", "never", Texts.orDash(stock.endpoint()), entry.source(),
+                        options(stock));
+            }
+        }
+        return table.text(columns);
+    }
+
+    /** The options without a column of their own, as in the trust file; a dash if none is set. */
+    private static String options(AuthorizedKey entry) {
+        List<String> options = new ArrayList<>();
+        TrafficOptions traffic = entry.traffic();
+        if (entry instanceof AuthorizedKey.Member member && member.introducer()) {
+            options.add("introducer");
+        }
+        if (entry instanceof AuthorizedKey.Stock device && device.forwarded()) {
+            options.add("forward");
+        }
+        if (!traffic.mappings().isEmpty()) {
+            options.add("as=" + TrafficArguments.as(traffic));
+        }
+        if (traffic.metric() != 0) {
+            options.add("metric=" + traffic.metric());
+        }
+        if (traffic.accept() != null) {
+            options.add("accept=" + traffic.accept());
+        }
+        if (entry.pskFile() != null) {
+            options.add("psk-file=" + entry.pskFile());
+        }
+        return options.isEmpty() ? "-" : String.join(" ", options);
+    }
+
+    private static Map<String, @Nullable Object> document(TrustEntry entry, TrustReading reading, Instant now) {
+        Map<String, @Nullable Object> document = new LinkedHashMap<>();
+        AuthorizedKey key = entry.key();
+        AuthorizedKey.Member member = key instanceof AuthorizedKey.Member m ? m : null;
+        document.put("name", key.name());
+        document.put("peer_id", member == null ? null : member.key().peerId());
+        document.put("fingerprint", member == null ? null : member.key().fingerprint());
+        document.put("prefixes", prefixes(entry, reading));
+        document.put("relay_capable", member != null && member.relay());
+        document.put("expires", member == null ? null : Objects.toString(member.expires(), null));
+        document.put("seed", member == null ? null : Objects.toString(member.seed(), null));
+        document.put("source", entry.source());
+        document.put("expired", entry.isExpired(now));
+        document.put("introducer", member != null && member.introducer());
+        document.put("wireguard_public_key", key.tunnelKey().base64());
+        document.put("as", key.traffic().mappings().stream().map(PrefixMapping::toString).toList());
+        document.put("metric", key.traffic().metric());
+        document.put("accept", Objects.toString(key.traffic().accept(), null));
+        document.put("psk_file", key.pskFile());
+        document.put("forward", key instanceof AuthorizedKey.Stock device && device.forwarded());
+        return document;
+    }
+
+    /**
+     * Returns the prefixes that the peer owns, including derived addresses. If it is not trusted now, returns those in
+     * its entry.
+     */
+    private static List<String> prefixes(TrustEntry entry, TrustReading reading) {
+        TrustedPeer peer = reading.trust().peer(entry.key().tunnelKey());
+        List<Prefix> prefixes = peer == null ? entry.key().prefixes() : peer.prefixes();
+        return prefixes.stream().map(Prefix::toString).toList();
+    }
+}

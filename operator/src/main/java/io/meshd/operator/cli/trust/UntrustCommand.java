@@ -1,0 +1,335 @@
+package io.meshd.operator.cli.trust;
+
+import io.meshd.config.ConfigException;
+import io.meshd.config.Invitations;
+import io.meshd.config.KnownPeers;
+import io.meshd.config.RenewedKeys;
+import io.meshd.config.Revocations;
+import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.FileException;
+import io.meshd.config.files.Home;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.NodeName;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.Suggestion;
+import io.meshd.identity.Trust;
+import io.meshd.identity.TrustEntry;
+import io.meshd.identity.TrustedPeer;
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.NodeRunner;
+import io.meshd.operator.cli.common.Prompt;
+import io.meshd.operator.control.AdministratorsReport;
+import io.meshd.operator.control.DecideReport;
+import io.meshd.operator.control.DecideRequest;
+import io.meshd.operator.control.Delivery;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Ends the trust in a peer: removes its files. */
+public final class UntrustCommand implements Command {
+    private final NodeRunner runner;
+
+    public UntrustCommand(NodeRunner runner) {
+        this.runner = runner;
+    }
+
+    @Override
+    public CommandSpec spec() {
+        return CommandSpec.of("untrust", "End the trust in peers. The daemon disconnects them within a second.")
+                .aliased("revoke", "peer remove")
+                .taking("NAME…", 1, Integer.MAX_VALUE)
+                .saying("NAME can also be a peer_id, or at least 6 characters of its beginning. On an administrator,",
+                        "this removes the host from the whole mesh. On other hosts it applies only there, and no",
+                        "administrator or older invitation can undo it. `meshd trust NAME` trusts the host again.",
+                        "",
+                        "If NAME is an administrator, it counts as stolen: run the command on two others, or once with",
+                        "--recovery. Without --since, the hosts that it admitted are on hold until `meshd admin confirm`.",
+                        "",
+                        "On an open host, the command also frees the name of a newcomer in /var/lib/meshd/known_peers.")
+                .reporting()
+                .with(CommandSpec.value(StolenAdministrator.SINCE, "TIME",
+                        "what the stolen administrator decided since then is void: 2h, 3d, 03:00, 2026-03-01"),
+                        CommandSpec.values(StolenAdministrator.KEEP, "NAME", "keep what it decided about this host"),
+                        AdminCommand.recovery(), CommandSpec.flag(Prompt.YES, "do not ask"))
+                .example("sudo meshd untrust beta", "remove authorized_keys/beta.pub")
+                .example("sudo meshd untrust beta gamma", "both")
+                .example("sudo meshd untrust alpha --since 2d --recovery", "the administrator alpha was stolen")
+                .example("meshd revoke beta --home /srv/mesh", "in another directory");
+    }
+
+    @Override
+    public int run(Invocation invocation) throws CommandException, ConfigException, IOException {
+        boolean asJson = invocation.isJson();
+        List<String> names = invocation.peers().stream().distinct().toList();
+        for (String name : names) {
+            if (!NodeName.isValid(name)) {
+                throw invocation.usage("expected a name that matches " + NodeName.RULE + ", found \"" + name + "\"");
+            }
+        }
+        if (names.size() == 1) {
+            Ended ended = untrust(invocation, names.getFirst(), asJson);
+            if (asJson) {
+                invocation.json(ended);
+            }
+            return ExitStatus.DONE;
+        }
+        List<Ended> all = new ArrayList<>();
+        int status = ExitStatus.DONE;
+        for (String name : names) {
+            // An error must not save the other peers.
+            try {
+                all.add(untrust(invocation, name, asJson));
+            } catch (CommandException e) {
+                invocation.complain(String.valueOf(e.getMessage()));
+                status = e.status();
+            } catch (IOException e) {
+                invocation.complain(name + ": " + FileException.line(e));
+                status = ExitStatus.FAILED;
+            }
+        }
+        if (asJson) {
+            invocation.json(Map.of("untrusted", all));
+        }
+        return status;
+    }
+
+    /**
+     * A peer that is no longer trusted.
+     *
+     * @param removed    its files
+     * @param everywhere whether it is removed from the mesh
+     * @param delivery   who has that decision or vote; null if there is none
+     */
+    record Ended(String name, List<String> removed, boolean everywhere, @Nullable Delivery delivery) {
+        Ended {
+            removed = List.copyOf(removed);
+        }
+    }
+
+    private Ended untrust(Invocation invocation, String given, boolean asJson)
+            throws CommandException, ConfigException, IOException {
+        TrustFiles files = TrustFiles.of(invocation);
+        String text = files.nameOf(given);
+        TrustFiles.Found found = files.find(text);
+        List<TrustEntry> entries = found.entries();
+        if (entries.isEmpty()) {
+            KnownPeers newcomers = KnownPeers.of(invocation.home());
+            String newcomer = newcomer(newcomers, text);
+            if (newcomer != null && newcomers.forget(newcomer)) {
+                disconnect(invocation);
+                report(invocation, asJson, List.of(newcomer), List.of(newcomers.file().toString()));
+                invocation
+                        .warn("while this host is open, any host can join under the name " + newcomer);
+                return new Ended(newcomer, List.of(newcomers.file().toString()), false, null);
+            }
+        }
+        List<TrustEntry> configured = entries.stream().filter(entry -> files.path(entry) == null).toList();
+        if (!configured.isEmpty()) {
+            throw CommandException.failed(text + " is trusted by the configuration: remove it from "
+                    + configured.getFirst().source() + " and run `meshd reload`");
+        }
+        // If the key has several entries, only what all of them grant was valid.
+        TrustedPeer former = entries.isEmpty()
+                ? null
+                : files.read().trust().peer(entries.getFirst().key().tunnelKey());
+        AdministratorsReport administrators = AdminCommand.administrators(invocation);
+        DecideReport decided = decide(invocation, files, text, found, administrators);
+        if (entries.isEmpty() && found.broken().isEmpty() && (decided == null || administrators == null
+                || !administrators.includesThisHost())) {
+            throw CommandException.failed("there is no peer " + text + ": see `meshd trust list`"
+                    + Suggestion.hint(text, files.names()));
+        }
+        List<String> removed = new ArrayList<>();
+        IOException forgotten;
+        try (EndDelay _ = EndDelay.begin()) {
+            // Do this before removing the files, so that no introducer and no older invitation restores the trust in
+            // between.
+            forgotten = remember(invocation.home(), found.keys(), files.now());
+            remove(files, found, removed);
+        }
+        disconnect(invocation);
+        List<String> names = names(text, entries);
+        report(invocation, asJson, names, removed);
+        if (!entries.isEmpty() && !entries.getFirst().isExpired(files.now())) {
+            AuthorizedKey entry = former == null ? entries.getFirst().key() : former.entry();
+            invocation.note("to trust " + entry.name() + " again"
+                    + (entry.pskFile() == null ? "" : ", without its preshared key") + ", run: "
+                    + TrustOptions.command(entry));
+        }
+        Delivery delivery = tellWhoFollows(invocation, names.getFirst(), decided, administrators);
+        if (forgotten != null) {
+            invocation.warn("the trust in " + names.getFirst()
+                    + " ended, but its key could not be put on the list of revoked keys: "
+                    + FileException.line(forgotten)
+                    + ". A daemon that trusted the peer adds it later. Otherwise an administrator or an older "
+                    + "invitation can admit it again");
+        }
+        return new Ended(names.getFirst(), removed, decided != null && decided.everywhere(), delivery);
+    }
+
+    /** Asks the operator where that is due, and states the decision. Null if the daemon cannot be told. */
+    private static @Nullable DecideReport decide(Invocation invocation, TrustFiles files, String text,
+            TrustFiles.Found found, @Nullable AdministratorsReport administrators)
+            throws CommandException, IOException {
+        List<AdministratorsReport.Administrator> all = administrators == null
+                ? List.of()
+                : administrators.administrators();
+        String host = found.keys().isEmpty() ? text : found.keys().iterator().next().peerId();
+        String name = all.stream().filter(one -> !one.isThisHost())
+                .filter(one -> one.peerId().equals(host) || one.name().equals(host))
+                .map(AdministratorsReport.Administrator::name).findFirst().orElse(null);
+        boolean decides = administrators != null && administrators.includesThisHost();
+        if (name != null && !decides && !found.keys().isEmpty()
+                && all.stream().allMatch(one -> one.name().equals(name) || !files.names().contains(one.name()))) {
+            String warning = name
+                    + " is the last administrator that this host follows, so this host drops all hosts of "
+                    + "the mesh with it";
+            String answer = Prompt.isPossible(invocation)
+                    ? Prompt.ask(invocation, warning + ". Continue? [y/N]")
+                    : null;
+            if (answer == null) {
+                invocation.warn(warning);
+            } else if (!Prompt.isYes(answer)) {
+                throw CommandException.failed("nothing was changed");
+            }
+        }
+        DecideRequest request = StolenAdministrator.removal(invocation, decides ? name : null, host);
+        // A WireGuard device is no host of the mesh.
+        DecideReport report = found.keys().isEmpty() && !found.entries().isEmpty()
+                ? null
+                : new MeshDecisions(invocation).ask(request);
+        if (report == null && (request.since() != null || request.recovery() != null)) {
+            throw CommandException
+                    .failed("nothing was changed: --since and --recovery need a running daemon that knows "
+                            + text + " and the hosts of --keep: see `meshd status` and `meshd decisions`");
+        }
+        return report;
+    }
+
+    /** Says what has happened in the mesh. {@code before} are its administrators before the command. */
+    private static @Nullable Delivery tellWhoFollows(Invocation invocation, String name, @Nullable DecideReport decided,
+            @Nullable AdministratorsReport before) throws CommandException, IOException {
+        if (before == null && Files.exists(invocation.home().decisions())) {
+            invocation.note("no other host knows this yet. If this host is an administrator, its daemon tells them "
+                    + "when it runs");
+        }
+        if (decided == null || before == null || before.administrators().isEmpty()) {
+            return null;
+        }
+        boolean isAdministrator = before.administrators().stream().anyMatch(one -> one.name().equals(name));
+        if (!before.includesThisHost()) {
+            if (!isAdministrator) {
+                invocation.note("this applies only on this host. To remove " + name + " from the mesh, run the same "
+                        + "command on " + AdminCommand.names(before));
+            }
+            return null;
+        }
+        if (!decided.everywhere() && !isAdministrator) {
+            return null;
+        }
+        invocation.note(decided.everywhere()
+                ? name + " is removed from the mesh"
+                : name + " is still an administrator for the others. To remove it, run the same command on another "
+                        + "administrator, or here with --recovery");
+        Delivery delivery = new MeshDecisions(invocation).await();
+        if (isAdministrator && decided.everywhere()) {
+            AdminCommand.warnOfHold(invocation);
+        }
+        return delivery;
+    }
+
+    /** A killed daemon may have left the peer in the kernel's WireGuard. A running one removes it itself. */
+    private void disconnect(Invocation invocation) throws CommandException {
+        try {
+            List<String> _ = runner.removeRemains(invocation.home().first());
+        } catch (IOException _) {
+            // The kernel carries no packets for long without a daemon.
+        }
+    }
+
+    /** Deletes the trust files of a peer, and adds their names to {@code removed}. */
+    private static void remove(TrustFiles files, TrustFiles.Found found, List<String> removed) throws IOException {
+        for (TrustEntry entry : found.entries()) {
+            Path file = Objects.requireNonNull(files.path(entry));
+            // The daemon may have been faster.
+            AtomicFile.delete(file);
+            removed.add(entry.source());
+            // Also remove the preshared key that `peer add` wrote next to the file.
+            Path secret = file.resolveSibling(entry.key().name() + PeerAddCommand.SECRET_SUFFIX);
+            if (secret.getFileName().toString().equals(entry.key().pskFile())) {
+                AtomicFile.delete(secret);
+            }
+        }
+        for (Path file : found.broken()) {
+            if (AtomicFile.delete(file)) {
+                removed.add(file.toString());
+            }
+        }
+    }
+
+    /** Returns all names of the peer. The one that the operator typed is first, if it is a name. */
+    private static List<String> names(String text, List<TrustEntry> entries) {
+        List<String> names = new ArrayList<>(entries.stream().map(entry -> entry.key().name()).distinct().toList());
+        if (names.remove(text) || names.isEmpty()) {
+            names.addFirst(text);
+        }
+        return names;
+    }
+
+    /**
+     * Adds the keys to the revoked ones.
+     *
+     * @return the error if this cannot be written, else null; the trust ends in both cases
+     */
+    private static @Nullable IOException remember(Home home, Set<PublicKey> keys, Instant now) {
+        try {
+            if (!keys.isEmpty()) {
+                Revocations.of(home).add(keys, Invitations.afterAll(home, now));
+                RenewedKeys.of(home).end(keys);
+            }
+            // Frees the name that the peer has on an open node.
+            KnownPeers newcomers = KnownPeers.of(home);
+            for (Map.Entry<String, PublicKey> known : newcomers.read().entrySet()) {
+                if (keys.contains(known.getValue())) {
+                    boolean _ = newcomers.forget(known.getKey());
+                }
+            }
+            return null;
+        } catch (IOException e) {
+            return e;
+        }
+    }
+
+    /** Returns the name of a newcomer of an open node, found by name or by the beginning of its peer_id. */
+    private static @Nullable String newcomer(KnownPeers newcomers, String text) throws CommandException, IOException {
+        Map<String, PublicKey> known = newcomers.read();
+        if (known.containsKey(text) || text.length() < Trust.PEER_ID_PREFIX_MIN) {
+            return known.containsKey(text) ? text : null;
+        }
+        List<String> names = known.entrySet().stream().filter(entry -> entry.getValue().peerId().startsWith(text))
+                .map(Map.Entry::getKey).toList();
+        if (names.size() > 1) {
+            throw CommandException.failed(text + " is the beginning of several peer_ids: give more characters");
+        }
+        return names.isEmpty() ? null : names.getFirst();
+    }
+
+    private static void report(Invocation invocation, boolean asJson, List<String> names, List<String> removed) {
+        if (!asJson) {
+            invocation.line("no longer trusts " + String.join(", ", names)
+                    + (removed.isEmpty() ? "" : "\nremoved " + String.join(", ", removed)));
+        }
+    }
+}
