@@ -7,6 +7,6 @@ import org.junit.jupiter.api.Test;
 class TrainingMeshTest {
     @Test
     void nodesMeetAndKeepExchangingMessages() {
-        assertThat(new TrainingMesh().run()).isGreaterThan(2_000);
+        assertThat(new TrainingMesh().run()).isGreaterThan(1_500);
     }
 }

@@ -469,4 +469,9 @@ public final class Seeds {
         return new SeedStatus(SeedSource.TXT, "txt://" + name, null,
                 domain.seeds.isEmpty() ? state : SeedStatus.State.RESOLVED, domain.askedNanos, domain.lastError);
     }
+
+    /** Whether there is no session with any peer. */
+    public boolean isAlone() {
+        return sessions.isEmpty();
+    }
 }

@@ -68,6 +68,10 @@ final class PeerDiscovery {
         seeds.sessionUp(nowNanos, peer, via);
     }
 
+    boolean isAlone() {
+        return seeds.isAlone();
+    }
+
     void packets(long nowNanos, PublicKey peer, boolean haveArrived) {
         membership.packets(nowNanos, peer, haveArrived);
     }

@@ -136,10 +136,11 @@ final class Sessions {
             if (asks && frame instanceof Frame.Membership message) {
                 Membership.pings(message, cid -> neighbour.pings.sent(nowNanos, cid));
             }
-            frameTransport.sendNow(nowNanos, neighbour, via, frame, outbox);
             if (asks || (frame instanceof Frame.PathProbe && via != null && via.equals(neighbour.chosen()))) {
                 tunnel.awaitAnswer(nowNanos, neighbour.tunnel, outbox);
             }
+            frameTransport.sendNow(nowNanos, neighbour, via, frame, outbox);
+
         } else if (!probe) {
             updateEndpoints(neighbour);
             neighbour.wantSession(nowNanos, frame instanceof Frame.EchoRequest);
@@ -196,7 +197,7 @@ final class Sessions {
         updateEndpoints(neighbour);
         boolean hasSession = neighbour.tunnel.hasSession(nowNanos);
         if (at != null && !hasSession && isAbsent(neighbour)
-                && (kind == CandidateKind.REMEMBERED || kind == CandidateKind.SEED)) {
+                && (kind == CandidateKind.REMEMBERED || (kind == CandidateKind.SEED && !discovery.isAlone()))) {
             if (neighbour.endpointsToTry().contains(at)) {
                 tunnel.call(nowNanos, neighbour.tunnel, at, outbox);
             }
@@ -219,7 +220,8 @@ final class Sessions {
 
     /**
      * Whether a whole attempt with copies, signals and relays has failed, and nothing waits for the neighbour. It is
-     * probably switched off, and calls by itself when it returns.
+     * probably switched off, and calls by itself when it returns. Without a third host, however, some NATs open only
+     * while both ends try everything.
      */
     private static boolean isAbsent(Neighbour neighbour) {
         return neighbour.gaveUpNanos != Deadlines.NEVER && !neighbour.isPresent() && !neighbour.wantsSession();

@@ -333,8 +333,10 @@ public final class Tunnel {
     }
 
     /**
-     * Notes that a frame was just sent which the peer answers at once. If nothing arrives, a new handshake follows, as
-     * after a packet of the host. Other frames need no answer and no keepalive.
+     * Notes that a frame will be sent which the peer answers at once. If nothing arrives, a new handshake follows, as
+     * after a packet of the host. Other frames need no answer and no keepalive. Call this before the frame is sent:
+     * another thread can receive the answer before the call that sends returns.
+
      *
      * <p>Members ping each other all the time, and gossip is not answered. If these frames affected WireGuard's timers,
      * an idle mesh would send more keepalives and handshakes than membership messages.

@@ -1,5 +1,7 @@
 package io.meshd.daemon.lab;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -154,9 +156,7 @@ public final class MeshdHost {
         for (JsonNode peer : json("peers").get("peers")) {
             meshd("untrust", peer.get("name").asText()).orThrow();
         }
-        if (!LabHost.await(Duration.ofSeconds(5), () -> json("peers").get("peers").isEmpty())) {
-            throw new IllegalStateException("The daemon of " + name() + " still has peers.");
-        }
+        Waits.await(Duration.ofSeconds(5), () -> assertThat(json("peers").get("peers")).isEmpty());
     }
 
     /** Starts the daemon in the background, without waiting until it is ready. */
@@ -178,8 +178,8 @@ public final class MeshdHost {
     public void up(String... options) {
         makeStateDirectory();
         Process daemon = host.startDetached(LOG, foreground(options));
-        boolean isReady = LabHost.await(READY_MAX, () -> isRunning() || !daemon.isAlive()) && isRunning();
-        if (!isReady) {
+        var _ = Waits.lastFailure(READY_MAX, () -> assertThat(isRunning() || !daemon.isAlive()).isTrue());
+        if (!isRunning()) {
             throw new IllegalStateException("meshd up failed on " + name() + ": " + host.log(LOG));
         }
     }
@@ -203,7 +203,7 @@ public final class MeshdHost {
     public void kill9() {
         String pid = json("status").get("pid").asText();
         host.run("kill", "-9", pid).orThrow();
-        boolean _ = LabHost.await(Duration.ofSeconds(5), () -> hasEnded(pid));
+        Waits.await(Duration.ofSeconds(5), () -> assertThat(pid).matches(MeshdHost::hasEnded, "has ended"));
     }
 
     /** Whether all threads of a process have ended. The last one closes its files, which removes its interface. */

@@ -142,8 +142,14 @@ public final class RelayClient {
         if (wasWanted != isWanted) {
             need.unwantedNanos = nowNanos;
             need.channels.values().removeIf(
-                    clientChannel -> !clientChannel.isOpen() && (!isWanted || isOld(clientChannel, nowNanos)));
+                    clientChannel -> !clientChannel.isOpen()
+                            && (isWanted ? isOld(clientChannel, nowNanos) : !isUntrusted(clientChannel)));
         }
+    }
+
+    /** Such a refusal is kept until the next attempt, because it explains why the peer counts as dead. */
+    private static boolean isUntrusted(ClientChannel clientChannel) {
+        return clientChannel.state == ClientChannel.State.REFUSED && clientChannel.reason == RelayReason.UNKNOWN_PEER;
     }
 
     private static boolean isOld(ClientChannel clientChannel, long nowNanos) {
@@ -318,7 +324,8 @@ public final class RelayClient {
         boolean isOver = nowNanos - need.unwantedNanos >= LINGER_NANOS;
         PeerPaths peerPaths = paths.find(need.peer);
         for (ClientChannel clientChannel : new ArrayList<>(need.channels.values())) {
-            if (!clientChannel.isKeptHere || peerPaths == null || clientChannel.endpoint.equals(peerPaths.chosen())) {
+            if (!clientChannel.isKeptHere || isUntrusted(clientChannel) || peerPaths == null
+                    || clientChannel.endpoint.equals(peerPaths.chosen())) {
                 continue;
             }
             if (isOver) {
@@ -342,7 +349,8 @@ public final class RelayClient {
                 note(nowNanos, clientChannel, "a relay is no longer reached directly, or no longer allowed");
                 end(nowNanos, clientChannel, 0, out);
                 need.channels.remove(clientChannel.relay);
-            } else if (clientChannel.state == ClientChannel.State.REFUSED && !need.isWanted()) {
+            } else if (clientChannel.state == ClientChannel.State.REFUSED && !need.isWanted()
+                    && !isUntrusted(clientChannel)) {
                 need.channels.remove(clientChannel.relay);
             } else if (need.isWanted() && relayState == RelayState.USABLE) {
                 if (clientChannel.isKeptHere && clientChannel.state != ClientChannel.State.REFUSED

@@ -183,8 +183,8 @@ public final class KernelForwarding {
 
     /**
      * Sets the value for all interfaces. The kernel then gives it to each of them. Whenever one is turned on, it removes
-     * the default routes that routers have advertised, except on interfaces that always accept advertisements. So both settings of each interface
-     * change for a moment.
+     * the default routes that routers have advertised, except on interfaces that always accept advertisements. So both
+     * settings of each interface change for a moment.
      */
     private void switchV6(int value) throws IOException {
         List<String> others = new ArrayList<>(settings.devices());

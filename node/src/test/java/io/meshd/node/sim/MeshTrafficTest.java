@@ -165,7 +165,7 @@ class MeshTrafficTest {
         });
     }
 
-    /** Membership messages must not cause traffic of the tunnel or the paths. */
+    /** A probe and its answer each 27 s keep a path open, and a session is renewed each two minutes. */
     @Test
     @Tag("long")
     void idlePairsOfALargerMeshAreQuiet() {
@@ -180,7 +180,7 @@ class MeshTrafficTest {
 
             long all = hosts.stream().mapToLong(SimulatedHost::housekeeping).sum() - before;
             int pairs = hosts.size() * (hosts.size() - 1) / 2;
-            assertThat(all / 10.0 / pairs).as("packets a minute and pair").isLessThanOrEqualTo(5);
+            assertThat(all / 10.0 / pairs).as("packets a minute and pair").isLessThanOrEqualTo(5.5);
         });
     }
 

@@ -143,7 +143,7 @@ final class DoctorTest {
         healthyNode.host.link(8, "mesh1k", "wireguard", FakeHost.NO_LINK_LAYER);
         healthyNode.host.addresses.add(FakeHost.address(8, "10.99.0.7", 32));
 
-        assertThat(healthyNode.found(Topic.LOCAL_NETWORKS, Check.Result.WARN).message()).contains("10.99.0.0/16",
+        assertThat(healthyNode.found(Topic.LOCAL_NETWORKS, Check.Result.PASS).message()).contains("10.99.0.0/16",
                 "mesh1",
                 "another mesh of this host");
         assertThat(healthyNode.examine()).filteredOn(check -> check.topic() == Topic.LOCAL_NETWORKS).hasSize(1);
