@@ -236,8 +236,7 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
 
         /** Warns if the prefixes of a node leave the node itself without an address. */
         private static void requireAddress(ConfigDraft draft, boolean isV6, List<Prefix> owned,
-                List<InterfaceAddress> addresses,
-                @Nullable Prefix range) {
+                List<InterfaceAddress> addresses, @Nullable Prefix range) {
             List<Prefix> family = owned.stream().filter(prefix -> prefix.address().isV6() == isV6).toList();
             boolean has = family.isEmpty() || addresses.stream().anyMatch(given -> given.address().isV6() == isV6)
                     || family.stream().anyMatch(prefix -> ownAddress(prefix, range) != null

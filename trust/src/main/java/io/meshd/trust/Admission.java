@@ -93,8 +93,7 @@ public final class Admission {
      * @param seed       the address where the node was found, or null
      */
     public record Wanted(PublicKey key, String name, Naming naming, List<Prefix> prefixes, boolean relay,
-            boolean introducer,
-            @Nullable HostPort seed) {
+            boolean introducer, @Nullable HostPort seed) {
         public Wanted {
             prefixes = prefixes.stream().distinct().toList();
         }

@@ -73,8 +73,7 @@ final class HybridExchange {
 
     /** An offer that waits for its answer. A chained one has no key. */
     private record Offered(Keypair session, HybridOffer frame, @Nullable MLKEMPrivateKeyParameters key,
-            IndexTable.Entry entry,
-            long sinceNanos, int copies) {
+            IndexTable.Entry entry, long sinceNanos, int copies) {
         long nextNanos() {
             return sinceNanos + AGAIN_AFTER_NANOS[copies];
         }

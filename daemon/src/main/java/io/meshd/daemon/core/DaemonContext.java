@@ -19,8 +19,7 @@ public record DaemonContext(Home home, InstantSource clock, BootClock bootClock,
         Logging logging, ConfigurationSources sources, StateFiles state, SystemdNotifier notifier, CleanupStack cleanup,
         CountDownLatch stopping) {
     public static DaemonContext of(Home home, ConfigLoader loader, InstantSource clock, BootClock bootClock,
-            Logging logging,
-            SystemdNotifier notifier, Inbox inbox) {
+            Logging logging, SystemdNotifier notifier, Inbox inbox) {
         EventLog log = new EventLog();
         return new DaemonContext(home, clock, bootClock, inbox, log, new Faults(log), logging,
                 new ConfigurationSources(home, loader, clock), new StateFiles(home.state(), log), notifier,

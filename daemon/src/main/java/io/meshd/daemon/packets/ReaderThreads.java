@@ -62,8 +62,7 @@ public final class ReaderThreads {
 
     /** {@code plane} returns the data plane of the present node, which changes when a node that failed is replaced. */
     public ReaderThreads(PromptThreads prompt, Supplier<DataPlane> plane, Inbox inbox, BootClock clock,
-            StickySources sources,
-            HostIo hostIo,
+            StickySources sources, HostIo hostIo,
             SharedPort port, boolean ownsPort, ExtraSockets extras, DatagramStreams streams,
             @Nullable MeshInterface tun, InterfaceListener listener,
             EventLog log, Faults faults) {

@@ -49,8 +49,7 @@ public final class ReportBuilder {
     }
 
     public ReportBuilder(Function<PublicKey, String> names, Predicate<PublicKey> newcomers,
-            Predicate<TunnelKey> byKernel,
-            Moments moments) {
+            Predicate<TunnelKey> byKernel, Moments moments) {
         this.names = names;
         this.newcomers = newcomers;
         this.byKernel = byKernel;

@@ -78,8 +78,7 @@ public final class TrustOnDisk implements AutoCloseable {
 
     /** A service that does all its work in the caller's thread. */
     public static TrustService service(Home home, InstantSource clock, Inbox inbox, EventLog log,
-            Supplier<Snapshot> snapshot,
-            HostNetworks networks) throws IOException {
+            Supplier<Snapshot> snapshot, HostNetworks networks) throws IOException {
         return new TrustService(home, clock, inbox, log, snapshot, (_, work) -> work.run(),
                 new TrustService.Outside(networks, new DecidedGrants(), _ -> false));
     }

@@ -221,8 +221,8 @@ class DoctorIT {
         List<Finding> now = doctor(alpha);
 
         found(now, "networks", "warn", "another network than default");
-        found(now, "prefixes", "warn", "of prefixes that the trust here does not grant");
-        found(now, "sources", "warn", "does not grant to the sender");
+        found(now, "prefixes", "warn", "which the trust here does not grant");
+        found(now, "sources", "warn", "does not own 192.168.77.1");
         for (String cured : List.of("one-sided-trust", "mtu", "seeds", "nat", "cloned-key", "version")) {
             found(now, cured, "pass");
         }

@@ -78,8 +78,10 @@ class DocumentsIT {
             typed.type("alpha", "meshd invite --name beta");
             typed.type("beta", "meshd join meshd://…");
             typed.follow(TRUST, heading -> !Set.of(NEW_KEY, KEYS).contains(heading));
-            // The page removes gamma, which is rightly warned of that.
+            // The page removes gamma, which is rightly warned of that. The others report its calls for a minute.
             typed.type("gamma", "meshd down");
+            await(Duration.ofSeconds(70),
+                    () -> assertThat(typed.type("beta", "meshd doctor").out()).containsPattern("PASS +knocks"));
         });
         readers.put("two hosts with keys", (lab, typed) -> {
             start(typed, "alpha", "beta");
@@ -157,6 +159,8 @@ class DocumentsIT {
         assertThat(typed.type("alpha", "meshd identity fingerprint").out()).isEqualTo(before);
         typed.patiently(PATIENCE).type("alpha", "meshd ping -c 1 beta");
 
+        typed.assertNoWarnings();
+        typed.type("beta", "meshd down");
         typed.follow(OPERATIONS, "Remove"::equals);
         assertThat(typed.host("alpha").host().run("ip", "link", "show", "mesh0").status()).isNotZero();
     }

@@ -172,10 +172,11 @@ class PackageIT {
 
         Files.createDirectories(container().tree.file("/opt"));
         try (Stream<String> lines = Files.lines(ROOT.resolve("packaging/Containerfile"))) {
-            // What a container engine does: unpack the archive, and run the RUN lines in the system.
+            // What a container engine does: unpack the archive, and run the RUN lines that need no network.
             SystemCommands.run(List.of("tar", "-C", container().tree.file("/opt").toString(), "-xzf",
                     files("daemon/target/dist", ".tar.gz").getFirst().toString())).orThrow();
-            for (String line : lines.filter(each -> each.startsWith("RUN ") && !each.contains("make-caches"))
+            for (String line : lines
+                    .filter(each -> each.startsWith("RUN ") && !each.matches(".*(make-caches|apt-get).*"))
                     .toList()) {
                 container().shell(line.substring(4)).orThrow();
             }

@@ -191,12 +191,12 @@ class StockWireGuardIT {
         nodeKnowsDevice();
         deviceKnowsNode("endpoint", node.seed());
         await(Duration.ofSeconds(5), () -> assertSucceeds(device.host().ping(nodeV4)));
-        long before = drops("unauthorized_source");
+        long before = drops("unauthorized_destination");
         long othersBefore = drops("malformed") + drops("unauthorized_peer");
 
         device.host().run(Attack.command(node, nodeV4, "initiations", 20)).orThrow();
 
-        await(Duration.ofSeconds(5), () -> assertThat(drops("unauthorized_source")).isEqualTo(before + 20));
+        await(Duration.ofSeconds(5), () -> assertThat(drops("unauthorized_destination")).isEqualTo(before + 20));
         assertThat(drops("malformed") + drops("unauthorized_peer")).isEqualTo(othersBefore);
         assertThat(devicePings(nodeV4)).isTrue();
     }

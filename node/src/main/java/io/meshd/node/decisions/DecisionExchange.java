@@ -132,8 +132,7 @@ public final class DecisionExchange {
     }
 
     public DecisionExchange(PublicKey self, Supplier<String> networkId, DecisionPeers peers,
-            NodeEnvironment environment,
-            Counters counters, RandomGenerator random) {
+            NodeEnvironment environment, Counters counters, RandomGenerator random) {
         this.self = self;
         this.networkId = networkId;
         this.peers = peers;

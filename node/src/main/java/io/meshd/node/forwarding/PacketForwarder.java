@@ -245,8 +245,7 @@ public final class PacketForwarder {
 
     /** Forwards a relay data frame. Returns false if the frame is none, or if the node thread must handle it. */
     public boolean relayed(long nowNanos, byte[] inner, int at, int padded, Peer sender, Endpoint from,
-            int trafficClass,
-            InboundSink sink) {
+            int trafficClass, InboundSink sink) {
         return forwarder.inbound(nowNanos, inner, at, padded, sender, from, trafficClass, sink, this);
     }
 

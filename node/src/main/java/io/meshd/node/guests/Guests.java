@@ -63,8 +63,7 @@ public final class Guests implements UnknownInitiators {
     }
 
     public Guests(Tunnel tunnel, FrameTransport frameTransport, OwnRecord own, Counters counters,
-            NodeEnvironment environment,
-            RandomGenerator random) {
+            NodeEnvironment environment, RandomGenerator random) {
         this.frameTransport = frameTransport;
         this.own = own;
         this.counters = counters;

@@ -76,8 +76,7 @@ public record PeersReport(List<Peer> peers) {
      * @param tcp       whether the endpoint is reached over TCP
      */
     public record Path(@JsonProperty("class") PathClass pathClass, @Nullable String endpoint,
-            @Nullable String relay,
-            @Nullable Double rttMs, @Nullable Double loss, boolean kernel, boolean tcp) {
+            @Nullable String relay, @Nullable Double rttMs, @Nullable Double loss, boolean kernel, boolean tcp) {
         /** No path. */
         public static final Path NONE = new Path(PathClass.NONE, null, null, null, null);
 

@@ -188,7 +188,7 @@ final class DemoMonitor {
         lines.add(screen.paint(DemoScreen.Ink.FAINT, head.toString().stripTrailing()));
         for (DemoHost from : hosts) {
             StringBuilder line = new StringBuilder("%-7s".formatted(from.name()));
-            hosts.forEach(to -> line.append("  ").append(from == to ? "%-15s".formatted("") : cell(from, to)));
+            hosts.forEach(to -> line.append("  ").append(from.equals(to) ? "%-15s".formatted("") : cell(from, to)));
             lines.add(line.toString().stripTrailing());
         }
         if (links.stream().allMatch(WatchedPair::flows)) {
@@ -242,7 +242,7 @@ final class DemoMonitor {
             }
             nextNanos = System.nanoTime() + PAUSE_NANOS;
             for (DemoHost from : hosts) {
-                hosts.stream().filter(to -> to != from)
+                hosts.stream().filter(to -> !to.equals(from))
                         .forEach(to -> Thread.startVirtualThread(() -> measure(from, to)));
             }
         }

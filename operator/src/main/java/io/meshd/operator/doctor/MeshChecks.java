@@ -26,8 +26,8 @@ final class MeshChecks {
     private static final String TRUST_THERE = "run there: meshd trust ";
     /** The daemon's text if others reach a peer that does not answer this host. No relay would change that. */
     static final String UNTRUSTED = "To change that, " + TRUST_THERE;
-    /** The daemon's text for a peer with another {@code node.network_id}. */
-    private static final String OTHER_NETWORK = "is in another network";
+    /** The daemon's text for the routes of a peer with another {@code node.network_id}. */
+    private static final String OTHER_NETWORK = "its owner is of another network";
     /** A host that wants to connect tries more often than this. */
     private static final long KNOCK_SECONDS = 60;
     private static final String CONNECTED = "connected";
@@ -209,7 +209,8 @@ final class MeshChecks {
     private void counted() {
         CountersReport counters = snapshot.counters();
         for (PeersReport.Peer peer : snapshot.peers().peers()) {
-            if (peer.why() != null && peer.why().contains(OTHER_NETWORK)) {
+            if (snapshot.routes().routes().stream()
+                    .anyMatch(route -> route.peer().equals(peer.name()) && OTHER_NETWORK.equals(route.reason()))) {
                 findings.warn(Topic.NETWORKS, peer.name() + " is in another network than " + status.node().networkId(),
                         "set node.network_id = \"" + status.node().networkId()
                                 + "\" on that host, or `meshd untrust` it here");
@@ -240,7 +241,7 @@ final class MeshChecks {
     private void routes() {
         for (RoutesReport.Route route : snapshot.routes().routes()) {
             boolean isMissed = route.pathClass() != PathClass.NONE && !GONE.equals(route.reason())
-                    && !isCarried(route.reason()) && !isOfOtherFamily(route);
+                    && !OTHER_NETWORK.equals(route.reason()) && !isCarried(route.reason()) && !isOfOtherFamily(route);
             if (isWithdrawn(route)) {
                 findings.pass(Topic.ROUTES, route.peer() + " does not claim " + route.prefix() + " now; `meshd approve "
                         + route.peer() + " --remove` takes the approval back");

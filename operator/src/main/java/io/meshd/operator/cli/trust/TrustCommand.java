@@ -309,8 +309,7 @@ public final class TrustCommand implements Command {
 
     /** Returns the expiry on the command line, else that of the file. */
     private static @Nullable Expiry end(Invocation invocation, @Nullable String typed,
-            AuthorizedKey.@Nullable Member file,
-            Instant now) throws CommandException {
+            AuthorizedKey.@Nullable Member file, Instant now) throws CommandException {
         if (typed == null) {
             return file == null ? null : file.expires();
         }
