@@ -61,10 +61,11 @@ class FailureIT {
         return node.host().run(words.toArray(String[]::new));
     }
 
-    /** All files except the one that the daemon writes by itself half a minute after its start. */
+    /** All files except those that the daemon writes by itself within a minute of its start. */
     private List<String> files() throws IOException {
         try (Stream<Path> all = Files.walk(home)) {
-            return all.filter(Files::isRegularFile).filter(file -> !file.endsWith("known_peers.json"))
+            return all.filter(Files::isRegularFile)
+                    .filter(file -> !file.endsWith("known_peers.json") && !file.endsWith("history"))
                     .map(Path::toString).sorted().toList();
         }
     }
