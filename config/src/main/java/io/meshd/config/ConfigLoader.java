@@ -129,7 +129,7 @@ public final class ConfigLoader {
     }
 
     /** Leaves out the line and the parser's quotations from it, because they may contain a secret. */
-    private static Problem syntaxProblem(@Nullable Path file, String text, JsonProcessingException e) {
+    static Problem syntaxProblem(@Nullable Path file, String text, JsonProcessingException e) {
         String reason = String.valueOf(e.getOriginalMessage()).lines().findFirst().orElse("");
         String what = "invalid TOML: " + QUOTED.matcher(reason).replaceAll("…");
         JsonLocation at = e.getLocation();

@@ -131,6 +131,7 @@ public final class MeshNode {
         this.slowPath = new SlowPath(dataPlane.newForwarder(), outbox, environment, () -> now);
         this.traffic = new TrafficCollector(dataPlane, discovery, environment);
         this.routes = new RouteTable(own, neighbours, dataPlane, environment);
+        routes.access(plan.access());
         this.decisions = new DecisionExchange(identity.publicKey(), () -> own.settings().networkId(),
                 new DecisionPeers.OfNode(neighbours), environment, counters, random);
         this.logPeers = new LogPeers(neighbours, environment, origin.epochOffsetNanos());
@@ -209,6 +210,7 @@ public final class MeshNode {
         act(nowNanos, () -> {
             NodeSettings before = plan.settings();
             plan = next;
+            routes.access(next.access());
             trust(next.grants());
             // Removes peers that are no longer trusted first, so that they do not learn the new settings.
             settle();
@@ -767,7 +769,8 @@ public final class MeshNode {
      * {@link #carriedByKernel}.
      */
     public List<OffloadView> offloadable(long nowNanos) {
-        return neighbours.all().stream().filter(Neighbour::isOffloadable).map(one -> one.offloadView(nowNanos))
+        return neighbours.all().stream().filter(one -> one.isOffloadable() && routes.isUnrestricted(one))
+                .map(one -> one.offloadView(nowNanos))
                 .toList();
     }
 

@@ -65,6 +65,8 @@ public final class Neighbour {
     public volatile @Nullable AddressMapping mapping;
     /** What it tried to begin against the port rules, such as {@code tcp/8080} or {@code icmp}. */
     public final Refusals refusedServices = new Refusals();
+    /** The same for the policy of the mesh. */
+    public final Refusals refusedByPolicy = new Refusals();
     /** The addresses to which it sent, and which this host does not claim but could reach. */
     public final Refusals refusedAddresses = new Refusals();
 

@@ -6,6 +6,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
 import io.meshd.nat.Paths;
 import io.meshd.nat.PeerPaths;
+import io.meshd.node.forwarding.AccessTable;
 import io.meshd.node.forwarding.Destinations;
 import io.meshd.node.forwarding.Forwarding;
 import io.meshd.node.forwarding.HostRoutes;
@@ -210,8 +211,8 @@ public final class Neighbours {
      * @param routes   the routes of this host; null while they are not known
      * @param before   the destinations in the last tables
      */
-    Forwarding forwarding(List<RouteView> plan, NodeSettings settings, @Nullable HostRoutes routes,
-            Destinations before) {
+    Forwarding forwarding(List<RouteView> plan, NodeSettings settings, @Nullable HostRoutes routes, Destinations before,
+            @Nullable AccessTable access) {
         List<Routes.Route<Neighbour>> owners = new ArrayList<>();
         List<Routes.Route<Neighbour>> reachable = new ArrayList<>();
         if (routes != null) {
@@ -249,6 +250,6 @@ public final class Neighbours {
                                 .map(entry -> new Routes.Route<>(entry.getKey(), List.copyOf(entry.getValue())))
                                 .toList()),
                 Map.copyOf(mappings),
-                before.updated(settings.addresses(), settings.prefixes(), sharers.keySet(), routes));
+                before.updated(settings.addresses(), settings.prefixes(), sharers.keySet(), routes), access);
     }
 }

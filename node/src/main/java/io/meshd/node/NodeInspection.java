@@ -64,6 +64,12 @@ public final class NodeInspection {
         return neighbour == null ? Map.of() : neighbour.refusedServices.counts();
     }
 
+    /** The same for what the policy of the mesh has refused. */
+    public Map<String, Long> refusedByPolicy(NeighbourView peer) {
+        Neighbour neighbour = neighbours.of(peer.grant().tunnelKey());
+        return neighbour == null ? Map.of() : neighbour.refusedByPolicy.counts();
+    }
+
     /** Returns whether a peer sent to such addresses within the last minutes. */
     public boolean hasRefusedAddresses(long nowNanos, NeighbourView peer) {
         Neighbour neighbour = neighbours.of(peer.grant().tunnelKey());

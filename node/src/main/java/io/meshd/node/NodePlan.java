@@ -2,7 +2,9 @@ package io.meshd.node;
 
 import io.meshd.discovery.Seed;
 import io.meshd.identity.HostPort;
+import io.meshd.trust.policy.AccessPlan;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All settings that the operator makes for a node. {@link MeshNode#apply} replaces them while the node runs.
@@ -14,14 +16,21 @@ import java.util.List;
  * @param seedDomains   domains whose TXT records name more seeds
  * @param stunServers   servers that tell this node its endpoints, as its peers do
  * @param allowsSignals whether this node sends its endpoints to others in signals, and probes the endpoints in theirs
+ * @param access        the policy of the mesh; null if it allows everything
  */
 public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean isOpen, List<Seed> seeds,
-        List<String> seedDomains, List<HostPort> stunServers, boolean allowsSignals) {
+        List<String> seedDomains, List<HostPort> stunServers, boolean allowsSignals, @Nullable AccessPlan access) {
     public NodePlan {
         grants = List.copyOf(grants);
         seeds = List.copyOf(seeds);
         seedDomains = List.copyOf(seedDomains);
         stunServers = List.copyOf(stunServers);
+    }
+
+    /** Creates a plan without a policy. */
+    public NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean isOpen, List<Seed> seeds,
+            List<String> seedDomains, List<HostPort> stunServers, boolean allowsSignals) {
+        this(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, null);
     }
 
     /** Creates a plan with peers, but no seeds or servers. */
@@ -31,6 +40,11 @@ public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean is
 
     /** Returns the same plan with other peers. */
     public NodePlan withGrants(List<PeerGrant> other) {
-        return new NodePlan(settings, other, isOpen, seeds, seedDomains, stunServers, allowsSignals);
+        return new NodePlan(settings, other, isOpen, seeds, seedDomains, stunServers, allowsSignals, access);
+    }
+
+    /** Returns the same plan with another policy. */
+    public NodePlan withAccess(@Nullable AccessPlan other) {
+        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, other);
     }
 }

@@ -1,12 +1,15 @@
 package io.meshd.node;
 
+import io.meshd.node.forwarding.AccessTable;
 import io.meshd.node.forwarding.DataPlane;
 import io.meshd.node.forwarding.HostRoutes;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.trust.policy.AccessPlan;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the routes of a node and publishes them to the reader threads and the host. Node thread. */
@@ -20,6 +23,7 @@ final class RouteTable {
     private @Nullable List<RouteView> routes;
     /** The routes of this host; null while they are not known. */
     private @Nullable HostRoutes host;
+    private @Nullable AccessTable access;
     /** The routes of each neighbour by its own state, regardless of other owners of the same prefix. */
     private final Map<Neighbour, List<RouteView>> rows = new HashMap<>();
 
@@ -40,7 +44,8 @@ final class RouteTable {
             its.forEach(route -> all.add(new SharedPrefixes.Owned(neighbour, route)));
         }
         List<RouteView> plan = shared.choose(nowNanos, all).stream().map(SharedPrefixes.Owned::route).toList();
-        dataPlane.publish(neighbours.forwarding(plan, own.settings(), host, dataPlane.forwarding().destinations()));
+        dataPlane.publish(
+                neighbours.forwarding(plan, own.settings(), host, dataPlane.forwarding().destinations(), access));
         List<RouteView> before = routes == null ? List.of() : routes;
         routes = plan;
         if (!plan.equals(before)) {
@@ -56,6 +61,20 @@ final class RouteTable {
         if (!RoutePlan.of(List.of(neighbour)).equals(rows.get(neighbour))) {
             publish(nowNanos);
         }
+    }
+
+    /** Sets the policy. The reader threads get it with the next routes, so that both agree on who has an address. */
+    void access(@Nullable AccessPlan plan) {
+        if (!Objects.equals(plan, access == null ? null : access.plan())) {
+            access = plan == null ? null : new AccessTable(plan);
+            environment.offloadDoubted();
+        }
+    }
+
+    /** Returns whether the policy refuses no packet of a neighbour, and none to it. */
+    boolean isUnrestricted(Neighbour neighbour) {
+        return access == null || access.isExempt(neighbour.tunnel.key()) || (!neighbour.isStock()
+                && access.allowsEverything(neighbour.grant().prefixes(), own.settings().prefixes()));
     }
 
     /** Sets the routes of this host. */

@@ -4,6 +4,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
+import io.meshd.trust.policy.Statement;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -56,8 +57,13 @@ public sealed interface Change {
         }
     }
 
-    /** Records an invitation, and so which removals its author knew. */
-    record Invite(PublicKey guest) implements Change {}
+    /**
+     * Records an invitation, and so which removals its author knew.
+     *
+     * @param name    of the invited host, by which rules can name it before it joins; empty if it chooses its own
+     * @param expires null in decisions of earlier versions
+     */
+    record Invite(PublicKey guest, String name, @Nullable Instant expires) implements Change {}
 
     /** Cancels an invitation, also for a restored copy of the inviter. */
     record Cancel(PublicKey guest) implements Change {}
@@ -87,6 +93,19 @@ public sealed interface Change {
 
     /** Withdraws the earlier votes of its author that nobody has seconded. */
     record Withdraw() implements Change {}
+
+    /**
+     * Changes the policy: removes statements, then adds others.
+     *
+     * @param isContinued whether it is a part of a large change, which takes effect with the author's next whole one
+     */
+    record Amend(List<Statement> removed, List<Statement> added, boolean isContinued) implements Change {
+
+        public Amend {
+            removed = List.copyOf(removed);
+            added = List.copyOf(added);
+        }
+    }
 
     /**
      * A kind of a later version. It is stored and passed on.

@@ -7,6 +7,8 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.WireReader;
 import io.meshd.protocol.WireWriter;
+import io.meshd.trust.policy.Statement;
+import io.meshd.trust.policy.StatementCodec;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +27,7 @@ final class ChangeCodec {
     private static final int CANCEL = 9;
     private static final int VOTE = 10;
     private static final int WITHDRAW = 11;
+    private static final int AMEND = 12;
 
     /** The only flag that all kinds have. */
     private static final int CRITICAL = 1;
@@ -33,6 +36,8 @@ final class ChangeCodec {
     private static final int IMPORTED = 1 << 3;
     private static final int THEFT = 1 << 1;
     private static final int ASKED = 1 << 2;
+    private static final int NAMED = 1 << 1;
+    private static final int CONTINUED = 1 << 1;
 
     private static final long NEVER = -1;
     /** The end of the year 9999: RFC 3339 has no form for later times. */
@@ -55,7 +60,9 @@ final class ChangeCodec {
                 writer.u8(GRANT).u8(flag(relay, RELAY)).key(host).prefixes(prefixes);
             case Change.Expire(PublicKey host, var at) -> writer.u8(EXPIRE).u8(0).key(host).i64(millis(at));
             case Change.Renew(KeyRenewal statement) -> writer.u8(RENEW).u8(0).array(statement.encode());
-            case Change.Invite(PublicKey guest) -> writer.u8(INVITE).u8(0).key(guest);
+            case Change.Invite(PublicKey guest, String name, var expires) -> expires == null
+                    ? writer.u8(INVITE).u8(0).key(guest)
+                    : writer.u8(INVITE).u8(NAMED).key(guest).shortText(name).i64(millis(expires));
             case Change.Cancel(PublicKey guest) -> writer.u8(CANCEL).u8(0).key(guest);
             case Change.Vote(Change.Proposal proposal, var kept, Bytes proof) -> {
                 writer.u8(VOTE).u8(flag(proposal.isTheft(), THEFT) | flag(kept != null, ASKED));
@@ -63,6 +70,9 @@ final class ChangeCodec {
                 yield hashes(kept == null ? List.of() : kept, writer).u8(proof.length()).bytes(proof);
             }
             case Change.Withdraw _ -> writer.u8(WITHDRAW).u8(0);
+            case Change.Amend(List<Statement> removed, List<Statement> added, boolean isContinued) ->
+                StatementCodec.write(added, StatementCodec.write(removed, writer.u8(AMEND)
+                        .u8(flag(added.contains(Statement.CLOSED), CRITICAL) | flag(isContinued, CONTINUED))));
             case Change.Unknown(int kind, boolean isCritical, Bytes body) ->
                 writer.u8(kind).u8(flag(isCritical, CRITICAL)).bytes(body);
         };
@@ -82,7 +92,7 @@ final class ChangeCodec {
             case GRANT -> new Change.Grant(reader.key(), prefixes(reader), (flags & RELAY) != 0);
             case EXPIRE -> new Change.Expire(reader.key(), time(reader));
             case RENEW -> renew(reader);
-            case INVITE -> new Change.Invite(reader.key());
+            case INVITE -> invite(reader.key(), (flags & NAMED) == 0 ? new byte[0] : reader.array(reader.remaining()));
             case CANCEL -> new Change.Cancel(reader.key());
             case VOTE -> {
                 Change.Proposal proposal = new Change.Proposal(optional(reader), optional(reader),
@@ -91,8 +101,20 @@ final class ChangeCodec {
                 yield new Change.Vote(proposal, (flags & ASKED) == 0 ? null : kept, reader.bytes(reader.u8()));
             }
             case WITHDRAW -> new Change.Withdraw();
+            case AMEND ->
+                new Change.Amend(StatementCodec.read(reader), StatementCodec.read(reader), (flags & CONTINUED) != 0);
             default -> new Change.Unknown(kind, (flags & CRITICAL) != 0, reader.bytes(reader.remaining()));
         };
+    }
+
+    /** Earlier versions ignore the further fields, so invalid ones must not make the decision invalid. */
+    private static Change invite(PublicKey guest, byte[] further) {
+        WireReader reader = new WireReader(further, 0, further.length);
+        String name = reader.shortText();
+        Instant expires = time(reader);
+        return reader.isFaulty() || expires == null || !(name.isEmpty() || NodeName.isValid(name))
+                ? new Change.Invite(guest, "", null)
+                : new Change.Invite(guest, name, expires);
     }
 
     private static Change renew(WireReader reader) {

@@ -4,8 +4,14 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
+import io.meshd.trust.policy.Party;
+import io.meshd.trust.policy.PolicyWords;
+import io.meshd.trust.policy.Statement;
+import io.meshd.trust.policy.Subject;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param host the host that it concerns, or null
  */
 public record DecisionSummary(String kind, @Nullable PublicKey host, String text) {
+    private static final int STATEMENTS_TOLD = 4;
+
     /** The characters of the guest's peer_id that identify an invitation. */
     private static String invitation(PublicKey guest) {
         return "the invitation " + TrustText.shortName(guest);
@@ -40,13 +48,16 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
                     "let " + names.apply(host) + (at == null ? " stay without an end" : " stay until " + at));
             case Change.Renew(KeyRenewal statement) -> new DecisionSummary("renew", statement.former(),
                     "passed on the new key of " + names.apply(statement.next()));
-            case Change.Invite(PublicKey guest) -> new DecisionSummary("invite", null, "made " + invitation(guest));
+            case Change.Invite invite -> new DecisionSummary("invite", null, "made " + invitation(invite.guest()));
             case Change.Cancel(PublicKey guest) ->
                 new DecisionSummary("cancel", null, "cancelled " + invitation(guest));
             case Change.Vote(Change.Proposal proposal, var _, Bytes proof) -> new DecisionSummary("vote",
                     proposal.end() != null ? proposal.end() : proposal.add(),
                     "voted to " + text(proposal, names) + (proof.length() > 0 ? ", with the recovery line" : ""));
             case Change.Withdraw _ -> new DecisionSummary("withdraw", null, "withdrew its votes");
+            case Change.Amend amend -> new DecisionSummary("policy", null, Stream
+                    .of(text("added", amend.added(), names), text("removed", amend.removed(), names))
+                    .filter(part -> !part.isEmpty()).collect(Collectors.joining("; ", "changed the policy: ", "")));
             case Change.Unknown(int kind, var _, var _) ->
                 new DecisionSummary("unknown", null, "made a decision of a later version, kind " + kind);
         };
@@ -63,5 +74,22 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
                 : proposal.isTheft()
                         ? "remove the stolen administrator " + names.apply(end)
                         : "make " + names.apply(end) + " an ordinary host";
+    }
+
+    private static String text(String verb, List<Statement> statements, Function<PublicKey, String> names) {
+        Function<Subject, String> word = subject -> switch (subject) {
+            case Subject.All _ -> "all";
+            case Subject.Internet _ -> "internet";
+            case Subject.Group(String name) -> name;
+            case Subject.Name(String name) -> name;
+            case Subject.Host(PublicKey key) -> names.apply(key);
+            case Subject.Network(Prefix prefix) -> Party.text(prefix);
+        };
+        return statements.isEmpty()
+                ? ""
+                : statements.stream().limit(STATEMENTS_TOLD).map(one -> '"' + PolicyWords.text(one, word) + '"')
+                        .collect(Collectors.joining(", ", verb + " ", statements.size() > STATEMENTS_TOLD
+                                ? " and " + (statements.size() - STATEMENTS_TOLD) + " more"
+                                : ""));
     }
 }

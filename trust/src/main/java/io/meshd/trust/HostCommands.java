@@ -6,6 +6,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
+import io.meshd.trust.policy.Statement;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -176,14 +177,16 @@ public final class HostCommands {
      * Records an invitation. A host that is no administrator begins a log of its own for its guests.
      *
      * @param expires whether the newcomer is admitted only for a time
+     * @param groups  those of the newcomer
      */
-    public void invite(PublicKey guest, boolean expires) throws DecisionRefused {
+    public void invite(Change.Invite invitation, boolean expires, List<String> groups) throws DecisionRefused {
         meshes.requireLogs();
         if (meshes.deciding().isEmpty() && !meshes.own().isBegun(null) && meshes.exchanged().contains(meshes.own())) {
             Founding.begin(keeper, meshes.own(), null, local);
         }
+        new PolicyCommands(keeper, local).join(invitation.guest(), groups);
         Mesh mesh = meshes.inviting();
-        if (mesh != null && !mesh.decide(new Change.Invite(guest), local.now()) && expires) {
+        if (mesh != null && !mesh.decide(invitation, local.now()) && expires) {
             throw new DecisionRefused("an administrator has an earlier version of meshd, which knows no expiry for "
                     + "all hosts: upgrade it first");
         }
@@ -222,8 +225,11 @@ public final class HostCommands {
         Roster.Host host = mesh == null ? null : mesh.roster().host(key);
         TrustFile present = local.file(key);
         boolean isTrusted = present != null && !present.entry().isExpired(local.now());
-        if (mesh != null
-                && (host == null || !host.isIn() || host.forInvited() || !host.key().equals(key) || !isTrusted)) {
+        // The admission tells which host the policy means by the guest.
+        boolean isInPolicy = mesh instanceof LoggedMesh logged && logged.replay().policy().statements().statements()
+                .stream().flatMap(Statement::keys).anyMatch(guest::equals);
+        if (mesh != null && (host == null || !host.isIn() || host.forInvited() || !host.key().equals(key) || !isTrusted
+                || isInPolicy)) {
             mesh.decide(new Change.Admit(Facts.of(entry), false, false, guest), local.now());
         }
         Stream.concat(Stream.of(key), host == null ? Stream.empty() : host.keys().stream())

@@ -35,7 +35,7 @@ public final class Replay {
     /** What became of a decision. */
     public enum Effect {
         COUNTS,
-        /** It admits a host that is on hold. */
+        /** It admits a host that is on hold, or a thief may have added its statements to the policy. */
         ON_HOLD,
         /** It lost against a concurrent decision. */
         OVERRULED,
@@ -64,6 +64,7 @@ public final class Replay {
     private final Authority.Standing[] standings;
     private final boolean isPartial;
     private final Roster roster;
+    private @Nullable PolicyReplay policy;
 
     /**
      * Computes the roster.
@@ -128,7 +129,7 @@ public final class Replay {
                 history.keys.add(statement.next());
                 histories.put(statement.next(), history);
             }
-            case Change.Invite(PublicKey guest) -> invitations.putIfAbsent(guest, entry);
+            case Change.Invite invite -> invitations.putIfAbsent(invite.guest(), entry);
             case Change.Cancel(PublicKey guest) when standing(entry) != Authority.Standing.VOID -> cancelled.add(guest);
             case Change.Admit(var _, var _, var _, PublicKey guest) when guest != null ->
                 uses.putIfAbsent(guest, entry);
@@ -136,7 +137,7 @@ public final class Replay {
         }
     }
 
-    private Authority.Standing standing(LogEntry entry) {
+    Authority.Standing standing(LogEntry entry) {
         return standings[entry.index()];
     }
 
@@ -358,9 +359,33 @@ public final class Replay {
                                 : Effect.COUNTS;
             }
             case Change.Admit admit when roster.is(admit.host(), Roster.State.ON_HOLD) -> Effect.ON_HOLD;
-            case Change.Rename _,Change.Grant _,Change.Expire _ when standing == Authority.Standing.LATE -> Effect.VOID;
+            case Change.Rename _,Change.Grant _,Change.Expire _,Change.Amend _ when standing == Authority.Standing.LATE ->
+                Effect.VOID;
+            case Change.Amend _ when standing == Authority.Standing.UNCONFIRMED -> Effect.ON_HOLD;
+            case Change.Amend _ when policy().isOverruled(entry) -> Effect.OVERRULED;
             default -> overruled.contains(entry) ? Effect.OVERRULED : Effect.COUNTS;
         };
+    }
+
+    PolicyReplay policy() {
+        if (policy == null) {
+            policy = new PolicyReplay(this);
+        }
+        return policy;
+    }
+
+    /** The invitations that nobody has used or cancelled, and that have not expired. */
+    List<Change.Invite> openInvitations(Instant now) {
+        return invitations.values().stream().filter(entry -> standing(entry) == Authority.Standing.COUNTS)
+                .sorted(LogEntry.ORDER).map(entry -> (Change.Invite) entry.change())
+                .filter(invite -> invite.expires() != null && now.isBefore(invite.expires())
+                        && !cancelled.contains(invite.guest()) && !uses.containsKey(invite.guest()))
+                .toList();
+    }
+
+    /** The removals of the host with this key that count, also if it was admitted again since. */
+    List<LogEntry> removals(PublicKey key) {
+        return about(key).stream().filter(entry -> isRemoval(entry) && effect(entry) == Effect.COUNTS).toList();
     }
 
     boolean hasInvitation(PublicKey guest) {

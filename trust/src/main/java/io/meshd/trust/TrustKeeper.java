@@ -6,6 +6,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.trust.earlier.EarlierVersions;
+import io.meshd.trust.policy.MeshPolicy;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ public final class TrustKeeper {
      */
     public record State(List<LogExchange.Shared> logs, List<Facts> held, Map<PublicKey, List<Prefix>> devices,
             @Nullable String newName, List<String> warnings, List<String> news, boolean isWaiting,
-            EarlierVersions.Offer earlier) {
+            EarlierVersions.Offer earlier, MeshPolicy policy) {
         public State {
             logs = List.copyOf(logs);
             held = List.copyOf(held);
@@ -73,6 +74,11 @@ public final class TrustKeeper {
 
     public EarlierVersions earlier() {
         return earlier;
+    }
+
+    /** Whether any log that this host has stored has rules. Needs no trust files. */
+    public boolean hasRules() {
+        return memory.logs().stream().anyMatch(log -> log.replay().policy().statements().isClosed());
     }
 
     /** The meshes as of the last {@link #settle} or {@link #look}. */
@@ -219,9 +225,11 @@ public final class TrustKeeper {
         save();
         List<String> warnings = new ArrayList<>(output.refusals());
         warnings.addAll(new TrustWarnings(meshes, local, memory).all());
+        PolicyCommands policy = new PolicyCommands(this, local);
+        warnings.addAll(policy.warnings());
         Stream.of(problem, unsaved).filter(Objects::nonNull).forEach(warnings::add);
         State state = new State(shared(), output.held(), devices(), newName, warnings, news,
-                problem != null || unsaved != null || hasEndedVotes || edits.isWaiting(), offer);
+                problem != null || unsaved != null || hasEndedVotes || edits.isWaiting(), offer, policy.present());
         news.clear();
         return state;
     }

@@ -132,7 +132,7 @@ final class TrustWarnings {
     private boolean isSettled(Replay replay, LogEntry lost) {
         return (lost.change() instanceof Change.OfHost change
                 ? replay.about(change.host()).stream()
-                : replay.entries().stream().filter(entry -> entry.change() instanceof Change.Vote))
+                : replay.entries().stream().filter(entry -> entry.change().getClass().equals(lost.change().getClass())))
                 .anyMatch(entry -> entry.author().equals(self) && entry.knows(lost));
     }
 }

@@ -8,7 +8,9 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.WireWriter;
+import io.meshd.trust.policy.Statement;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -83,7 +85,9 @@ final class SignedLogTest {
                 new Change.Remove(gamma.key), new Change.Rename(gamma.key, "attic"),
                 new Change.Grant(gamma.key, List.of(Prefix.parse("10.1.0.0/16").orThrow()), true),
                 new Change.Expire(gamma.key, Signer.TIME), new Change.Expire(gamma.key, null),
-                new Change.Renew(KeyRenewal.sign(gamma.identity, next, 1)), new Change.Invite(beta.key),
+                new Change.Renew(KeyRenewal.sign(gamma.identity, next, 1)), new Change.Invite(beta.key, "", null),
+                new Change.Invite(beta.key, "carl", Instant.EPOCH),
+                new Change.Amend(List.of(new Statement.Group("old")), List.of(Statement.CLOSED), true),
                 new Change.Cancel(beta.key), new Change.Withdraw(),
                 new Change.Vote(new Change.Proposal(beta.key, gamma.key, true, next.publicKey()), alpha.log.parents(),
                         Bytes.EMPTY));

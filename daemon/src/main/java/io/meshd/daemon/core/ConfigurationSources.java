@@ -39,6 +39,8 @@ import io.meshd.node.RelaySettings;
 import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Parties;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -174,9 +176,13 @@ public final class ConfigurationSources implements AutoCloseable {
                 new RelaySettings(config.policy().allowRelay(), config.relay().serve(), config.relay().maxPeers(),
                         config.relay().maxBytesPerSecond(),
                         config.relay().listenTcp(), config.relay().tcpAddress()));
+        MeshPolicy policy = decidedGrants.policy();
+        PublicKey self = setup.identity().publicKey();
+        Parties parties = MeshParties.of(policy, config, self, trust, grants);
         NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),
-                config.nat().stunServers(), config.policy().allowSignalingUpgrade());
-        return new Snapshot(setup, reading, trust, node, overlays,
+                config.nat().stunServers(), config.policy().allowSignalingUpgrade(),
+                MeshParties.access(policy, parties, self, isExit));
+        return new Snapshot(setup, reading, trust, node, policy, parties, overlays,
                 ExitGrants.of(config, setup.store(), ExitGrants.read(home.state().resolve(StateFiles.EXITS))),
                 warnings);
     }
@@ -224,7 +230,7 @@ public final class ConfigurationSources implements AutoCloseable {
                 | (config.policy().allowRelay() ? 0 : Capability.NO_RELAYED)
                 | (config.policy().allowSignalingUpgrade() ? 0 : Capability.NO_SIGNALS)
                 | (config.tunnel().repeats() ? Capability.REPEATS : 0) | Capability.DECISIONS | Capability.LOG
-                | Capability.COMPLETES_CHECKSUMS
+                | Capability.POLICY | Capability.COMPLETES_CHECKSUMS
                 // An open node takes every unknown key for a newcomer.
                 | (config.policy().strictAllowlist() ? Capability.FORWARDS_GUESTS : 0);
     }

@@ -9,23 +9,27 @@ import io.meshd.identity.TunnelKey;
 import io.meshd.node.PeerGrant;
 import io.meshd.operator.plan.Devices;
 import io.meshd.trust.Facts;
+import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Policy;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /**
  * What decisions grant apart from trust files: hosts on hold get a session and no prefixes, and administrators get the
- * addresses of their WireGuard devices, also where their file is the operator's own. Thread-safe.
+ * addresses of their WireGuard devices, also where their file is the operator's own. The policy limits what
+ * all of them reach. Thread-safe.
  */
 public final class DecidedGrants {
     private volatile Map<PublicKey, List<Prefix>> named = Map.of();
     private volatile List<Facts> held = List.of();
+    private volatile MeshPolicy policy = MeshPolicy.NONE;
     private volatile Runnable changed = () -> {};
 
     /** Calls the listener when the grants change, and now if there are any. */
     public void listen(Runnable listener) {
         changed = listener;
-        if (!held.isEmpty() || named.values().stream().anyMatch(prefixes -> !prefixes.isEmpty())) {
+        if (!held.isEmpty() || matters(policy) || named.values().stream().anyMatch(prefixes -> !prefixes.isEmpty())) {
             listener.run();
         }
     }
@@ -37,6 +41,24 @@ public final class DecidedGrants {
             held = onHold;
             changed.run();
         }
+    }
+
+    /** Takes the policy that applies on this host. */
+    public void decided(MeshPolicy newer) {
+        boolean isNews = (matters(policy) || matters(newer)) && !newer.equals(policy);
+        policy = newer;
+        if (isNews) {
+            changed.run();
+        }
+    }
+
+    /** Without statements, a new member changes nothing but the trust files. */
+    private static boolean matters(MeshPolicy one) {
+        return one.isAwaited() || !one.policy().equals(Policy.NONE) || !one.removedDevices().isEmpty();
+    }
+
+    public MeshPolicy policy() {
+        return policy;
     }
 
     public boolean isHeld(TunnelKey key) {

@@ -16,6 +16,8 @@ import io.meshd.identity.TunnelKey;
 import io.meshd.node.NodePlan;
 import io.meshd.operator.plan.ComparedSetup;
 import io.meshd.trust.TakenNames;
+import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Parties;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,11 +33,14 @@ import org.jspecify.annotations.Nullable;
  * @param trust    all trusted peers; on an open node with the newcomers that it admitted
  * @param node     settings of the node; on an open node with the keys that only seeds name, which own nothing until they
  *                 have sent their node record
+ * @param policy   that of the mesh
+ * @param parties  its members with their addresses
  * @param overlays the node's addresses on the interface
  * @param exits    the default routes that the operator grants
  * @param warnings problems that the operator should know
  */
-public record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan node, List<Overlay> overlays,
+public record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan node, MeshPolicy policy,
+        Parties parties, List<Overlay> overlays,
         ExitGrants exits, List<String> warnings) {
     public Snapshot {
         overlays = List.copyOf(overlays);

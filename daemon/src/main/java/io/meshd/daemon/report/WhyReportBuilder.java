@@ -72,7 +72,9 @@ public final class WhyReportBuilder {
                                 .map(entry -> new WhyReport.Refusal(entry.getKey(), entry.getValue())).toList(),
                         node.inspection().refusedAddresses(view).entrySet().stream()
                                 .map(entry -> new WhyReport.RefusedAddress(entry.getKey(), entry.getValue()))
-                                .toList()));
+                                .toList(),
+                        node.inspection().refusedByPolicy(view).entrySet().stream()
+                                .map(entry -> new WhyReport.Refusal(entry.getKey(), entry.getValue())).toList()));
     }
 
     private WhyReport.Verdict verdict(NeighbourView view) {

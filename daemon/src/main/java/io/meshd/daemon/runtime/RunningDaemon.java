@@ -64,6 +64,7 @@ import io.meshd.operator.control.PlanRequest;
 import io.meshd.operator.control.ReloadReport;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.trust.policy.MeshPolicy;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -217,7 +218,11 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         cleanup.add(() -> port.remove(this));
         context.inbox().change(MeshNode::start);
         trust.begin(context.state().knownPeers());
-        follow(snapshot);
+        // With the policy, which the node must have before its first packet.
+        MeshPolicy policy = context.sources().decidedGrants().policy();
+        follow(policy.equals(MeshPolicy.NONE)
+                ? snapshot
+                : context.sources().snapshot(snapshot.setup(), snapshot.reading()));
         invitations.begin();
         renewals.begin();
         watch.later(() -> host.apply(firstRoutes));

@@ -197,7 +197,7 @@ public final class DecisionHandler {
     }
 
     /** Waits a moment for the members, and says who has this host's decisions. */
-    private Delivery delivery() throws ControlException, InterruptedException {
+    Delivery delivery() throws ControlException, InterruptedException {
         Map<PublicKey, String> members = new LinkedHashMap<>();
         List<String> earlier = new ArrayList<>();
         trust.ask((keeper, local) -> {

@@ -48,6 +48,7 @@ import io.meshd.trust.Replay;
 import io.meshd.trust.Roster;
 import io.meshd.trust.TakenNames;
 import io.meshd.trust.TrustFile;
+import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.TrustLine;
 import io.meshd.trust.earlier.Decisions;
 import java.io.IOException;
@@ -193,7 +194,7 @@ public final class InvitationHandler {
                     .filter(contact -> mesh != null && mesh.roster().administrators().contains(local.host().key())
                             && mesh.roster().is(contact.key(), Roster.State.IN))
                     .toList();
-            return invite(request, new HostCommands(keeper, local), local,
+            return invite(request, keeper, local,
                     (guest, made) -> issue(snapshot.get(), request, meeting, ownAddresses, following, guest, made));
         });
     }
@@ -203,7 +204,7 @@ public final class InvitationHandler {
         InviteReport issue(Identity guest, Instant made) throws ControlException;
     }
 
-    private InviteReport invite(InviteRequest request, HostCommands hosts, LocalTrust local, Issuer issuer)
+    private InviteReport invite(InviteRequest request, TrustKeeper keeper, LocalTrust local, Issuer issuer)
             throws ControlException, DecisionRefused, IOException {
         Snapshot now = snapshot.get();
         TakenNames names = names(local, request.name() == null ? "" : request.name());
@@ -221,7 +222,12 @@ public final class InvitationHandler {
         try {
             requirePossibleName(names, request.name(), guest.publicKey(), now.config().node().name());
             requireFree(admission, request, guest.publicKey(), made);
-            hosts.invite(guest.publicKey(), request.trustSeconds() > 0);
+            Change.Invite invitation = new Change.Invite(guest.publicKey(),
+                    Objects.requireNonNullElse(request.name(), ""),
+                    made.truncatedTo(ChronoUnit.SECONDS).plusSeconds(request.expiresSeconds()));
+            new HostCommands(keeper, local).invite(invitation, request.trustSeconds() > 0,
+                    new PolicyChanges(keeper, local, now).groupsFor(guest.publicKey(), request.name(),
+                            request.groups()));
             return issuer.issue(guest, made);
         } finally {
             guest.destroy();

@@ -35,6 +35,7 @@ import io.meshd.trust.ThisHost;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.earlier.DecisionStore;
 import io.meshd.trust.earlier.EarlierVersions;
+import io.meshd.trust.policy.MeshPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Instant;
@@ -114,6 +115,10 @@ public final class TrustService implements Part {
     public void begin(List<KnownPeer> known) {
         known.stream().map(KnownPeer::record).filter(Objects::nonNull)
                 .forEach(record -> capabilities.put(record.node(), record.capabilities()));
+        synchronized (this) {
+            // The rules must hold also if the files cannot be read.
+            outside.grants.decided(keeper.hasRules() ? MeshPolicy.UNKNOWN : MeshPolicy.NONE);
+        }
         settle();
         reportRemovals();
         reportUnfinishedRenewal();
@@ -168,7 +173,7 @@ public final class TrustService implements Part {
 
     /** Must be called each second; {@code retries} is true now and then. */
     public void tick(boolean retries) {
-        if (isWaiting && (retries || !isInTrouble)) {
+        if ((isWaiting || outside.grants.policy().isOutdated(clock.instant())) && (retries || !isInTrouble)) {
             settleSoon();
         }
     }
@@ -180,9 +185,10 @@ public final class TrustService implements Part {
     // From the node thread.
 
     public void learned(NodeRecord record) {
-        long now = record.capabilities() & Capability.LOG;
+        long known = Capability.LOG | Capability.POLICY;
+        long now = record.capabilities() & known;
         Long before = capabilities.put(record.node(), now);
-        if (before == null ? now == 0 : (before & Capability.LOG) != now) {
+        if (before == null ? now != known : (before & known) != now) {
             settleSoon();
         }
     }
@@ -237,6 +243,7 @@ public final class TrustService implements Part {
             return null;
         }
         tellNode(state);
+        outside.grants.decided(state.policy());
         outside.grants.decided(state.devices(), state.held());
         state.news().forEach(line -> LOG.log(System.Logger.Level.INFO, "{0}", line));
         warn(Stream.concat(state.warnings().stream(), disk.problems().stream()).toList());

@@ -23,6 +23,7 @@ import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.Introduction;
 import io.meshd.protocol.IntroductionSet;
 import io.meshd.protocol.Removal;
+import io.meshd.trust.Change;
 import io.meshd.trust.Facts;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LoggedMesh;
@@ -544,7 +545,7 @@ final class TrustServiceTest {
         PublicKey guest = Identity.generate(random).publicKey();
         service.command((keeper, local) -> {
             HostCommands hosts = new HostCommands(keeper, local);
-            hosts.invite(guest, false);
+            hosts.invite(new Change.Invite(guest, "", null), false, List.of());
             return Objects.requireNonNull(hosts.join(guest, new Facts(newcomer.publicKey(), name,
                     Stream.of(prefixes).map(text -> Prefix.parse(text).orThrow()).toList(), true, null).entry()));
         });

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks the JSON output of all commands on a running mesh against their schemas, with peers that are reached by relay,
@@ -37,6 +38,8 @@ class ReportSchemaIT {
 
     @AutoClose
     private final Lab lab = Lab.open();
+    @TempDir
+    private Path folder;
     private MeshdHost relay;
     private MeshdHost alpha;
     private MeshdHost beta;
@@ -68,7 +71,7 @@ class ReportSchemaIT {
     }
 
     /** One command line for every schema, in an order in which they can run. */
-    private Map<String, String> lines() {
+    private Map<String, String> lines() throws IOException {
         Map<String, String> lines = new LinkedHashMap<>();
         for (String plain : List.of("status", "peers", "routes", "exit", "sessions", "counters", "snapshot", "netcheck",
                 "doctor", "reload", "trust list", "identity show", "identity fingerprint",
@@ -90,6 +93,18 @@ class ReportSchemaIT {
         lines.put("decisions", "decisions");
         lines.put("admin confirm", "admin confirm --all");
         lines.put("admin withdraw", "admin withdraw");
+        lines.put("allow", "allow all all all --yes");
+        lines.put("disallow", "disallow all all udp/9");
+        lines.put("group add", "group add staff beta");
+        lines.put("name add", "name add wiki beta");
+        lines.put("name forward", "name forward corp.example 10.77.1.1");
+        for (String plain : List.of("policy show", "group list", "name list")) {
+            lines.put(plain, plain);
+        }
+        lines.put("group remove", "group remove staff");
+        lines.put("name remove", "name remove corp.example");
+        Path policy = Files.writeString(folder.resolve("policy.toml"), "default = \"allow\"\n");
+        lines.put("policy apply", "policy apply " + policy);
         lines.put("peer add", "peer add phone --wireguard " + DEVICE + " --prefix 10.78.1.0/24");
         lines.put("peer config", "peer config phone");
         lines.put("plan", "plan");
@@ -112,6 +127,7 @@ class ReportSchemaIT {
                                     .collect(Collectors.toSet()));
         }
         lines.forEach((command, line) -> Schemas.requireValid(command, printed(alpha, line)));
+        Schemas.requireValid("why", printed(relay, "why alpha tcp/22"));
         for (String report : List.of("status", "peers", "snapshot", "netcheck", "sessions")) {
             Schemas.requireValid(report, printed(relay, report));
             Schemas.requireValid(report, printed(beta, report));

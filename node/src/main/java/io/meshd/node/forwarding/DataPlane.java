@@ -34,7 +34,7 @@ public final class DataPlane {
      * at once.
      */
     private final TokenBucket refusalLimit = TokenBucket.oneEach(1_000_000L, 256);
-    private final ServiceFilter.FlowTable flows;
+    private final FlowTable flows;
     private final PacketRepeater repeater;
     private volatile Forwarding forwarding = Forwarding.NOTHING;
     private volatile RelayTable relays = RelayTable.EMPTY;
@@ -50,7 +50,7 @@ public final class DataPlane {
 
     public DataPlane(Tunnel tunnel, Counters counters, RandomGenerator random) {
         this.tunnel = tunnel;
-        this.flows = new ServiceFilter.FlowTable(random);
+        this.flows = new FlowTable(random);
         this.counters = counters;
         this.repeater = new PacketRepeater(counters);
     }

@@ -16,13 +16,20 @@ import org.jspecify.annotations.Nullable;
  * @param sharers   all owners of every prefix; null when no prefix has several
  * @param mappings  the address mappings of peers whose networks this host sees at other addresses
  * @param destinations where the packets of peers may go
+ * @param access    the policy of the mesh; null if it allows everything
  */
 public record Forwarding(Routes<Neighbour> owners, Routes<Neighbour> reachable,
         @Nullable Routes<List<Neighbour>> sharers,
-        Map<Peer, AddressMapping> mappings, Destinations destinations) {
+        Map<Peer, AddressMapping> mappings, Destinations destinations, @Nullable AccessTable access) {
     /** The value before anything is published: nobody owns any address. */
     static final Forwarding NOTHING = new Forwarding(Routes.of(List.of()), Routes.of(List.of()), null, Map.of(),
-            Destinations.NONE);
+            Destinations.NONE, null);
+
+    /** Returns the policy that applies to a peer, or null. */
+    @Nullable
+    AccessTable accessOf(Peer peer) {
+        return access == null || access.isExempt(peer.key()) ? null : access;
+    }
 
     /**
      * Returns the neighbour of the sender if it owns the source address of the packet. Otherwise the result is null or

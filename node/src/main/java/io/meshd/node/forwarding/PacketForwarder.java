@@ -28,8 +28,6 @@ import org.jspecify.annotations.Nullable;
 public final class PacketForwarder {
     /** The least MTU of IPv6. Hosts ignore a smaller one in an ICMP error. */
     private static final int MTU_TOLD_MIN = 1_280;
-    /** Largest SYN: it carries no data, and both headers have at most 60 bytes. */
-    private static final int SYN_BYTES_MAX = 120;
 
     private final DataPlane plane;
     private final DataPath path;
@@ -77,6 +75,10 @@ public final class PacketForwarder {
             }
             return;
         }
+        if (peer.isStock() && !maySendToDevice(nowNanos, peer, buffer, offset, exact, sink)) {
+            return;
+        }
+
         counters.packetsSent.increment();
         counters.bytesSent.add(exact);
         owner.packetsOut.increment();
@@ -93,7 +95,7 @@ public final class PacketForwarder {
             sink.divide(peer, Arrays.copyOfRange(buffer, offset, offset + exact));
             return;
         }
-        if (exact <= SYN_BYTES_MAX) {
+        if (exact <= ServiceFilter.SYN_BYTES_MAX) {
             TcpMss.clamp(buffer, offset, exact, mtu);
         }
         boolean isRepeated = owner.loss.isLossy(nowNanos)
@@ -120,6 +122,20 @@ public final class PacketForwarder {
             // The packet waits for a session, or until the peer has answered from its new address.
             sink.stage(peer, Arrays.copyOfRange(buffer, offset, offset + exact));
         }
+    }
+
+    private boolean maySendToDevice(long nowNanos, Peer device, byte[] buffer, int offset, int length,
+            OutboundSink sink) {
+        AccessTable access = plane.forwarding().accessOf(device);
+        if (access == null || services.maySend(nowNanos, access, buffer, offset, length)) {
+            return true;
+        }
+        counters.dropped(DropReason.NOT_ACCEPTED);
+        byte[] answer = plane.mayAnswerRefusal(nowNanos) ? services.refusal(buffer, offset, length) : null;
+        if (answer != null) {
+            sink.answer(answer);
+        }
+        return false;
     }
 
     private void outboundRelayed(long nowNanos, Neighbour owner, @Nullable Endpoint to, @Nullable Endpoint standby,
@@ -286,12 +302,17 @@ public final class PacketForwarder {
             counters.dropped(DropReason.UNRELATED_ICMP);
             return;
         }
-        if (!services.accepts(nowNanos, owner.accept, inner, at, exact)) {
-            refuse(nowNanos, DropReason.NOT_ACCEPTED, owner, inner, at, exact, sink);
+        AccessTable access = forwarding.accessOf(sender);
+        if (!services.accepts(nowNanos, owner.accept, access, inner, at, exact)) {
+            refuseService(nowNanos, access, owner, inner, at, exact, sink);
             return;
         }
-        if (exact <= SYN_BYTES_MAX) {
+
+        if (exact <= ServiceFilter.SYN_BYTES_MAX) {
             TcpMss.clamp(inner, at, exact, sender.mtuBytes());
+            if (sender.isStock()) {
+                services.receivedFromDevice(nowNanos, inner, at, exact);
+            }
         }
         counters.packetsReceived.increment();
         counters.bytesReceived.add(exact);
@@ -313,6 +334,22 @@ public final class PacketForwarder {
                 && forwarding.isSentTo(inner, quote, sender));
     }
 
+    /** Refuses a packet by the rules. If it belongs to a connection, both ends get a reset. */
+    private void refuseService(long nowNanos, @Nullable AccessTable access, Neighbour owner, byte[] inner, int at,
+            int length, InboundSink sink) {
+        if (access != null && access.plan().isAwaited()) {
+            // The host has just joined. The peer's program tries again.
+            counters.dropped(DropReason.NOT_ACCEPTED);
+            return;
+        }
+        byte[] ending = services.ending(inner, at, length);
+        refuse(nowNanos, DropReason.NOT_ACCEPTED, owner, inner, at, length, sink);
+        if (ending != null) {
+            System.arraycopy(ending, 0, inner, at, ending.length);
+            sink.opened(ending.length);
+        }
+    }
+
     /** Counts a packet that the peer may not send, and answers so that the program there fails at once. */
     private void refuse(long nowNanos, DropReason reason, Neighbour owner, byte[] inner, int at, int length,
             InboundSink sink) {
@@ -322,7 +359,7 @@ public final class PacketForwarder {
             return;
         }
         if (reason == DropReason.NOT_ACCEPTED) {
-            owner.refusedServices.add(nowNanos, services.service());
+            (services.isByPolicy() ? owner.refusedByPolicy : owner.refusedServices).add(nowNanos, services.service());
         } else {
             services.read(inner, at, length);
             IpAddress destination = IpPacket.destination(inner, at);

@@ -13,7 +13,7 @@ class FlowTableTest {
     private static final int HERE = 0x0a63_0101;
     private static final int THERE = 0x0a63_0202;
 
-    private final ServiceFilter.FlowTable table = new ServiceFilter.FlowTable(new SplittableRandom(1));
+    private final FlowTable table = new FlowTable(new SplittableRandom(1));
 
     private static PacketFlow flow(int from, int fromPort, int to, int toPort, int protocol) {
         byte[] packet = ByteBuffer.allocate(40).put((byte) 0x45).put((byte) 0).putShort((short) 40).putInt(0)

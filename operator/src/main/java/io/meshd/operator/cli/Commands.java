@@ -16,6 +16,8 @@ import io.meshd.operator.cli.join.InviteListCommand;
 import io.meshd.operator.cli.join.JoinCommand;
 import io.meshd.operator.cli.join.LeaveCommand;
 import io.meshd.operator.cli.join.RenewCommand;
+import io.meshd.operator.cli.policy.PolicyChangeCommand;
+import io.meshd.operator.cli.policy.PolicyListCommand;
 import io.meshd.operator.cli.report.DaemonStatusCommand;
 import io.meshd.operator.cli.report.DoctorCommand;
 import io.meshd.operator.cli.report.HistoryCommand;
@@ -79,6 +81,8 @@ final class Commands {
         commands.add(new PeerAddCommand(runner));
         commands.add(new PeerConfigCommand());
         commands.addAll(ServiceCommand.commands());
+        commands.addAll(PolicyChangeCommand.commands());
+        commands.addAll(PolicyListCommand.commands());
         commands.addAll(IdentityCommand.commands());
         commands.add(new RenewCommand());
         commands.add(new ConfigInitCommand());

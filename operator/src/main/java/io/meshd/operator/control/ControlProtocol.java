@@ -9,8 +9,8 @@ import java.time.Duration;
 public final class ControlProtocol {
     /** The version that a request must state. */
     public static final int VERSION = 1;
-    /** Longest request in bytes. Useful ones have at most a few hundred. */
-    public static final int REQUEST_MAX_BYTES = 64 * 1024;
+    /** Longest request in bytes. Most have a few hundred, and one has the text of a policy. */
+    public static final int REQUEST_MAX_BYTES = 1024 * 1024;
     /**
      * Most connections at a time. Enough for an operator and a monitor, and few enough that a runaway script does not
      * harm the node.

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ControlRequest permits AdministratorRequest, ControlRequest.Simple, ControlRequest.Admit,
         ControlRequest.CancelInvitation, ControlRequest.Meet, ControlRequest.RenewKey, ControlRequest.StartNetwork,
         ControlRequest.Why, ControlRequest.DecisionLogs, DecideRequest, HistoryRequest, InviteRequest, LogRequest,
-        PingRequest, PlanRequest {
+        PingRequest, PlanRequest, PolicyRequest {
     /** Longest time for a test of the network. */
     Duration LOOK_MAX = Duration.ofSeconds(3);
 
@@ -44,6 +44,8 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
                 case RELOAD, STOP -> false;
             };
             case AdministratorRequest request -> request.action() == AdministratorRequest.Action.LIST;
+            case PolicyRequest policy ->
+                policy.action() == PolicyRequest.Action.SHOW || policy.action() == PolicyRequest.Action.WHY;
             case Why _,DecisionLogs _,PingRequest _,LogRequest _,HistoryRequest _ -> true;
             // The daemon would read files for a user who may not read them.
             case PlanRequest plan -> plan.config() == null && plan.trust() == null;
@@ -246,6 +248,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
         return switch (command) {
             case AdministratorRequest.COMMAND -> AdministratorRequest.read(arguments);
             case DecideRequest.COMMAND -> DecideRequest.read(arguments);
+            case PolicyRequest.COMMAND -> PolicyRequest.read(arguments);
             case "decisions" -> new DecisionLogs(arguments.textOrNull("host"));
             case "why" -> new Why(arguments.text("target"));
             case "ping" -> PingRequest.read(arguments);

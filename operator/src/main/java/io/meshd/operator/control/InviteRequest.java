@@ -21,9 +21,11 @@ import org.jspecify.annotations.Nullable;
  * @param stunServers    servers that find the endpoints of two hosts behind NATs; null if the newcomer can reach this
  *                       node
  * @param trustSeconds   for how long the newcomer is admitted; 0 for no end
+ * @param groups         of the newcomer
  */
 public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolean relay, long expiresSeconds,
-        List<HostPort> endpoints, @Nullable List<HostPort> stunServers, int trustSeconds) implements ControlRequest {
+        List<HostPort> endpoints, @Nullable List<HostPort> stunServers, int trustSeconds,
+        List<String> groups) implements ControlRequest {
     /** A shorter invitation would expire before it is typed. */
     public static final long EXPIRES_SECONDS_MIN = 10;
     /** An invitation that is unused for longer has probably been forgotten. */
@@ -34,6 +36,8 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
     public static final int ENDPOINTS_MAX = 4;
     /** With more prefixes, the line would be too long to copy. */
     public static final int PREFIXES_MAX = 8;
+    /** More than a host needs. */
+    public static final int GROUPS_MAX = 32;
 
     /**
      * Checks the values.
@@ -43,6 +47,8 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
     public InviteRequest {
         prefixes = List.copyOf(prefixes);
         endpoints = List.copyOf(endpoints);
+        groups = List.copyOf(groups);
+        require(groups.size() <= GROUPS_MAX, "expected at most " + GROUPS_MAX + " groups");
         stunServers = stunServers == null ? null : List.copyOf(stunServers);
         require(stunServers == null || stunServers.size() <= Meeting.SERVERS_MAX,
                 "expected at most " + Meeting.SERVERS_MAX + " STUN servers");
@@ -60,7 +66,7 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
     /** Creates a request for a newcomer that can reach this node. */
     public InviteRequest(@Nullable String name, List<Prefix> prefixes, boolean relay, long expiresSeconds,
             List<HostPort> endpoints) {
-        this(name, prefixes, relay, expiresSeconds, endpoints, null, 0);
+        this(name, prefixes, relay, expiresSeconds, endpoints, null, 0, List.of());
     }
 
     static InviteRequest read(Arguments arguments) {
@@ -68,7 +74,7 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
                 arguments.flag("relay"), arguments.number("expires_seconds", (int) EXPIRES_SECONDS_DEFAULT),
                 arguments.places("endpoints"),
                 arguments.has("stun_servers") ? arguments.places("stun_servers") : null,
-                arguments.number("trust_seconds", 0));
+                arguments.number("trust_seconds", 0), arguments.names("groups"));
     }
 
     @Override
@@ -88,6 +94,9 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
         arguments.put("endpoints", Arguments.texts(endpoints));
         if (trustSeconds > 0) {
             arguments.put("trust_seconds", trustSeconds);
+        }
+        if (!groups.isEmpty()) {
+            arguments.put("groups", groups);
         }
         if (stunServers != null) {
             arguments.put("stun_servers", Arguments.texts(stunServers));

@@ -88,12 +88,15 @@ public record WhyReport(String peer, @Nullable String peerId, Verdict verdict,
      * @param accept  its rules, such as "tcp/22,icmp" or "all"
      * @param refused its refused attempts, by port
      * @param refusedAddresses the addresses to which it sent, and which this host does not claim but could reach
+     * @param refusedByPolicy  its attempts that the policy of the mesh has refused, by port
      */
-    public record Services(String accept, List<Refusal> refused, List<RefusedAddress> refusedAddresses) {
+    public record Services(String accept, List<Refusal> refused, List<RefusedAddress> refusedAddresses,
+            List<Refusal> refusedByPolicy) {
         public Services {
             refused = List.copyOf(refused);
             // Earlier versions of the daemon do not report them.
             refusedAddresses = List.copyOf(Objects.requireNonNullElse(refusedAddresses, List.of()));
+            refusedByPolicy = List.copyOf(Objects.requireNonNullElse(refusedByPolicy, List.of()));
         }
     }
 

@@ -188,6 +188,7 @@ public final class FakeNode implements NodeControl {
             case ControlRequest.Simple simple -> answer(simple);
             case AdministratorRequest administrator -> administrators(administrator);
             case DecideRequest decide -> decide(decide);
+            case PolicyRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no policy");
             case ControlRequest.DecisionLogs(var host) -> decisions(host);
             case ControlRequest.Why(String peer) -> why(peer);
             case PingRequest ping -> ping(ping);
@@ -344,7 +345,8 @@ public final class FakeNode implements NodeControl {
                         new WhyReport.Decision(THEN, "beta", "beta", "asked for hole punching", "round 3", "beta",
                                 3)),
                 new WhyReport.Services("tcp/22", List.of(new WhyReport.Refusal("tcp/80", 2)),
-                        List.of(new WhyReport.RefusedAddress("192.168.50.30", 3))));
+                        List.of(new WhyReport.RefusedAddress("192.168.50.30", 3)),
+                        List.of(new WhyReport.Refusal("udp/53", 1))));
     }
 
     /** One reply, unless this node is silent. */

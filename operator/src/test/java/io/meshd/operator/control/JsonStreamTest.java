@@ -83,7 +83,7 @@ final class JsonStreamTest {
                 new PingRequest("beta", 3, 200, 500, 7),
                 new LogRequest(7, Config.Level.WARN, true), new PlanRequest("/a", null, null, "10.42.0.1"),
                 new InviteRequest("beta", List.of(Prefix.parse("10.42.1.0/24").orThrow()), true, 60, places, places,
-                        86_400),
+                        86_400, List.of("staff")),
                 new InviteRequest(null, List.of(), false, 60, List.of())));
         for (ControlRequest request : requests) {
             assertThat(ControlRequest.parse(JsonStream.request(request))).isEqualTo(request);

@@ -14,6 +14,7 @@ public final class PacketFlow {
     private static final int SYN = 0x02;
     private static final int RST = 0x04;
     private static final int ACK = 0x10;
+    private static final int NOT_TCP = -1;
 
     /** What a packet means for a filter that checks who began a flow. */
     public enum Kind {
@@ -39,6 +40,7 @@ public final class PacketFlow {
     private int sourcePort;
     private int destinationPort;
     private boolean isAcknowledgement;
+    private int tcpFlags;
     private long sourceHigh;
     private long sourceLow;
     private long destinationHigh;
@@ -58,6 +60,7 @@ public final class PacketFlow {
         sourcePort = 0;
         destinationPort = 0;
         isAcknowledgement = false;
+        tcpFlags = NOT_TCP;
         long found = UpperLayer.find(buffer, offset, length);
         if (!UpperLayer.isThere(found)) {
             return found == UpperLayer.LATER_FRAGMENT ? Kind.CONTINUATION : Kind.CUT_SHORT;
@@ -79,7 +82,8 @@ public final class PacketFlow {
         }
         int headerBytes = (buffer[at + TCP_DATA_OFFSET_AT] & 0xf0) >>> 2;
         isAcknowledgement = left <= headerBytes && (buffer[at + TCP_FLAGS_AT] & (SYN | FIN | RST)) == 0;
-        boolean opens = (buffer[at + TCP_FLAGS_AT] & (SYN | ACK | RST)) == SYN;
+        tcpFlags = buffer[at + TCP_FLAGS_AT] & (SYN | ACK | RST);
+        boolean opens = tcpFlags == SYN;
         return ports(buffer, at, opens ? Kind.TCP_OPENING : Kind.CONTINUATION);
     }
 
@@ -109,6 +113,16 @@ public final class PacketFlow {
     /** Whether it is a TCP segment without data, which only acknowledges some. */
     public boolean isAcknowledgement() {
         return isAcknowledgement;
+    }
+
+    /** Whether it is a TCP segment that accepts a connection. */
+    public boolean isSynAck() {
+        return tcpFlags == (SYN | ACK);
+    }
+
+    /** Whether it is a TCP segment that neither opens nor resets a connection. */
+    public boolean keepsConnection() {
+        return tcpFlags != NOT_TCP && tcpFlags != SYN && (tcpFlags & RST) == 0;
     }
 
     /** The protocol number. */

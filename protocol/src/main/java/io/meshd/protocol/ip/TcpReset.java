@@ -60,6 +60,24 @@ public final class TcpReset {
         return bytes;
     }
 
+    /**
+     * The reset that the segment's sender would send in its place; null when the TCP header is incomplete or the
+     * segment is itself a reset.
+     */
+    public static byte @Nullable [] instead(byte[] buffer, int offset, int length) {
+        byte[] reversed = answer(buffer, offset, length);
+        if (reversed == null) {
+            return null;
+        }
+        // The answer to a segment that acknowledges this sequence number.
+        int sequence = ByteBuffer.wrap(buffer).getInt(
+                UpperLayer.offset(UpperLayer.find(buffer, offset, IpPacket.check(buffer, offset, length)))
+                        + SEQUENCE_AT);
+        int tcp = reversed.length - TCP_BYTES;
+        ByteBuffer.wrap(reversed).putInt(tcp + ACKNOWLEDGEMENT_AT, sequence).put(tcp + FLAGS_AT, (byte) ACK);
+        return answer(reversed, 0, reversed.length);
+    }
+
     /** Writes an IP header from the segment's destination to its source. */
     private static void header(ByteBuffer answer, byte[] buffer, int offset, boolean v6) {
         if (v6) {

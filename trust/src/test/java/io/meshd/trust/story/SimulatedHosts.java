@@ -11,6 +11,7 @@ import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.AdministratorCommands;
+import io.meshd.trust.Change;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.FileOrigin;
 import io.meshd.trust.Founders;
@@ -213,7 +214,7 @@ public final class SimulatedHosts implements StoryHosts {
         switch (step.kind()) {
             case INVITE -> {
                 PublicKey guest = Identity.generate(network.random).publicKey();
-                commands.invite(guest, step.number() != 0);
+                commands.invite(new Change.Invite(guest, "", null), step.number() != 0, List.of());
                 invite(step, host, guest);
                 return Answer.NONE;
             }

@@ -92,6 +92,12 @@ public final class Invocation {
         return values == null ? List.of() : Stream.of(values).map(value -> pasted(option, value)).toList();
     }
 
+    /** All values of an option that may be repeated, each of which can be a list with commas. */
+    public List<String> words(String option) {
+        return values(option).stream().flatMap(list -> Stream.of(list.split(",", -1))).map(Invocation::lower).distinct()
+                .toList();
+    }
+
     /** Removes blanks and quotation marks that were copied with the value. Paths stay as they are. */
     private String pasted(String option, String value) {
         boolean isPath = GlobalOptions.of(spec).stream().filter(known -> option.equals(known.getLongOpt()))

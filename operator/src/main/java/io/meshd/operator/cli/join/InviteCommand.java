@@ -33,6 +33,7 @@ public final class InviteCommand implements Command {
     private static final String NAME = "name";
     private static final String EXPIRES = "expires";
     private static final String FOR = "for";
+    private static final String GROUP = "group";
     private static final String PREFIX = "prefix";
     private static final String RELAY = "relay";
     private static final String ENDPOINT = "endpoint";
@@ -55,6 +56,7 @@ public final class InviteCommand implements Command {
                 .with(CommandSpec.value(NAME, "N", "name of the new host; default: its own"),
                         CommandSpec.value(EXPIRES, "24h", "how long it is valid: 90s, 30m, 24h, 7d, or until a DATE"),
                         CommandSpec.value(FOR, "7d", "admit the host only for this time after it has joined"),
+                        CommandSpec.values(GROUP, "GROUP", "group of the new host, for the rules of `meshd allow`"),
                         CommandSpec.values(PREFIX, "CIDR",
                                 "prefix of the new host, whose first address it gets"),
                         CommandSpec.flag(RELAY, "use the new host as a relay"),
@@ -135,7 +137,7 @@ public final class InviteCommand implements Command {
         }
         try {
             return new InviteRequest(name, prefixes, invocation.has(RELAY), seconds(invocation), endpoints,
-                    invocation.has(MEET) ? servers : null, trustSeconds(invocation));
+                    invocation.has(MEET) ? servers : null, trustSeconds(invocation), invocation.words(GROUP));
         } catch (IllegalArgumentException e) {
             throw invocation.usage(String.valueOf(e.getMessage()));
         }

@@ -10,13 +10,17 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.Paint;
 import io.meshd.operator.cli.common.TextTable;
 import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.cli.policy.AccessText;
+import io.meshd.operator.control.AccessReport;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.PolicyRequest;
 import io.meshd.operator.control.WhyReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -25,21 +29,42 @@ import org.jspecify.annotations.Nullable;
 /** Explains how a peer is reached: the reason, the possible paths and the last decisions. */
 public final class WhyCommand implements Command {
     private static final String NOTHING = "none";
+    private static final String FROM = "from";
 
     @Override
     public CommandSpec spec() {
         return CommandSpec.of("why", "Explain how a peer is reached, and what would improve it.")
-                .taking("PEER", 1, 1)
+                .taking("PEER [PORTS]", 1, 2)
                 .saying("PEER is a peer's name, its peer_id or a unique beginning of it. The explanation comes first,",
-                        "then all known paths, then the last decisions, newest last.")
+                        "then all known paths, then the last decisions, newest last.", "",
+                        "With PORTS, such as tcp/22, it names the rule of the mesh's policy that decides. PEER can then be",
+                        "any destination of a rule.")
+                .with(CommandSpec.value(FROM, "PEER", "with PORTS: another source than this host"))
                 .reporting()
                 .example("meshd why beta", "for example, why beta is reached by a relay")
+                .example("meshd why nas tcp/22 --from anna", "may anna use ssh on nas, and by which rule?")
                 .example("meshd why beta --json", "the same as JSON");
     }
 
     @Override
     public int run(Invocation invocation) throws CommandException, ControlException, IOException {
         boolean asJson = invocation.isJson();
+        String ports = invocation.argument(1);
+        if (ports != null) {
+            AccessReport access = invocation.daemon().ask(new PolicyRequest(PolicyRequest.Action.WHY,
+                    List.of(Objects.requireNonNullElse(invocation.value(FROM), ""), invocation.peer(), ports), null,
+                    null),
+                    AccessReport.class);
+            if (asJson) {
+                invocation.json(access);
+            } else {
+                invocation.text(AccessText.of(access));
+            }
+            return ExitStatus.DONE;
+        }
+        if (invocation.has(FROM)) {
+            throw invocation.usage("option --from needs PORTS, such as tcp/22");
+        }
         JsonNode report = invocation.daemon().report(new ControlRequest.Why(invocation.peer()));
         if (asJson) {
             invocation.json(report);
@@ -77,11 +102,19 @@ public final class WhyCommand implements Command {
         String addresses = services.refusedAddresses().stream()
                 .map(one -> one.address() + " (" + Texts.count(one.packets(), "packet") + ")")
                 .collect(Collectors.joining(", "));
-        return rules(report.peer(), services.accept(), refused) + (addresses.isEmpty()
-                ? ""
-                : report.peer() + " sent to addresses that this host does not claim: " + addresses
-                        + ". To give all peers access, run `meshd claim PREFIX`, for the internet"
-                        + " `meshd claim 0.0.0.0/0`\n");
+        String byPolicy = services.refusedByPolicy().stream()
+                .map(refusal -> refusal.service() + " (" + Texts.count(refusal.packets(), "packet") + ")")
+                .collect(Collectors.joining(", "));
+        return rules(report.peer(), services.accept(), refused)
+                + (byPolicy.isEmpty()
+                        ? ""
+                        : "the policy of the mesh has refused " + report.peer() + ": " + byPolicy
+                                + ". See `meshd policy show`\n")
+                + (addresses.isEmpty()
+                        ? ""
+                        : report.peer() + " sent to addresses that this host does not claim: " + addresses
+                                + ". To give all peers access, run `meshd claim PREFIX`, for the internet"
+                                + " `meshd claim 0.0.0.0/0`\n");
     }
 
     private static String rules(String peer, String accept, String refused) {

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * States the decisions of a command to the daemon, and tells the operator who has them. Without a daemon of this
  * version, a command only changes the files, in which the daemon later finds the edit.
  */
-final class MeshDecisions {
+public final class MeshDecisions {
     private static final int NAMES_MAX = 12;
 
     private final Invocation invocation;
 
-    MeshDecisions(Invocation invocation) {
+    public MeshDecisions(Invocation invocation) {
         this.invocation = invocation;
     }
 
@@ -68,7 +68,8 @@ final class MeshDecisions {
         return delivery;
     }
 
-    void tell(@Nullable Delivery delivery) {
+    /** Says who has a decision. */
+    public void tell(@Nullable Delivery delivery) {
         if (delivery == null) {
             return;
         }
@@ -89,7 +90,8 @@ final class MeshDecisions {
         }
     }
 
-    private static String names(List<String> names) {
+    /** Lists the first names, and counts the others. */
+    public static String names(List<String> names) {
         return Texts.list(names.stream().limit(NAMES_MAX).toList())
                 + (names.size() > NAMES_MAX ? " and " + (names.size() - NAMES_MAX) + " more" : "");
     }

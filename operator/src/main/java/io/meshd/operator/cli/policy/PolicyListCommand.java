@@ -1,0 +1,92 @@
+package io.meshd.operator.cli.policy;
+
+import io.meshd.operator.cli.common.Command;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.TextTable;
+import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.PolicyReport;
+import io.meshd.operator.control.PolicyRequest;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/** Prints the policy, or its groups or names. */
+public final class PolicyListCommand implements Command {
+
+    private final CommandSpec spec;
+    private final BiConsumer<Invocation, PolicyReport> printer;
+
+    private PolicyListCommand(CommandSpec spec, BiConsumer<Invocation, PolicyReport> printer) {
+        this.spec = spec.reporting().example("meshd " + spec.name() + " --json", "the whole policy as JSON");
+        this.printer = printer;
+    }
+
+    public static List<Command> commands() {
+        return List.of(
+                new PolicyListCommand(CommandSpec.of("policy show", "Print the policy of the mesh as a file.")
+                        .aliased("policy")
+                        .example("meshd policy show > policy.toml", "to edit it, or to keep it in git"),
+                        PolicyListCommand::file),
+                new PolicyListCommand(CommandSpec.of("group list", "List the hosts and devices with their groups.")
+                        .aliased("group").example("meshd group list", "with addresses and expiry"),
+                        PolicyListCommand::members),
+                new PolicyListCommand(CommandSpec.of("name list", "List the further names and the forwarded domains.")
+                        .aliased("name")
+                        .example("meshd name list", "what `meshd name add` and `name forward` have made"),
+                        PolicyListCommand::names));
+    }
+
+    @Override
+    public CommandSpec spec() {
+        return spec;
+    }
+
+    @Override
+    public int run(Invocation invocation) throws CommandException, ControlException, IOException {
+        boolean asJson = invocation.isJson();
+        PolicyReport report = invocation.daemon().ask(PolicyRequest.SHOW, PolicyReport.class);
+        if (asJson) {
+            invocation.json(report);
+        } else {
+            printer.accept(invocation, report);
+        }
+        return ExitStatus.DONE;
+    }
+
+    private static void file(Invocation invocation, PolicyReport report) {
+        invocation.verbatim(report.file());
+        report.failedTests().forEach(invocation::warn);
+    }
+
+    private static void members(Invocation invocation, PolicyReport report) {
+        if (report.members().isEmpty()) {
+            invocation.line("this host is in no mesh with an administrator");
+            return;
+        }
+        TextTable table = new TextTable().row("NAME", "KIND", "ADDRESS", "GROUPS", "EXPIRES").leavingOut("ADDRESS")
+                .wrapping("GROUPS");
+        report.members().forEach(member -> table.row(member.name(), member.kind(),
+                Texts.list(member.addresses().stream().limit(1).toList()), Texts.list(member.groups()),
+                Texts.orDash(member.expires())));
+        invocation.text(table.text(invocation.columns()));
+        List<String> empty = report.groups().stream().filter(group -> group.values().isEmpty())
+                .map(PolicyReport.Named::name).toList();
+        if (!empty.isEmpty()) {
+            invocation.line("without members: " + Texts.list(empty));
+        }
+    }
+
+    private static void names(Invocation invocation, PolicyReport report) {
+        report.names()
+                .forEach(name -> invocation
+                        .line(name.name() + "." + report.domain() + " is " + Texts.list(name.values())));
+        report.forwarded().forEach(one -> invocation.line(one.name() + " is forwarded to " + Texts.list(one.values())));
+        if (report.names().isEmpty() && report.forwarded().isEmpty()) {
+            invocation.line("there are no names but those of the hosts and devices: see `meshd name add --help`");
+        }
+    }
+}

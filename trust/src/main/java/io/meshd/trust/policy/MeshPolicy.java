@@ -1,0 +1,35 @@
+package io.meshd.trust.policy;
+
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.TunnelKey;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The policy that applies on a host, with those whom it names.
+ *
+ * @param members        the hosts, devices and invited hosts of the mesh, without addresses
+ * @param removedDevices the keys of the devices that an administrator has removed, or that have expired
+ * @param exempt         the peers that the operator trusts and the mesh does not know; only port rules apply to them
+ * @param isAwaited      whether the host has joined and does not know the policy yet, so that it accepts nothing
+ */
+public record MeshPolicy(Policy policy, List<Party> members, Set<PublicKey> removedDevices, Set<TunnelKey> exempt,
+        boolean isAwaited) {
+
+    /** That of a host without a mesh. */
+    public static final MeshPolicy NONE = new MeshPolicy(Policy.NONE, List.of(), Set.of(), Set.of(), false);
+    /** That of a host that cannot tell its policy. */
+    public static final MeshPolicy UNKNOWN = new MeshPolicy(Policy.NONE, List.of(), Set.of(), Set.of(), true);
+
+    public MeshPolicy {
+        members = List.copyOf(members);
+        removedDevices = Set.copyOf(removedDevices);
+        exempt = Set.copyOf(exempt);
+    }
+
+    /** Whether a device or an invitation in it has expired since it was made. */
+    public boolean isOutdated(Instant now) {
+        return members.stream().anyMatch(member -> member.kind() != Party.Kind.HOST && member.isExpired(now));
+    }
+}

@@ -1,0 +1,62 @@
+package io.meshd.trust.policy;
+
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Something that can send or receive packets in a mesh.
+ *
+ * @param key       null for a network and the internet
+ * @param addresses its own, as this host sees them
+ * @param networks  those behind a gateway, without default routes
+ * @param groups    those that it has without a statement of the policy
+ * @param expires   null if never
+ */
+public record Party(Kind kind, String name, @Nullable PublicKey key, List<Prefix> addresses, List<Prefix> networks,
+        Set<String> groups, @Nullable Instant expires) {
+
+    public static final Party INTERNET = new Party(Kind.INTERNET, "internet", null, List.of(), List.of(), Set.of(),
+            null);
+
+    /** What a party is. */
+    public enum Kind {
+        HOST,
+        DEVICE,
+        /** The host that will use an open invitation. It has the guest's key. */
+        INVITED,
+        NETWORK,
+        INTERNET
+    }
+
+    public Party {
+        addresses = List.copyOf(addresses);
+        networks = List.copyOf(networks);
+        groups = Set.copyOf(groups);
+    }
+
+    /** A host, a device or an invited host, without addresses. */
+    public static Party of(Kind kind, String name, PublicKey key, @Nullable Instant expires) {
+        return new Party(kind, name, key, List.of(), List.of(), Set.of(), expires);
+    }
+
+    public static Party of(Prefix network) {
+        return new Party(Kind.NETWORK, text(network), null, List.of(network), List.of(), Set.of(), null);
+    }
+
+    /** A prefix as people write it: a single address has no length. */
+    public static String text(Prefix prefix) {
+        return prefix.length() == prefix.address().bits() ? prefix.address().toString() : prefix.toString();
+    }
+
+    public boolean isExpired(Instant now) {
+        return expires != null && !now.isBefore(expires);
+    }
+
+    public Party at(List<Prefix> own, List<Prefix> behind) {
+        return new Party(kind, name, key, own, behind, groups, expires);
+    }
+}

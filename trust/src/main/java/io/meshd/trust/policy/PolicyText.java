@@ -1,0 +1,92 @@
+package io.meshd.trust.policy;
+
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** Writes a policy as the TOML file that {@code meshd policy apply} reads. No word in it needs an escape. */
+public final class PolicyText {
+
+    /** A longer list has one value in each line. */
+    private static final int COLUMNS_MAX = 100;
+
+    private final StringBuilder text = new StringBuilder();
+
+    private PolicyText() {}
+
+    public static String of(Policy policy, Parties parties, PolicyWords words) {
+        PolicyText file = new PolicyText();
+        file.text.append("default = \"").append(policy.isClosed() ? "deny" : "allow").append("\"\n");
+
+        Map<String, Set<String>> groups = new TreeMap<>();
+        policy.groups().forEach(group -> groups.put(group, new TreeSet<>()));
+        policy.all(Statement.InGroup.class).stream().filter(in -> isListed(in, parties))
+                .forEach(in -> add(groups, in.group(), words.word(new Subject.Host(in.member()))));
+        file.table("groups", groups);
+        Map<String, Set<String>> names = new TreeMap<>();
+        policy.all(Statement.Name.class).forEach(name -> add(names, name.name(), words.word(name.target())));
+        file.table("names", names);
+        Map<String, Set<String>> domains = new TreeMap<>();
+        policy.all(Statement.Forward.class).forEach(one -> add(domains, one.domain(), one.server().toString()));
+        file.table("forward", domains);
+
+        // In an open mesh, rules remain only after decisions at the same time, and have no effect.
+        for (Statement.Allow rule : policy.isClosed() ? policy.rules() : List.<Statement.Allow>of()) {
+            file.entry("allow", words.word(rule.from()), words.word(rule.to()));
+            file.list("ports", rule.ports().words());
+        }
+        policy.all(Statement.Test.class).stream().collect(
+                Collectors.groupingBy(test -> List.of(test.from(), test.to()), LinkedHashMap::new, Collectors.toList()))
+                .forEach((pair, tests) -> {
+                    file.entry("test", words.word(pair.getFirst()), words.word(pair.getLast()));
+                    for (boolean isAllowed : List.of(true, false)) {
+                        List<String> ports = tests.stream().filter(test -> test.isAllowed() == isAllowed)
+                                .flatMap(test -> test.ports().words().stream()).toList();
+                        if (!ports.isEmpty()) {
+                            file.list(isAllowed ? "allow" : "deny", ports);
+                        }
+                    }
+                });
+        return file.text.toString();
+    }
+
+    /** Whether a file has this statement. The groups of an open invitation are not in it, and outlast it. */
+    public static boolean isListed(Statement.InGroup in, Parties parties) {
+        Party member = parties.member(in.member());
+        return member != null && member.kind() != Party.Kind.INVITED;
+    }
+
+    private static void add(Map<String, Set<String>> table, String key, String value) {
+        table.computeIfAbsent(key, _ -> new TreeSet<>()).add(value);
+    }
+
+    private void table(String name, Map<String, Set<String>> lists) {
+        if (!lists.isEmpty()) {
+            text.append("\n[").append(name).append("]\n");
+            lists.forEach((key, values) -> list(key.contains(".") ? quoted(key) : key, values));
+        }
+    }
+
+    private void entry(String table, String from, String to) {
+        text.append("\n[[").append(table).append("]]\nfrom = ").append(quoted(from)).append("\nto = ")
+                .append(quoted(to))
+                .append('\n');
+    }
+
+    private void list(String key, Collection<String> values) {
+        String line = values.stream().map(PolicyText::quoted).collect(Collectors.joining(", ", key + " = [", "]\n"));
+        text.append(line.length() <= COLUMNS_MAX
+                ? line
+                : values.stream().map(value -> "    " + quoted(value) + ",\n")
+                        .collect(Collectors.joining("", key + " = [\n", "]\n")));
+    }
+
+    private static String quoted(String word) {
+        return '"' + word + '"';
+    }
+}

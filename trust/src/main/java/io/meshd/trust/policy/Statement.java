@@ -1,0 +1,93 @@
+package io.meshd.trust.policy;
+
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** One fact of a {@link Policy}. No statement takes access away that another gives, except {@link Closed}. */
+public sealed interface Statement {
+
+    Statement CLOSED = new Closed();
+
+    /** Only what a rule allows may pass. It outlasts the last rule, whose removal must not open everything. */
+    record Closed() implements Statement {}
+
+    /** The group exists, also without members. */
+    record Group(String name) implements Statement {}
+
+    record InGroup(String group, PublicKey member) implements Statement {}
+
+    /** The source may begin connections and flows to the destination. {@code ports} is one range. */
+    record Allow(Subject from, Subject to, Ports ports) implements Statement {}
+
+    /** A test: all of the source reach all of the destination on this range of ports, or none reaches any. */
+    record Test(Subject from, Subject to, Ports ports, boolean isAllowed) implements Statement {}
+
+    /** A name in the mesh's domain, for a host or a single address. A name can have several targets. */
+    record Name(String name, Subject target) implements Statement {}
+
+    /** Queries for a domain go to this name server. A domain can have several. */
+    record Forward(String domain, IpAddress server) implements Statement {}
+
+    /**
+     * A device with plain WireGuard.
+     *
+     * @param key     the bytes of its WireGuard key
+     * @param home    the host through which it reaches the mesh
+     * @param expires null if never
+     */
+    record Device(PublicKey key, String name, PublicKey home, List<Prefix> prefixes,
+            @Nullable Instant expires) implements Statement {
+
+        public Device {
+            prefixes = List.copyOf(prefixes);
+            expires = expires == null ? null : expires.truncatedTo(ChronoUnit.MILLIS);
+        }
+
+        public boolean isExpired(Instant now) {
+            return expires != null && !now.isBefore(expires);
+        }
+    }
+
+    /** Of statements with the same slot, a policy has only the last one. */
+    default Object slot() {
+        return this instanceof Device device ? device.key : this;
+    }
+
+    /** The subjects that it is about. */
+    default Stream<Subject> subjects() {
+        return switch (this) {
+            case Closed _,Forward _ -> Stream.empty();
+            case Group(String name) -> Stream.of(new Subject.Group(name));
+            case InGroup in -> Stream.of(new Subject.Group(in.group), new Subject.Host(in.member));
+            case Allow rule -> Stream.of(rule.from, rule.to);
+            case Test test -> Stream.of(test.from, test.to);
+            case Name name -> Stream.of(name.target);
+            case Device device -> Stream.of(new Subject.Host(device.home));
+        };
+    }
+
+    /** The keys of the hosts and devices that it depends on. */
+    default Stream<PublicKey> keys() {
+        return subjects().filter(Subject.Host.class::isInstance).map(host -> ((Subject.Host) host).key());
+    }
+
+    /** The same statement with the keys that a function gives for its keys. */
+    default Statement withKeys(UnaryOperator<PublicKey> present) {
+        return switch (this) {
+            case Closed _,Group _,Forward _ -> this;
+            case InGroup in -> new InGroup(in.group, present.apply(in.member));
+            case Allow rule -> new Allow(rule.from.withKeys(present), rule.to.withKeys(present), rule.ports);
+            case Test test ->
+                new Test(test.from.withKeys(present), test.to.withKeys(present), test.ports, test.isAllowed);
+            case Name name -> new Name(name.name, name.target.withKeys(present));
+            case Device one -> new Device(one.key, one.name, present.apply(one.home), one.prefixes, one.expires);
+        };
+    }
+}
