@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Computes the {@link Policy} of a log. Like the roster, it depends on the set of decisions alone.
@@ -51,7 +50,7 @@ final class PolicyReplay {
                 Objects.requireNonNull(unfinished.remove(entry.author())).forEach(this::apply);
             }
         }
-        this.policy = new Policy(added.values().stream().filter(this::knowsRemovals).map(Added::statement).toList());
+        this.policy = new Policy(added.values().stream().filter(this::knowsRemovedDevices).map(Added::statement).toList());
     }
 
     private void apply(LogEntry entry) {
@@ -65,10 +64,17 @@ final class PolicyReplay {
         }
         for (Statement given : amend.added()) {
             Statement statement = given.withKeys(this::present);
-            boolean closes = statement instanceof Statement.Closed;
-            if (!closes && !removals.getOrDefault(statement.slot(), List.of()).stream().allMatch(entry::knows)) {
+            if (statement instanceof Statement.Closed || statement instanceof Statement.Allow) {
+                // The first rule may become void, and that must not open a mesh with later ones.
+                added.put(Statement.CLOSED, new Added(Statement.CLOSED, entry));
+            }
+            if (statement instanceof Statement.Closed || !statement.keys()
+                    .flatMap(key -> hostRemovals.computeIfAbsent(key, replay::removals).stream()).allMatch(entry::knows)) {
+                continue;
+            }
+            if (!removals.getOrDefault(statement.slot(), List.of()).stream().allMatch(entry::knows)) {
                 overruled.add(entry);
-            } else if (closes || (isSure && added.size() < ADDED_MAX)) {
+            } else if (isSure && added.size() < ADDED_MAX) {
                 added.put(statement.slot(), new Added(statement, entry));
             }
         }
@@ -98,9 +104,8 @@ final class PolicyReplay {
         return host == null ? key : host.key();
     }
 
-    private boolean knowsRemovals(Added one) {
-        return one.statement.keys().flatMap(key -> Stream.concat(removals.getOrDefault(key, List.of()).stream(),
-                hostRemovals.computeIfAbsent(key, replay::removals).stream())).allMatch(one.by::knows);
+    private boolean knowsRemovedDevices(Added one) {
+        return one.statement.keys().flatMap(key -> removals.getOrDefault(key, List.of()).stream()).allMatch(one.by::knows);
     }
 
     /** The statements in force, also those about hosts on hold and about what has expired. */

@@ -35,8 +35,7 @@ public final class PolicyText {
         policy.all(Statement.Forward.class).forEach(one -> add(domains, one.domain(), one.server().toString()));
         file.table("forward", domains);
 
-        // In an open mesh, rules remain only after decisions at the same time, and have no effect.
-        for (Statement.Allow rule : policy.isClosed() ? policy.rules() : List.<Statement.Allow>of()) {
+        for (Statement.Allow rule : policy.rules()) {
             file.entry("allow", words.word(rule.from()), words.word(rule.to()));
             file.list("ports", rule.ports().words());
         }

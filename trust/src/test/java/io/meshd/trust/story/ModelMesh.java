@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 final class ModelMesh {
     /** From {@link #ADD} on these are votes, and from {@link #END} on they end the office of a key. */
     enum Act {
-        ADMIT, REMOVE, CHANGE, RENEW, WITHDRAW, ADD, NEW_LINE, END, THEFT, NEW_KEY
+        ADMIT, REMOVE, CHANGE, ALLOW, DISALLOW, RENEW, WITHDRAW, ADD, NEW_LINE, END, THEFT, NEW_KEY
     }
 
     enum Standing {
@@ -94,7 +94,7 @@ final class ModelMesh {
         if (votes.stream().anyMatch(vote -> vote.step.has(Step.SINCE))) {
             return votes.stream().allMatch(vote -> !vote.step.has(Step.SINCE) || vote.early.get(one.id)) ? IN : OUT;
         }
-        return votes.stream().anyMatch(vote -> !vote.saw.get(one.id)) ? OUT : one.act == Act.ADMIT ? ON_HOLD : IN;
+        return votes.stream().anyMatch(vote -> !vote.saw.get(one.id)) ? OUT : one.act == Act.ADMIT ? ON_HOLD : one.act == Act.ALLOW ? OUT : IN;
     }
 
     /** The decisions about a host that count. */
@@ -112,6 +112,16 @@ final class ModelMesh {
     Standing standing(int host) {
         return about(host).filter(one -> (one.act == Act.ADMIT || one.act == Act.ADD) && knewRemovals(one))
                 .map(this::worth).min(Standing::compareTo).orElse(OUT);
+    }
+
+    /**
+     * Whether the rule for a host must, or else may, be in force: it knew all removals of itself and of the host. It is
+     * open whether a removal that lost against a promotion takes the rule with it.
+     */
+    boolean hasRule(int host, boolean must) {
+        return standing(host) == IN && about(host).filter(one -> one.act == Act.ALLOW && knewRemovals(one))
+                .anyMatch(rule -> about(host).filter(one -> one.act == Act.DISALLOW || (must && one.act == Act.REMOVE))
+                        .allMatch(removal -> rule.saw.get(removal.id)));
     }
 
     int key(int host) {

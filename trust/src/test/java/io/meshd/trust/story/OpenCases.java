@@ -250,6 +250,8 @@ final class OpenCases {
                     && model.accepts(host, step.number(), Standing.IN, true) && !at.names.containsKey(step.number())
                     && mesh.values(step.number(), Fact.NAME).equals(Set.of(0));
             case APPROVE -> hasFile && !(decides && isAdministrator) && !mesh.values(subject, Fact.GRANT).contains(1);
+            case ALLOW, DISALLOW -> mesh.standing(subject) == Standing.IN && model.views(host).stream().allMatch(
+                    view -> step.kind() == Kind.ALLOW ? !view.hasRule(subject, false) : view.hasRule(subject, true));
             case SEED -> hasFile;
             case EXPIRE ->
                 hasFile && decides && !isAdministrator && (step.number() == 0 || step.number() > model.clocks[host])

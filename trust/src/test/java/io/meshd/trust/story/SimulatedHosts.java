@@ -18,10 +18,16 @@ import io.meshd.trust.Founders;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.Mesh;
+import io.meshd.trust.PolicyCommands;
 import io.meshd.trust.Roster;
 import io.meshd.trust.TrustFile;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.TrustText;
+import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Party;
+import io.meshd.trust.policy.Ports;
+import io.meshd.trust.policy.Statement;
+import io.meshd.trust.policy.Subject;
 import io.meshd.trust.story.Step.Answer;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,9 +36,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Plays a story on simulated hosts, with the calls that the daemon makes for each command. */
@@ -63,6 +72,19 @@ public final class SimulatedHosts implements StoryHosts {
             }
         }
         return found;
+    }
+
+    @Override
+    public Optional<Set<Integer>> ruled(int host) {
+        return Optional.ofNullable(network.hosts.get(host).daemon).map(daemon -> daemon.state.policy().policy())
+                .map(policy -> network.hosts.stream()
+                        .filter(peer -> policy.isClosed()
+                                && peer.keys.stream().map(SimulatedHosts::rule).anyMatch(policy.statements()::contains))
+                        .map(peer -> peer.number).collect(Collectors.toSet()));
+    }
+
+    private static Statement rule(PublicKey host) {
+        return new Statement.Allow(Subject.ALL, new Subject.Host(host), Ports.parse("tcp/22").orThrow());
     }
 
     @Override
@@ -255,6 +277,16 @@ public final class SimulatedHosts implements StoryHosts {
                     host.disk.write(file, local.file(key));
                 }
                 return step.kind() == Step.Kind.SEED ? Answer.NONE : answer(outcome.isDecided());
+            }
+            case ALLOW, DISALLOW -> {
+                PolicyCommands policy = new PolicyCommands(keeper, local);
+                policy.requireAdministrator();
+                MeshPolicy before = policy.present();
+                List<Statement> rule = before.members().stream().map(Party::key)
+                        .filter(network.hosts.get(step.subject()).keys::contains).map(SimulatedHosts::rule).toList();
+                policy.amend(before.policy(), step.kind() == Step.Kind.ALLOW
+                        ? before.policy().with(List.of(Statement.CLOSED)).with(rule)
+                        : before.policy().without(rule::contains));
             }
             case ADMIN_ADD -> show(administrator(step, host, local).add(key, network.random));
             case ADMIN_REMOVE -> administrator(step, host, local).end(key);

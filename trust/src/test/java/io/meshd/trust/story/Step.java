@@ -46,6 +46,8 @@ public record Step(Kind kind, int host, int subject, int number) {
         SEED,
         /** The number is as for {@link #INVITE}. */
         EXPIRE,
+        /** Adds the rule that all reach a port of the subject, or removes it. */
+        ALLOW, DISALLOW,
         /** This and the next three may have {@link #RECOVERY}. The subject of {@link #NEW_RECOVERY} is 0. */
         ADMIN_ADD,
         ADMIN_REMOVE,
@@ -139,6 +141,8 @@ public record Step(Kind kind, int host, int subject, int number) {
             case APPROVE -> meshd + "approve " + other + " " + prefix(subject);
             case SEED -> meshd + "trust " + other + " --add --seed ADDRESS";
             case EXPIRE -> meshd + "trust " + other + " --add" + (number == 0 ? " --expires never" : expires);
+            case ALLOW -> meshd + "allow all " + other + " tcp/22";
+            case DISALLOW -> meshd + "disallow all " + other + " tcp/22";
             case ADMIN_ADD -> meshd + "admin add " + other + recovery;
             case ADMIN_REMOVE -> meshd + "admin remove " + other + recovery;
             case NEW_RECOVERY -> meshd + "admin recovery" + recovery;

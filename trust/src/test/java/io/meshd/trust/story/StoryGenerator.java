@@ -28,6 +28,8 @@ public final class StoryGenerator {
             Kind.PARTITION, Kind.KILL, Kind.RESTORE);
 
     private final SplittableRandom random;
+    /** For the rules, so that a story is the same without them. */
+    private final SplittableRandom ruleRandom;
     private final Set<Kind> leftOut;
     private final int size;
     private final OpenCases cases;
@@ -36,6 +38,7 @@ public final class StoryGenerator {
 
     private StoryGenerator(long seed, int hostsMax, Set<Kind> leftOut) {
         this.random = new SplittableRandom(seed);
+        this.ruleRandom = new SplittableRandom(~seed);
         this.leftOut = leftOut;
         // Steps meet each other more often in a small mesh.
         this.size = random.nextInt(HOSTS_MIN, (random.nextInt(3) == 0 ? hostsMax : Math.min(hostsMax, 6)) + 1);
@@ -75,7 +78,7 @@ public final class StoryGenerator {
         }
         // Each story has its own mixture, so that rare kinds of step meet each other.
         List<Kind> lottery = Stream.of(Kind.values())
-                .filter(kind -> kind != Kind.OPEN_END && (hasEarlier || kind != Kind.INSTALL_EARLIER))
+                .filter(kind -> kind != Kind.OPEN_END && kind != Kind.ALLOW && kind != Kind.DISALLOW && (hasEarlier || kind != Kind.INSTALL_EARLIER))
                 .flatMap(kind -> Collections.nCopies(FREQUENT.contains(kind) ? 3 : random.nextInt(3), kind).stream())
                 .collect(Collectors.toCollection(ArrayList::new));
         lottery.addAll(List.of(Kind.UPGRADE, Kind.START));
@@ -181,7 +184,7 @@ public final class StoryGenerator {
             case INSTALL_EARLIER -> add(kind, any, any, random.nextInt(1, 3));
             case START, UPGRADE, LEAVE -> add(kind, any, any, 0);
             case THEFT -> theft(host, recovery);
-            case WITHDRAW, STOP, OPEN_END -> add(kind, host, host, 0);
+            case WITHDRAW, STOP, OPEN_END, ALLOW, DISALLOW -> add(kind, host, host, 0);
         }
     }
 
@@ -246,7 +249,19 @@ public final class StoryGenerator {
         if (isAdded) {
             cases.play(step);
             steps.add(step);
+            mayChangeRule(step);
         }
         return isAdded;
+    }
+
+    /** Often about the same host as the step before, or by the same one. */
+    private void mayChangeRule(Step before) {
+        if (before.kind() != Kind.KILL && ruleRandom.nextInt(4) == 0) {
+            int host = ruleRandom.nextBoolean() ? before.host() : ruleRandom.nextInt(size);
+            int subject = ruleRandom.nextBoolean() ? before.subject() : ruleRandom.nextInt(size);
+            if (!add(Kind.DISALLOW, host, subject, 0)) {
+                add(Kind.ALLOW, host, subject, 0);
+            }
+        }
     }
 }

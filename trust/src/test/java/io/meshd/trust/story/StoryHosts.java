@@ -1,6 +1,8 @@
 package io.meshd.trust.story;
 
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /** The hosts on which a story is played: simulated ones or real daemons. At first all run, and trust nobody. */
@@ -25,4 +27,9 @@ public interface StoryHosts {
 
     /** The hosts with which a running host exchanges packets if they agree. Hosts on hold are not among them. */
     Map<Integer, Trusted> trusted(int host);
+
+    /** The hosts for which a running host enforces the rule of {@link Step.Kind#ALLOW}; empty if that is not observed. */
+    default Optional<Set<Integer>> ruled(int host) {
+        return Optional.empty();
+    }
 }

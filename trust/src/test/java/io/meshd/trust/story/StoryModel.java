@@ -79,6 +79,8 @@ final class StoryModel {
             case RENAME_TO_TAKEN -> Answer.REFUSED;
             case APPROVE -> decides ? decide(step, Act.CHANGE, Map.of(Fact.GRANT, number)) : Answer.ONLY_HERE;
             case EXPIRE -> decide(step, Act.CHANGE, Map.of(Fact.EXPIRY, number));
+            case ALLOW -> decides ? decide(step, Act.ALLOW, Map.of()) : Answer.REFUSED;
+            case DISALLOW -> decides ? decide(step, Act.DISALLOW, Map.of()) : Answer.REFUSED;
             case ADMIN_ADD -> mayPromote ? decide(step, Act.ADD, Map.of(Fact.EXPIRY, Set.of(0))) : Answer.REFUSED;
             case ADMIN_REMOVE -> isOneOfSeveral ? decide(step, Act.END, Map.of()) : Answer.REFUSED;
             case NEW_RECOVERY -> isOneOfSeveral ? decide(step, Act.NEW_LINE, Map.of()) : Answer.REFUSED;

@@ -9,16 +9,19 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Compares whom the running hosts trust at one moment with the model, and with each other. */
 final class TrustComparison {
     private final OpenCases cases;
     private final StoryModel model;
+    private final StoryHosts hosts;
     private final Map<Integer, Map<Integer, Trusted>> seen = new TreeMap<>();
 
     TrustComparison(OpenCases cases, StoryHosts hosts) {
         this.cases = cases;
         this.model = cases.model;
+        this.hosts = hosts;
         cases.hosts().filter(host -> !model.stopped.get(host) && !cases.isMisinformed(host))
                 .forEach(host -> seen.put(host, hosts.trusted(host)));
     }
@@ -27,7 +30,20 @@ final class TrustComparison {
         return seen.keySet().stream().flatMap(host -> cases.hosts().filter(peer -> peer != host).boxed()
                 .flatMap(peer -> fromModel(host, peer).or(() -> fromOthers(host, peer)).stream()
                         .map(what -> Step.NAMES.get(host) + " has " + describe(host, peer) + ", but " + what)))
-                .findFirst();
+                .findFirst().or(() -> seen.keySet().stream().flatMap(this::ofRules).findFirst());
+    }
+
+    private Stream<String> ofRules(int host) {
+        if (cases.isGuest(host) || model.earlier.get(host) || isCutOff(host)) {
+            return Stream.empty();
+        }
+        List<ModelMesh> views = model.views(host);
+        return hosts.ruled(host).stream().flatMap(ruled -> cases.hosts()
+                .filter(peer -> ruled.contains(peer)
+                        ? views.stream().noneMatch(mesh -> mesh.hasRule(peer, false))
+                        : views.stream().allMatch(mesh -> mesh.hasRule(peer, true)))
+                .mapToObj(peer -> Step.NAMES.get(host) + (ruled.contains(peer) ? " has" : " lacks") + " the rule for "
+                        + Step.NAMES.get(peer)));
     }
 
     private String describe(int host, int peer) {
