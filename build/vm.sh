@@ -13,7 +13,7 @@ needs qemu-system-x86_64=qemu-system-x86 cpio=cpio modprobe=kmod
 folder=$PWD/.build/vm
 # The disk's way in, then what tests need.
 root_modules="virtio_pci 9pnet_virtio 9p overlay"
-modules="tun veth bridge wireguard sch_netem nf_tables nft_chain_nat nft_masq nft_nat nft_ct"
+modules="tun veth bridge wireguard sch_netem nf_tables nft_chain_nat nft_masq nft_nat nft_ct nft_reject_inet"
 
 fetch() {
     local work=$folder/making package

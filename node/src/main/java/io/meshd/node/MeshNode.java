@@ -21,6 +21,7 @@ import io.meshd.node.diagnosis.PathDiagnosis;
 import io.meshd.node.forwarding.DataPlane;
 import io.meshd.node.forwarding.Destinations;
 import io.meshd.node.forwarding.HostRoutes;
+import io.meshd.node.forwarding.OffloadPolicy;
 import io.meshd.node.guests.Contacts;
 import io.meshd.node.guests.Guests;
 import io.meshd.protocol.AdministratorList;
@@ -769,9 +770,14 @@ public final class MeshNode {
      * {@link #carriedByKernel}.
      */
     public List<OffloadView> offloadable(long nowNanos) {
-        return neighbours.all().stream().filter(one -> one.isOffloadable() && routes.isUnrestricted(one))
+        return neighbours.all().stream().filter(one -> one.isOffloadable() && routes.mayOffload(one))
                 .map(one -> one.offloadView(nowNanos))
                 .toList();
+    }
+
+    /** Returns what the kernel must enforce for those peers; null if the mesh has no rules. */
+    public @Nullable OffloadPolicy offloadPolicy() {
+        return routes.offloadPolicy();
     }
 
     /** Returns every trusted peer, in the order of the trust settings. */

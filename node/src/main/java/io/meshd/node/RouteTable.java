@@ -1,15 +1,19 @@
 package io.meshd.node;
 
+import io.meshd.identity.Prefix;
 import io.meshd.node.forwarding.AccessTable;
 import io.meshd.node.forwarding.DataPlane;
 import io.meshd.node.forwarding.HostRoutes;
+import io.meshd.node.forwarding.OffloadPolicy;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.trust.policy.AccessPlan;
+import io.meshd.trust.policy.Parties;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the routes of a node and publishes them to the reader threads and the host. Node thread. */
@@ -24,6 +28,8 @@ final class RouteTable {
     /** The routes of this host; null while they are not known. */
     private @Nullable HostRoutes host;
     private @Nullable AccessTable access;
+    /** Computed when it is first asked for after a change. */
+    private @Nullable OffloadPolicy offloadPolicy;
     /** The routes of each neighbour by its own state, regardless of other owners of the same prefix. */
     private final Map<Neighbour, List<RouteView>> rows = new HashMap<>();
 
@@ -38,6 +44,7 @@ final class RouteTable {
     void publish(long nowNanos) {
         List<SharedPrefixes.Owned> all = new ArrayList<>();
         rows.clear();
+        offloadPolicy = null;
         for (Neighbour neighbour : neighbours.all()) {
             List<RouteView> its = RoutePlan.of(List.of(neighbour));
             rows.put(neighbour, its);
@@ -71,10 +78,27 @@ final class RouteTable {
         }
     }
 
-    /** Returns whether the policy refuses no packet of a neighbour, and none to it. */
-    boolean isUnrestricted(Neighbour neighbour) {
+    /**
+     * Returns whether the kernel can enforce the policy for a neighbour. It does not filter packets to devices, or tell
+     * the internet from other networks.
+     */
+    boolean mayOffload(Neighbour neighbour) {
         return access == null || access.isExempt(neighbour.tunnel.key()) || (!neighbour.isStock()
-                && access.allowsEverything(neighbour.grant().prefixes(), own.settings().prefixes()));
+                && !access.plan().isAwaited() && own.settings().prefixes().stream().allMatch(Parties::isNetwork));
+    }
+
+    /** Returns the policy for the kernel; null if there is none. */
+    @Nullable
+    OffloadPolicy offloadPolicy() {
+        AccessTable table = access;
+        if (table != null && offloadPolicy == null) {
+            offloadPolicy = OffloadPolicy.of(table.plan(),
+                    Stream.concat(own.settings().addresses().stream().map(Prefix::host),
+                            own.settings().prefixes().stream().filter(Parties::isNetwork)).toList(),
+                    neighbours.all().stream().filter(one -> table.isExempt(one.tunnel.key()))
+                            .flatMap(one -> one.grant().prefixes().stream()).filter(Parties::isNetwork).toList());
+        }
+        return offloadPolicy;
     }
 
     /** Sets the routes of this host. */

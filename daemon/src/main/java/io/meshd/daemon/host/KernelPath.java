@@ -27,6 +27,7 @@ import io.meshd.node.OffloadView;
 import io.meshd.node.PeerGrant;
 import io.meshd.node.RouteView;
 import io.meshd.node.forwarding.Destinations;
+import io.meshd.node.forwarding.OffloadPolicy;
 import io.meshd.operator.control.CountersReport;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.NodeRecord;
@@ -406,13 +407,13 @@ final class KernelPath implements AutoCloseable {
      * @param destinations the addresses to which peers may send
      */
     private record Present(List<KernelCarriers.Candidate> candidates, List<RouteView> routes,
-            Destinations destinations) {}
+            Destinations destinations, @Nullable OffloadPolicy policy) {}
 
     /** Node thread. */
     private Present present(MeshNode running, long now) {
         running.kernelPort(now, isFiltered ? port : 0, isFiltered ? mapped : null);
         running.carriedByKernel(now, carried);
-        return new Present(candidates(running, now), running.routes(), running.destinations());
+        return new Present(candidates(running, now), running.routes(), running.destinations(), running.offloadPolicy());
     }
 
     private synchronized KernelRules rules(Present present) {
@@ -427,7 +428,7 @@ final class KernelPath implements AutoCloseable {
             destinationPrefixes = destinations.prefixes();
         }
         return new KernelRules(device.name(), device.index(), mesh.index(), port,
-                addresses.stream().map(Overlay::address).toList(), destinationPrefixes, owners);
+                addresses.stream().map(Overlay::address).toList(), destinationPrefixes, owners, present.policy());
     }
 
     private static List<KernelCarriers.Candidate> candidates(MeshNode running, long now) {

@@ -4,6 +4,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TunnelKey;
 import io.meshd.netio.netlink.RoutingRule;
+import io.meshd.node.forwarding.OffloadPolicy;
 import io.meshd.protocol.ip.InternetChecksum;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The nftables rules by which the kernel accepts from its own WireGuard only what the daemon would accept, and only
@@ -31,9 +33,10 @@ import java.util.stream.Collectors;
  * @param own          this host's addresses in the mesh
  * @param destinations all addresses to which peers may send, as prefixes that do not overlap
  * @param owners       the peers that may have the addresses of each prefix
+ * @param policy       that of the mesh; null if it has no rules
  */
 record KernelRules(String device, int received, int mesh, int port, List<IpAddress> own, List<Prefix> destinations,
-        Map<Prefix, Set<TunnelKey>> owners) {
+        Map<Prefix, Set<TunnelKey>> owners, @Nullable OffloadPolicy policy) {
     /** How long the rules let packets pass after the daemon's last packet. */
     static final int OPEN_SECONDS = 5;
     /** For experiments (RFC 3692). The kernel has no use for it. */
@@ -46,6 +49,12 @@ record KernelRules(String device, int received, int mesh, int port, List<IpAddre
         own = List.copyOf(own);
         destinations = List.copyOf(destinations);
         owners = Map.copyOf(owners);
+    }
+
+    /** The rules in a mesh without a policy. */
+    KernelRules(String device, int received, int mesh, int port, List<IpAddress> own, List<Prefix> destinations,
+            Map<Prefix, Set<TunnelKey>> owners) {
+        this(device, received, mesh, port, own, destinations, owners, null);
     }
 
     /** The name of the table for this interface. */
@@ -119,7 +128,8 @@ record KernelRules(String device, int received, int mesh, int port, List<IpAddre
                 """.formatted(table(device), set(token), OPEN_SECONDS, mesh, PROTOCOL, token, received,
                 Family.V4.onlyTo(destinations), Family.V6.onlyTo(destinations),
                 Family.V4.errors(own, destinations, parts), Family.V6.errors(own, destinations, parts),
-                port - 1, port, RoutingRule.OWN_MARK);
+                port - 1, port, RoutingRule.OWN_MARK)
+                + (policy == null ? "" : KernelPolicy.text(table(device), received, policy));
     }
 
     /** The words of nft for a family, and where an ICMP error has the addresses of the packet that it quotes. */

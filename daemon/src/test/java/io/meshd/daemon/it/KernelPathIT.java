@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -94,6 +95,29 @@ class KernelPathIT {
         return said.lines().filter(line -> line.startsWith("saw: ")).map(line -> line.strip().split(" ", 3))
                 .collect(Collectors.groupingBy(words -> words[1],
                         Collectors.mapping(words -> words[2], Collectors.toList())));
+    }
+
+    @Test
+    void kernelEnforcesThePolicy() throws IOException {
+        prepare(Map.of("alpha", "198.18.0.1", "beta", "198.18.0.2", "gamma", "198.18.0.3"), false);
+        List.of("beta", "gamma").forEach(name -> run(name, "trust", "alpha", "--add", "--introducer"));
+        Files.writeString(homes.resolve("policy.toml"), """
+                allow = [
+                    { from = "staff", to = "gamma", ports = ["tcp/443"] },
+                    { from = "alpha", to = "all", ports = ["tcp/20-25", "icmp"] },
+                ]
+                groups.staff = ["beta"]
+                """);
+
+        Map<String, List<String>> saw = tell("kernel-policy.sh");
+
+        assertThat(saw.get("by-kernel")).as(said).hasSize(6);
+        assertThat(saw.get("open")).as(said).containsExactlyInAnyOrderElementsOf(Stream
+                .of("beta gamma tcp/443", "alpha beta tcp/22", "alpha gamma tcp/22", "alpha beta icmp",
+                        "alpha gamma icmp")
+                .flatMap(open -> Stream.of(open + " IPv4", open + " IPv6")).toList());
+        assertThat(saw.get("connection")).as(said).containsExactly("talks", "ended");
+        assertThat(saw.get("stays-by")).as(said).containsExactly("kernel");
     }
 
     @Test

@@ -7,12 +7,7 @@ import io.meshd.trust.policy.Ports;
 import io.meshd.tunnel.Routes;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Objects;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Decides by the policy of the mesh whether a packet may begin a flow. Immutable, so any thread may use it. A lookup
@@ -61,21 +56,5 @@ public final class AccessTable {
     /** Whether the policy does not apply to this peer. */
     public boolean isExempt(TunnelKey peer) {
         return !plan.exempt().isEmpty() && plan.exempt().contains(peer);
-    }
-
-    /** Whether every packet from the first prefixes to the second ones may pass, so that none needs a look. */
-    public boolean allowsEverything(List<Prefix> from, List<Prefix> to) {
-        return within(plan.sources(), from).allMatch(source -> within(plan.destinations(), to).allMatch(
-                destination -> source.stream()
-                        .anyMatch(rule -> destination.get(rule) && rules[rule].equals(Ports.ALL))));
-    }
-
-    /** The sets of rules that addresses in these prefixes have. */
-    private static Stream<BitSet> within(NavigableMap<Prefix, BitSet> table, List<Prefix> prefixes) {
-        return prefixes.stream().flatMap(prefix -> Stream.concat(
-                IntStream.rangeClosed(0, prefix.length())
-                        .mapToObj(less -> table.get(Prefix.around(prefix.address(), prefix.length() - less)))
-                        .filter(Objects::nonNull).limit(1),
-                table.subMap(prefix, false, Prefix.host(prefix.last()), true).values().stream()));
     }
 }

@@ -24,7 +24,8 @@ final class FlowPackets {
     static byte[] opening(ServiceRules.Protocol protocol, IpAddress from, IpAddress to, int port) {
         return switch (protocol) {
             case TCP -> tcp(from, 40_000, to, port, SYN);
-            case UDP -> of(IpPacket.UDP, from, to, ByteBuffer.allocate(8).putShort((short) 40_000).putShort((short) port));
+            case UDP ->
+                of(IpPacket.UDP, from, to, ByteBuffer.allocate(8).putShort((short) 40_000).putShort((short) port));
             case ICMP -> of(from.isV6() ? IpPacket.ICMPV6 : IpPacket.ICMP, from, to,
                     ByteBuffer.allocate(8).put((byte) (from.isV6() ? 128 : 8)));
             case ALL -> of(GRE, from, to, ByteBuffer.allocate(8));

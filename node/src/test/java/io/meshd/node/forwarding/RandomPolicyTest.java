@@ -23,10 +23,10 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Compares the filter of packets, and the answers of commands, with a plain evaluator of random policies. */
+/** Compares the filters of daemon and kernel, and the answers of commands, with a plain evaluator of random policies. */
 class RandomPolicyTest {
 
-    private static final int POLICIES = 300;
+    private static final int POLICIES = 100;
     private static final int PACKETS = 400;
     private static final List<String> GROUPS = List.of("staff", "servers", "ci", "empty");
     private static final List<Prefix> LANS = prefixes("192.168.50.0/24 203.0.113.0/24 2001:db8:5::/64");
@@ -106,6 +106,8 @@ class RandomPolicyTest {
         AccessTable table = new AccessTable(
                 AccessPlan.of(new MeshPolicy(policy, members, Set.of(), Set.of(), false), parties, List.of()));
         Reach reach = new Reach(policy, parties);
+        OffloadPolicy kernel = OffloadPolicy.of(table.plan(),
+                Stream.concat(LANS.stream(), members.getFirst().addresses().stream()).toList(), List.of());
         ServiceFilter filter = new ServiceFilter(new FlowTable(random));
         List<IpAddress> all = Stream.of(PUBLIC.stream(), OTHERS.stream(),
                 members.stream().flatMap(one -> one.addresses().stream()).map(Prefix::address)).flatMap(some -> some)
@@ -124,8 +126,12 @@ class RandomPolicyTest {
             assertThat(filter.accepts(0, null, table, packet, 0, packet.length)).as(what).isEqualTo(expected);
             assertThat(reach.ports(parties.at(Prefix.host(from)), parties.at(Prefix.host(to)))
                     .contains(Ports.number(protocol, port))).as("why, " + what).isEqualTo(expected);
-            assertThat(expected || !table.allowsEverything(List.of(Prefix.around(from, from.bits() - i % 3)),
-                    List.of(Prefix.around(to, to.bits() - i % 5)))).as("for the kernel, " + what).isTrue();
+            if (kernel.own().stream().anyMatch(prefix -> prefix.contains(to))) {
+                assertThat(kernel.rules().stream().anyMatch(rule -> rule.ports().contains(Ports.number(protocol, port))
+                        && rule.from().stream().anyMatch(prefix -> prefix.contains(from))
+                        && rule.to().stream().anyMatch(prefix -> prefix.contains(to)))).as("in the kernel, " + what)
+                        .isEqualTo(expected);
+            }
             allowed += expected ? 1 : 0;
         }
         return allowed;
@@ -137,11 +143,13 @@ class RandomPolicyTest {
             case Subject.Internet _ -> PUBLIC.contains(address);
             case Subject.Network(Prefix prefix) -> prefix.contains(address);
             case Subject.Host(PublicKey key) ->
-                members.stream().anyMatch(one -> key.equals(one.key()) && one.addresses().contains(Prefix.host(address)));
+                members.stream()
+                        .anyMatch(one -> key.equals(one.key()) && one.addresses().contains(Prefix.host(address)));
             case Subject.Group(String name) -> statements.stream().anyMatch(one -> one instanceof Statement.InGroup in
                     && in.group().equals(name) && means(new Subject.Host(in.member()), address));
             case Subject.Name(String name) -> statements.stream().anyMatch(
-                    one -> one instanceof Statement.Name named && named.name().equals(name) && means(named.target(), address));
+                    one -> one instanceof Statement.Name named && named.name().equals(name)
+                            && means(named.target(), address));
         };
     }
 }

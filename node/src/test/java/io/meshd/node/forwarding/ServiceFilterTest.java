@@ -95,9 +95,11 @@ class ServiceFilterTest {
     void ownRulesNarrowThePolicyAndCannotWidenIt() {
         byte[] packet = FlowPackets.tcp(PEER, 40_000, HERE, 22, FlowPackets.SYN);
 
-        assertThat(filter.accepts(0, ServiceRules.parse("!tcp/22").orThrow(), OPEN, packet, 0, packet.length)).isFalse();
+        assertThat(filter.accepts(0, ServiceRules.parse("!tcp/22").orThrow(), OPEN, packet, 0, packet.length))
+                .isFalse();
         assertThat(filter.isByPolicy()).isFalse();
-        assertThat(filter.accepts(0, ServiceRules.parse("tcp/22").orThrow(), CLOSED, packet, 0, packet.length)).isFalse();
+        assertThat(filter.accepts(0, ServiceRules.parse("tcp/22").orThrow(), CLOSED, packet, 0, packet.length))
+                .isFalse();
         assertThat(filter.isByPolicy()).isTrue();
     }
 }
