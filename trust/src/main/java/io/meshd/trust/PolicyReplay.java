@@ -50,7 +50,8 @@ final class PolicyReplay {
                 Objects.requireNonNull(unfinished.remove(entry.author())).forEach(this::apply);
             }
         }
-        this.policy = new Policy(added.values().stream().filter(this::knowsRemovedDevices).map(Added::statement).toList());
+        this.policy = new Policy(
+                added.values().stream().filter(this::knowsRemovedDevices).map(Added::statement).toList());
     }
 
     private void apply(LogEntry entry) {
@@ -69,7 +70,8 @@ final class PolicyReplay {
                 added.put(Statement.CLOSED, new Added(Statement.CLOSED, entry));
             }
             if (statement instanceof Statement.Closed || !statement.keys()
-                    .flatMap(key -> hostRemovals.computeIfAbsent(key, replay::removals).stream()).allMatch(entry::knows)) {
+                    .flatMap(key -> hostRemovals.computeIfAbsent(key, replay::removals).stream())
+                    .allMatch(entry::knows)) {
                 continue;
             }
             if (!removals.getOrDefault(statement.slot(), List.of()).stream().allMatch(entry::knows)) {
@@ -105,7 +107,8 @@ final class PolicyReplay {
     }
 
     private boolean knowsRemovedDevices(Added one) {
-        return one.statement.keys().flatMap(key -> removals.getOrDefault(key, List.of()).stream()).allMatch(one.by::knows);
+        return one.statement.keys().flatMap(key -> removals.getOrDefault(key, List.of()).stream())
+                .allMatch(one.by::knows);
     }
 
     /** The statements in force, also those about hosts on hold and about what has expired. */

@@ -74,7 +74,8 @@ class PolicyReplayTest {
         add(alpha, rule);
         remove(alpha, rule);
         add(beta, rule);
-        assertThat(statements(alpha.learn(beta))).isEqualTo(statements(beta.learn(alpha))).containsOnly(Statement.CLOSED);
+        assertThat(statements(alpha.learn(beta))).isEqualTo(statements(beta.learn(alpha)))
+                .containsOnly(Statement.CLOSED);
 
         add(beta, rule);
         assertThat(statements(beta)).contains(rule);
@@ -159,7 +160,8 @@ class PolicyReplayTest {
         List<Statement> all = List.of(Statement.CLOSED, rule, new Statement.Group("staff"), device(alpha, Signer.TIME),
                 new Statement.InGroup("staff", carl.key), new Statement.Name("wiki", new Subject.Host(beta.key)),
                 new Statement.Test(new Subject.Group("staff"), new Subject.Name("wiki"), Ports.ALL, false),
-                new Statement.Allow(new Subject.Network(Prefix.parse("fd00::/8").orThrow()), Subject.INTERNET, Ports.ALL),
+                new Statement.Allow(new Subject.Network(Prefix.parse("fd00::/8").orThrow()), Subject.INTERNET,
+                        Ports.ALL),
                 new Statement.Forward("corp.example", IpAddress.parse("192.168.50.1").orThrow()));
         Change.Amend amend = new Change.Amend(all.subList(0, 2), all, true);
         byte[] sound = ChangeCodec.write(amend, new WireWriter(1)).toArray();

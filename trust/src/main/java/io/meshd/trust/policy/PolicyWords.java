@@ -107,10 +107,10 @@ public final class PolicyWords {
                         + Suggestion.hint(word, parties.members().stream().map(Party::name).toList()));
     }
 
-    /** What a name can stand for: a host, a device, or one address. */
+    /** What a name can stand for: a host, a device, an address or a network. */
     public Parsed<Subject> target(String typed) {
-        IpAddress address = IpAddress.parse(plain(typed)).orNull();
-        return address != null ? Parsed.valid(new Subject.Network(Prefix.host(address))) : switch (member(typed)) {
+        Prefix prefix = prefix(plain(typed));
+        return prefix != null ? Parsed.valid(new Subject.Network(prefix)) : switch (member(typed)) {
             case Parsed.Valid(Subject.Host host) -> Parsed.valid(host);
             case Parsed.Invalid<Subject.Host> invalid -> Parsed.invalid(invalid.message());
         };

@@ -29,7 +29,7 @@ public sealed interface Statement {
     /** A test: all of the source reach all of the destination on this range of ports, or none reaches any. */
     record Test(Subject from, Subject to, Ports ports, boolean isAllowed) implements Statement {}
 
-    /** A name in the mesh's domain, for a host or a single address. A name can have several targets. */
+    /** A name in the mesh's domain, with one of its targets. A network has its name only in rules, not in DNS. */
     record Name(String name, Subject target) implements Statement {}
 
     /** Queries for a domain go to this name server. A domain can have several. */

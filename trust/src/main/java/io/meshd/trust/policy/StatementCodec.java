@@ -112,8 +112,7 @@ public final class StatementCodec {
             case TEST -> new Statement.Test(subject(in), subject(in), range(in), in.u8() != 0);
             case NAME -> {
                 Statement.Name name = new Statement.Name(name(in), subject(in));
-                yield name.target() instanceof Subject.Host
-                        || (name.target() instanceof Subject.Network(Prefix prefix) && isAddress(prefix)) ? name : null;
+                yield name.target() instanceof Subject.Host || name.target() instanceof Subject.Network ? name : null;
             }
             case FORWARD -> {
                 String domain = in.shortText();

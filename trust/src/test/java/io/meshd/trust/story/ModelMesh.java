@@ -94,7 +94,9 @@ final class ModelMesh {
         if (votes.stream().anyMatch(vote -> vote.step.has(Step.SINCE))) {
             return votes.stream().allMatch(vote -> !vote.step.has(Step.SINCE) || vote.early.get(one.id)) ? IN : OUT;
         }
-        return votes.stream().anyMatch(vote -> !vote.saw.get(one.id)) ? OUT : one.act == Act.ADMIT ? ON_HOLD : one.act == Act.ALLOW ? OUT : IN;
+        return votes.stream().anyMatch(vote -> !vote.saw.get(one.id))
+                ? OUT
+                : one.act == Act.ADMIT ? ON_HOLD : one.act == Act.ALLOW ? OUT : IN;
     }
 
     /** The decisions about a host that count. */

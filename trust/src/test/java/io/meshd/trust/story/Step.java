@@ -47,7 +47,8 @@ public record Step(Kind kind, int host, int subject, int number) {
         /** The number is as for {@link #INVITE}. */
         EXPIRE,
         /** Adds the rule that all reach a port of the subject, or removes it. */
-        ALLOW, DISALLOW,
+        ALLOW,
+        DISALLOW,
         /** This and the next three may have {@link #RECOVERY}. The subject of {@link #NEW_RECOVERY} is 0. */
         ADMIN_ADD,
         ADMIN_REMOVE,

@@ -78,7 +78,8 @@ public final class StoryGenerator {
         }
         // Each story has its own mixture, so that rare kinds of step meet each other.
         List<Kind> lottery = Stream.of(Kind.values())
-                .filter(kind -> kind != Kind.OPEN_END && kind != Kind.ALLOW && kind != Kind.DISALLOW && (hasEarlier || kind != Kind.INSTALL_EARLIER))
+                .filter(kind -> kind != Kind.OPEN_END && kind != Kind.ALLOW && kind != Kind.DISALLOW
+                        && (hasEarlier || kind != Kind.INSTALL_EARLIER))
                 .flatMap(kind -> Collections.nCopies(FREQUENT.contains(kind) ? 3 : random.nextInt(3), kind).stream())
                 .collect(Collectors.toCollection(ArrayList::new));
         lottery.addAll(List.of(Kind.UPGRADE, Kind.START));

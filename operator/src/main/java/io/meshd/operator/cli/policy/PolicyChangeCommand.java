@@ -71,7 +71,8 @@ public final class PolicyChangeCommand implements Command {
                 new PolicyChangeCommand(PolicyRequest.Action.NAME_ADD, CommandSpec
                         .of("name add", "Give a host or an address a further name, on all hosts and devices.")
                         .taking("WORD TARGET…", 2, Integer.MAX_VALUE)
-                        .saying("TARGET is a host, a device or an address. A name that exists moves, with its rules.")
+                        .saying("TARGET is a host, a device or an address; for rules alone also a network. A name that",
+                                "exists moves, with its rules.")
                         .example("sudo meshd name add wiki nas", "wiki.mesh is the host nas")
                         .example("sudo meshd name add printer 192.168.50.30", "a printer behind a gateway")),
                 new PolicyChangeCommand(PolicyRequest.Action.NAME_FORWARD, CommandSpec
