@@ -64,7 +64,8 @@ class PolicyFileTest {
 
     private final SplittableRandom random = new SplittableRandom(1);
     private final Parties parties = new Parties(Stream.of("anna", "bob", "nas")
-            .map(name -> Party.of(Party.Kind.HOST, name, Identity.generate(random).publicKey(), null)).toList(), List.of());
+            .map(name -> Party.of(Party.Kind.HOST, name, Identity.generate(random).publicKey(), null)).toList(),
+            List.of());
     private final Policy office = read(OFFICE, Policy.NONE).orThrow();
 
     private Parsed<Policy> read(String text, Policy present) {
@@ -86,7 +87,8 @@ class PolicyFileTest {
     void acceptsWhatPeopleWrite() {
         String written = OFFICE.replace("\"corp.example\"", "corp.example").replace("[\"nas\"]", "' NAS.mesh '")
                 .replace("\"tcp/80\", \"tcp/443\"", "\"80/tcp, TCP:443\",")
-                .replace("from = \"staff\"", "from = [\"group:staff\"] # all of them").replace("default = \"deny\"", "");
+                .replace("from = \"staff\"", "from = [\"group:staff\"] # all of them")
+                .replace("default = \"deny\"", "");
         byte[] saved = ("\ufeff" + written.replace("\n", "\r\n")).getBytes(StandardCharsets.UTF_16LE);
 
         assertThat(read(FileText.of(saved).orThrow(), Policy.NONE).orThrow()).isEqualTo(office);
@@ -96,7 +98,8 @@ class PolicyFileTest {
     void groupsAndNamesThatAFileLeavesOutStay() {
         Policy applied = read("[groups]\nstaff = [\"bob\"]\n", office).orThrow();
 
-        assertThat(text(applied)).isEqualTo(OFFICE.substring(0, OFFICE.indexOf("\n[[allow]]")).replace("\"anna\", ", ""));
+        assertThat(text(applied))
+                .isEqualTo(OFFICE.substring(0, OFFICE.indexOf("\n[[allow]]")).replace("\"anna\", ", ""));
     }
 
     @ParameterizedTest
@@ -159,14 +162,16 @@ class PolicyFileTest {
                 .map(new Reach(policy, parties)::failure).filter(Objects::nonNull);
 
         assertThat(failures.apply(office)).isEmpty();
-        assertThat(failures.apply(editor.allow("bob", "servers", "tcp/1-1024"))).containsOnly("bob reaches nas on tcp/22");
+        assertThat(failures.apply(editor.allow("bob", "servers", "tcp/1-1024")))
+                .containsOnly("bob reaches nas on tcp/22");
         assertThat(failures.apply(editor.addName("wiki", List.of("bob"))))
                 .containsOnly("anna does not reach nas on tcp/443");
     }
 
     @Test
     void aChangeSaysWhoGainsAndWhoLoses() throws DecisionRefused {
-        Policy moved = new PolicyEditor(office, new PolicyWords(office, parties, "mesh")).addName("wiki", List.of("bob"));
+        Policy moved = new PolicyEditor(office, new PolicyWords(office, parties, "mesh")).addName("wiki",
+                List.of("bob"));
         Ports web = Ports.parse("tcp/80,tcp/443").orThrow();
 
         assertThat(AccessChange.between(new Reach(office, parties), new Reach(moved, parties))).containsOnly(

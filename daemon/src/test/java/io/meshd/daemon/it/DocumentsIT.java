@@ -49,8 +49,8 @@ class DocumentsIT {
     private static final String KEYS = "Exchange keys";
     private static final String PACKAGE = "Debian and Ubuntu";
     private static final String NETWORKS = "Several networks on one host";
-    /** MultiHostIT runs these commands, in a network with several kinds of routers. */
-    private static final Set<String> ELSEWHERE = Set.of("docs/troubleshooting.md");
+    /** MultiHostIT and OfficeIT run these commands, in networks with several routers. */
+    private static final Set<String> ELSEWHERE = Set.of("docs/troubleshooting.md", "docs/office.md");
 
     /** Follows pages in a lab of its own. */
     private interface Reader {
@@ -82,6 +82,12 @@ class DocumentsIT {
             typed.type("gamma", "meshd down");
             await(Duration.ofSeconds(70),
                     () -> assertThat(typed.type("beta", "meshd doctor").out()).containsPattern("PASS +knocks"));
+        });
+        readers.put("groups and rules", (_, typed) -> {
+            start(typed, "alpha");
+            typed.type("alpha", "meshd invite --name beta");
+            typed.type("beta", "meshd join meshd://…");
+            typed.follow(Page.of("docs/policy.md"));
         });
         readers.put("two hosts with keys", (lab, typed) -> {
             start(typed, "alpha", "beta");

@@ -25,7 +25,8 @@ class TypedStoriesIT {
     /** After two steps for each host that joins. */
     private static final int STEPS = 12;
     /** Earlier versions need builds of their own. {@link UpgradeIT} tests them. An open end needs simulated hosts. */
-    private static final Set<Kind> LEFT_OUT = Set.of(Kind.INSTALL_EARLIER, Kind.UPGRADE, Kind.OPEN_END, Kind.ALLOW, Kind.DISALLOW);
+    private static final Set<Kind> LEFT_OUT = Set.of(Kind.INSTALL_EARLIER, Kind.UPGRADE, Kind.OPEN_END, Kind.ALLOW,
+            Kind.DISALLOW);
 
     static LongStream seeds() {
         long first = Long.getLong("meshd.typed.seed", 0);
