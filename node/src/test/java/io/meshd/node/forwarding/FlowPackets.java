@@ -40,6 +40,6 @@ final class FlowPackets {
             packet.putShort((short) 0x4500).putShort((short) packet.capacity()).putInt(0).put((byte) 64)
                     .put((byte) protocol).putShort((short) 0);
         }
-        return packet.put(from.bytes()).put(to.bytes()).put(upper.array()).array();
+        return packet.put(from.bytes()).put(to.bytes()).put(upper.clear()).array();
     }
 }

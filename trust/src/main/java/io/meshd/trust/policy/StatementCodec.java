@@ -110,24 +110,26 @@ public final class StatementCodec {
             case IN_GROUP -> new Statement.InGroup(name(in), in.key());
             case ALLOW -> new Statement.Allow(subject(in), subject(in), range(in));
             case TEST -> new Statement.Test(subject(in), subject(in), range(in), in.u8() != 0);
-            case NAME -> {
-                Statement.Name name = new Statement.Name(name(in), subject(in));
-                yield name.target() instanceof Subject.Host || name.target() instanceof Subject.Network ? name : null;
-            }
-            case FORWARD -> {
-                String domain = in.shortText();
-                Prefix server = prefix(in);
-                yield domain.equals(DomainName.parse(domain).orNull()) && isAddress(server)
-                        ? new Statement.Forward(domain, server.address())
-                        : null;
-            }
+            case NAME -> new Statement.Name(name(in), target(in));
+            case FORWARD -> new Statement.Forward(domain(in), address(in));
             case DEVICE -> new Statement.Device(in.key(), name(in), in.key(), in.prefixes(), time(in));
             default -> null;
         };
     }
 
-    private static boolean isAddress(Prefix prefix) {
-        return prefix.length() == prefix.address().bits();
+    private static Subject target(WireReader in) {
+        Subject target = subject(in);
+        return target instanceof Subject.Host || target instanceof Subject.Network ? target : invalid(in, target);
+    }
+
+    private static String domain(WireReader in) {
+        String domain = in.shortText();
+        return domain.equals(DomainName.parse(domain).orNull()) ? domain : invalid(in, domain);
+    }
+
+    private static IpAddress address(WireReader in) {
+        Prefix prefix = prefix(in);
+        return prefix.length() == prefix.address().bits() ? prefix.address() : invalid(in, prefix.address());
     }
 
     private static Subject subject(WireReader in) {
