@@ -224,7 +224,10 @@ public final class PolicyChanges {
             groups.add(PolicyEditor.valid(words(policy).newWord(word, true)));
         }
         if (!groups.isEmpty()) {
-            commands.requireAdministrator();
+            // The first invitation makes its author an administrator.
+            if (!parties.members().isEmpty()) {
+                commands.requireAdministrator();
+            }
             Party newcomer = new Party(Party.Kind.INVITED, name == null ? "the new host" : name, key, List.of(),
                     List.of(),
                     Set.copyOf(groups), null);

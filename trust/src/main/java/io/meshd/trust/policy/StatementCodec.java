@@ -1,5 +1,6 @@
 package io.meshd.trust.policy;
 
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.NodeName;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;

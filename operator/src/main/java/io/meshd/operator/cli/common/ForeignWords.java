@@ -41,6 +41,8 @@ public final class ForeignWords {
             new Advice("--hostname",
                     "`meshd join TOKEN --name NAME` names a new host, and `meshd rename NAME NEW` on an "
                             + "administrator renames one"),
+            new Advice("acl, acls, tag, --advertise-tags",
+                    "`meshd group add` and `meshd allow` on an administrator make groups and rules"),
             new Advice("--shields-up, --block-inbound", "`meshd service default deny` refuses connections from peers"),
             new Advice("--accept-dns, --disable-dns",
                     "set names.enabled in the configuration, which `meshd config show` prints"),
