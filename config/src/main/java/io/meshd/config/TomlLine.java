@@ -47,6 +47,9 @@ final class TomlLine {
         if (isToml(line)) {
             return null;
         }
+        if (line.strip().startsWith("```")) {
+            return "remove the lines with ```, which belong to the page that the text was copied from";
+        }
         String text = line;
         String cause = null;
         for (Fix fix : FIXES) {

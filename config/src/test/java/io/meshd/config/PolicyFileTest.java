@@ -103,7 +103,7 @@ class PolicyFileTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '\'', textBlock = """
             "bob"]           | "bobb"]          | 5  | did you mean "bob"
             to = "wiki"      | to = "wikki"     | 16 | did you mean "wiki"
             to = "wiki"      | to = wiki        | 16 | put text in double quotes
@@ -119,6 +119,7 @@ class PolicyFileTest {
             servers =        | nas =            | 4  | is a host or device already
             "192.168.50.1"   | "127.0.0.53"     | 12 | at which all hosts reach
             "corp.example"   | "a.mesh"         | 12 | overlaps the domain of the mesh
+            default = "deny" | '```toml'        | 1  | remove the lines with
             "deny"           | "allow"          | 1  | the rules have no effect
             """)
     void errorsNameLineAndCause(String right, String wrong, int line, String cause) {
