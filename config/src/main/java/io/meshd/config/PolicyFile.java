@@ -81,7 +81,7 @@ public final class PolicyFile {
         requireKnown(root, "", TABLES);
         String mode = root.path("default").asText("deny").strip().toLowerCase(Locale.ROOT);
         if (mode.equals("deny")) {
-            statements.add(Statement.CLOSED);
+            statements.add(new Statement.Closed());
         } else if (!mode.equals("allow")) {
             fault("default", "default must be \"deny\" or \"allow\"");
         } else if (!root.path("allow").isEmpty()) {

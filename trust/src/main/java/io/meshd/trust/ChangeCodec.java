@@ -72,7 +72,7 @@ final class ChangeCodec {
             case Change.Withdraw _ -> writer.u8(WITHDRAW).u8(0);
             case Change.Amend(List<Statement> removed, List<Statement> added, boolean isContinued) ->
                 StatementCodec.write(added, StatementCodec.write(removed, writer.u8(AMEND)
-                        .u8(flag(added.contains(Statement.CLOSED), CRITICAL) | flag(isContinued, CONTINUED))));
+                        .u8(flag(added.contains(new Statement.Closed()), CRITICAL) | flag(isContinued, CONTINUED))));
             case Change.Unknown(int kind, boolean isCritical, Bytes body) ->
                 writer.u8(kind).u8(flag(isCritical, CRITICAL)).bytes(body);
         };

@@ -67,7 +67,7 @@ final class PolicyReplay {
             Statement statement = given.withKeys(this::present);
             if (statement instanceof Statement.Closed || statement instanceof Statement.Allow) {
                 // The first rule may become void, and that must not open a mesh with later ones.
-                added.put(Statement.CLOSED, new Added(Statement.CLOSED, entry));
+                added.put(new Statement.Closed(), new Added(new Statement.Closed(), entry));
             }
             if (statement instanceof Statement.Closed || !statement.keys()
                     .flatMap(key -> hostRemovals.computeIfAbsent(key, replay::removals).stream())

@@ -75,7 +75,7 @@ class PolicyReplayTest {
         remove(alpha, rule);
         add(beta, rule);
         assertThat(statements(alpha.learn(beta))).isEqualTo(statements(beta.learn(alpha)))
-                .containsOnly(Statement.CLOSED);
+                .containsOnly(new Statement.Closed());
 
         add(beta, rule);
         assertThat(statements(beta)).contains(rule);
@@ -83,11 +83,11 @@ class PolicyReplayTest {
 
     @Test
     void aRuleAtTheSameTimeKeepsTheMeshClosed() {
-        add(alpha, Statement.CLOSED);
+        add(alpha, new Statement.Closed());
         add(beta.learn(alpha), rule);
-        remove(alpha, Statement.CLOSED);
+        remove(alpha, new Statement.Closed());
 
-        assertThat(statements(alpha.learn(beta))).containsOnly(Statement.CLOSED, rule);
+        assertThat(statements(alpha.learn(beta))).containsOnly(new Statement.Closed(), rule);
     }
 
     @Test
@@ -120,20 +120,20 @@ class PolicyReplayTest {
     void ofAStolenAdministratorOnlyWhatClosesStays() {
         Statement own = new Statement.Allow(Subject.ALL, Subject.ALL, Ports.DNS.ranges().getFirst());
         add(alpha, own);
-        beta.learn(alpha).decide(new Change.Amend(List.of(Statement.CLOSED), List.of(), false));
+        beta.learn(alpha).decide(new Change.Amend(List.of(new Statement.Closed()), List.of(), false));
         add(beta, rule);
         alpha.learn(beta).vote(new Change.Proposal(null, beta.key, true, null), null, recovery);
 
-        assertThat(statements(alpha)).containsOnly(Statement.CLOSED, own);
+        assertThat(statements(alpha)).containsOnly(new Statement.Closed(), own);
     }
 
     @Test
     void aLargeChangeTakesEffectAsAWhole() {
-        alpha.decide(new Change.Amend(List.of(), List.of(Statement.CLOSED), true));
+        alpha.decide(new Change.Amend(List.of(), List.of(new Statement.Closed()), true));
         assertThat(statements(alpha)).isEmpty();
 
         add(alpha, rule);
-        assertThat(statements(alpha)).containsOnly(Statement.CLOSED, rule);
+        assertThat(statements(alpha)).containsOnly(new Statement.Closed(), rule);
     }
 
     private Statement.Device device(Signer home, Instant expires) {
@@ -157,7 +157,8 @@ class PolicyReplayTest {
     /** Earlier versions store any bytes of this kind, and the logs of all versions must be the same. */
     @Test
     void damagedStatementsAreLeftOutAndNeverMakeADecisionInvalid() {
-        List<Statement> all = List.of(Statement.CLOSED, rule, new Statement.Group("staff"), device(alpha, Signer.TIME),
+        List<Statement> all = List.of(new Statement.Closed(), rule, new Statement.Group("staff"),
+                device(alpha, Signer.TIME),
                 new Statement.InGroup("staff", carl.key), new Statement.Name("wiki", new Subject.Host(beta.key)),
                 new Statement.Test(new Subject.Group("staff"), new Subject.Name("wiki"), Ports.ALL, false),
                 new Statement.Allow(new Subject.Network(Prefix.parse("fd00::/8").orThrow()), Subject.INTERNET,

@@ -87,7 +87,7 @@ final class SignedLogTest {
                 new Change.Expire(gamma.key, Signer.TIME), new Change.Expire(gamma.key, null),
                 new Change.Renew(KeyRenewal.sign(gamma.identity, next, 1)), new Change.Invite(beta.key, "", null),
                 new Change.Invite(beta.key, "carl", Instant.EPOCH),
-                new Change.Amend(List.of(new Statement.Group("old")), List.of(Statement.CLOSED), true),
+                new Change.Amend(List.of(new Statement.Group("old")), List.of(new Statement.Closed()), true),
                 new Change.Cancel(beta.key), new Change.Withdraw(),
                 new Change.Vote(new Change.Proposal(beta.key, gamma.key, true, next.publicKey()), alpha.log.parents(),
                         Bytes.EMPTY));

@@ -56,7 +56,7 @@ final class MeshPartiesTest {
         ConfigurationSources sources = new ConfigurationSources(home, new ConfigLoader(home, null, Overrides.NONE),
                 () -> Instant.EPOCH);
         Policy policy = new Policy(
-                List.of(Statement.CLOSED, new Statement.Device(phone, "phone", alpha, List.of(PHONE), null),
+                List.of(new Statement.Closed(), new Statement.Device(phone, "phone", alpha, List.of(PHONE), null),
                         new Statement.InGroup("admins", alpha), new Statement.InGroup("admins", phone),
                         new Statement.Allow(new Subject.Group("admins"), Subject.ALL, Ports.ALL)));
         // carl has chosen the name of the group.

@@ -69,7 +69,7 @@ class RandomPolicyTest {
 
     private Policy invent() {
         Stream.of(members, statements, rules).forEach(List::clear);
-        statements.add(Statement.CLOSED);
+        statements.add(new Statement.Closed());
         for (int i = 1, count = random.nextInt(2, 12); i <= count; i++) {
             byte[] key = new byte[PublicKey.BYTES];
             random.nextBytes(key);

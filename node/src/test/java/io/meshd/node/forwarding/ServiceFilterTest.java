@@ -33,7 +33,7 @@ class ServiceFilterTest {
     private final ServiceFilter filter = new ServiceFilter(new FlowTable(new SplittableRandom(1)));
 
     private static AccessTable table(String ports) {
-        Policy policy = new Policy(List.of(Statement.CLOSED,
+        Policy policy = new Policy(List.of(new Statement.Closed(),
                 new Statement.Allow(Subject.ALL, Subject.ALL, Ports.parse(ports).orThrow())));
         return new AccessTable(AccessPlan.of(new MeshPolicy(policy, List.of(), Set.of(), Set.of(), false),
                 new Parties(List.of(), List.of()), List.of()));

@@ -49,7 +49,7 @@ public final class Policy {
 
     /** Whether only what a rule allows may pass. */
     public boolean isClosed() {
-        return statements.contains(Statement.CLOSED);
+        return statements.contains(new Statement.Closed());
     }
 
     public Set<String> groups() {

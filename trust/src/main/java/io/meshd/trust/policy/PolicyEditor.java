@@ -36,7 +36,7 @@ public final class PolicyEditor {
         Subject source = valid(words.source(from));
         Subject destination = valid(words.subject(to));
         Ports more = valid(Ports.parse(ports)).minus(ports(source, destination));
-        return policy.with(List.of(Statement.CLOSED)).with(rules(source, destination, more));
+        return policy.with(List.of(new Statement.Closed())).with(rules(source, destination, more));
     }
 
     /** Takes ports out of a rule. */

@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 /** One fact of a {@link Policy}. No statement takes access away that another gives, except {@link Closed}. */
 public sealed interface Statement {
 
-    Statement CLOSED = new Closed();
-
     /** Only what a rule allows may pass. It outlasts the last rule, whose removal must not open everything. */
     record Closed() implements Statement {}
 

@@ -106,7 +106,7 @@ public final class StatementCodec {
 
     private static @Nullable Statement statement(WireReader in) {
         return switch (in.u8()) {
-            case CLOSED -> Statement.CLOSED;
+            case CLOSED -> new Statement.Closed();
             case GROUP -> new Statement.Group(name(in));
             case IN_GROUP -> new Statement.InGroup(name(in), in.key());
             case ALLOW -> new Statement.Allow(subject(in), subject(in), range(in));

@@ -285,7 +285,7 @@ public final class SimulatedHosts implements StoryHosts {
                 List<Statement> rule = before.members().stream().map(Party::key)
                         .filter(network.hosts.get(step.subject()).keys::contains).map(SimulatedHosts::rule).toList();
                 policy.amend(before.policy(), step.kind() == Step.Kind.ALLOW
-                        ? before.policy().with(List.of(Statement.CLOSED)).with(rule)
+                        ? before.policy().with(List.of(new Statement.Closed())).with(rule)
                         : before.policy().without(rule::contains));
             }
             case ADMIN_ADD -> show(administrator(step, host, local).add(key, network.random));
