@@ -41,7 +41,7 @@ class PolicyReplayTest {
         alpha.vote(new Change.Proposal(beta.key, null, false, recovery.publicKey()));
         carl = alpha.admit("carl", random);
         beta.learn(alpha);
-        rule = new Statement.Allow(new Subject.Host(carl.key), Subject.ALL, Ports.ALL);
+        rule = new Statement.Allow(new Subject.Host(carl.key), new Subject.All(), Ports.ALL);
     }
 
     private static void add(Signer author, Statement... statements) {
@@ -118,7 +118,7 @@ class PolicyReplayTest {
 
     @Test
     void ofAStolenAdministratorOnlyWhatClosesStays() {
-        Statement own = new Statement.Allow(Subject.ALL, Subject.ALL, Ports.DNS.ranges().getFirst());
+        Statement own = new Statement.Allow(new Subject.All(), new Subject.All(), Ports.DNS.ranges().getFirst());
         add(alpha, own);
         beta.learn(alpha).decide(new Change.Amend(List.of(new Statement.Closed()), List.of(), false));
         add(beta, rule);
@@ -161,7 +161,7 @@ class PolicyReplayTest {
                 device(alpha, Signer.TIME),
                 new Statement.InGroup("staff", carl.key), new Statement.Name("wiki", new Subject.Host(beta.key)),
                 new Statement.Test(new Subject.Group("staff"), new Subject.Name("wiki"), Ports.ALL, false),
-                new Statement.Allow(new Subject.Network(Prefix.parse("fd00::/8").orThrow()), Subject.INTERNET,
+                new Statement.Allow(new Subject.Network(Prefix.parse("fd00::/8").orThrow()), new Subject.Internet(),
                         Ports.ALL),
                 new Statement.Forward("corp.example", IpAddress.parse("192.168.50.1").orThrow()));
         Change.Amend amend = new Change.Amend(all.subList(0, 2), all, true);

@@ -77,7 +77,8 @@ public final class MeshParties {
     /** The policy for the node. Who may use this host as an exit node may also send it DNS queries. */
     static @Nullable AccessPlan access(MeshPolicy mesh, Parties parties, PublicKey self, boolean isExit) {
         return AccessPlan.of(mesh, parties, mesh.policy().rules().stream()
-                .filter(rule -> isExit && (rule.to().equals(Subject.INTERNET) || rule.to().equals(Subject.ALL)))
+                .filter(rule -> isExit
+                        && (rule.to().equals(new Subject.Internet()) || rule.to().equals(new Subject.All())))
                 .map(rule -> new Statement.Allow(rule.from(), new Subject.Host(self),
                         Ports.ofBoth(ForwardingServer.PORT)))
                 .toList());

@@ -58,7 +58,7 @@ final class MeshPartiesTest {
         Policy policy = new Policy(
                 List.of(new Statement.Closed(), new Statement.Device(phone, "phone", alpha, List.of(PHONE), null),
                         new Statement.InGroup("admins", alpha), new Statement.InGroup("admins", phone),
-                        new Statement.Allow(new Subject.Group("admins"), Subject.ALL, Ports.ALL)));
+                        new Statement.Allow(new Subject.Group("admins"), new Subject.All(), Ports.ALL)));
         // carl has chosen the name of the group.
         sources.decidedGrants().decided(new MeshPolicy(policy, List.of(Party.of(Party.Kind.HOST, "alpha", alpha, null),
                 Party.of(Party.Kind.HOST, "admins", carl, null), Party.of(Party.Kind.DEVICE, "phone", phone, null)),

@@ -83,7 +83,7 @@ class RandomPolicyTest {
         statements.add(new Statement.Name("printer", new Subject.Network(Prefix.host(pick(PUBLIC)))));
         // More than 64 rules need a second word of bits.
         for (int left = random.nextInt(10) == 0 ? 150 : random.nextInt(25); left > 0; left--) {
-            Rule rule = new Rule(subject(), random.nextInt(8) == 0 ? Subject.INTERNET : subject(), pick(PORTS));
+            Rule rule = new Rule(subject(), random.nextInt(8) == 0 ? new Subject.Internet() : subject(), pick(PORTS));
             rules.add(rule);
             statements.addAll(PolicyEditor.rules(rule.from, rule.to, Ports.parse(rule.ports).orThrow()));
         }
@@ -92,7 +92,7 @@ class RandomPolicyTest {
 
     private Subject subject() {
         return switch (random.nextInt(10)) {
-            case 0 -> Subject.ALL;
+            case 0 -> new Subject.All();
             case 1, 2, 3 -> new Subject.Group(pick(GROUPS));
             case 4 -> new Subject.Name(pick(List.of("wiki", "printer", "gone")));
             case 5, 6 -> new Subject.Network(pick(NETWORKS));

@@ -34,7 +34,7 @@ class ServiceFilterTest {
 
     private static AccessTable table(String ports) {
         Policy policy = new Policy(List.of(new Statement.Closed(),
-                new Statement.Allow(Subject.ALL, Subject.ALL, Ports.parse(ports).orThrow())));
+                new Statement.Allow(new Subject.All(), new Subject.All(), Ports.parse(ports).orThrow())));
         return new AccessTable(AccessPlan.of(new MeshPolicy(policy, List.of(), Set.of(), Set.of(), false),
                 new Parties(List.of(), List.of()), List.of()));
     }

@@ -65,7 +65,7 @@ public record AccessPlan(List<Ports> rules, NavigableMap<Prefix, BitSet> sources
         Function<Prefix, BitSet> entry = prefix -> table.computeIfAbsent(prefix, _ -> new BitSet());
         Function<Subject, BitSet> of = subject -> numbers.getOrDefault(subject, new BitSet());
         parties.inside().forEach(prefix -> table.put(prefix, new BitSet()));
-        Prefix.DEFAULT_ROUTES.forEach(prefix -> entry.apply(prefix).or(of.apply(Subject.ALL)));
+        Prefix.DEFAULT_ROUTES.forEach(prefix -> entry.apply(prefix).or(of.apply(new Subject.All())));
         numbers.forEach((subject, its) -> {
             if (subject instanceof Subject.Network(Prefix prefix)) {
                 entry.apply(prefix).or(its);
@@ -91,7 +91,7 @@ public record AccessPlan(List<Ports> rules, NavigableMap<Prefix, BitSet> sources
         }
         table.forEach((prefix, its) -> {
             if (parties.isInternet(prefix)) {
-                its.or(of.apply(Subject.INTERNET));
+                its.or(of.apply(new Subject.Internet()));
             }
         });
         return Collections.unmodifiableNavigableMap(table);

@@ -68,14 +68,14 @@ public final class PolicyWords {
     /** A subject that can be the source of packets. */
     public Parsed<Subject> source(String typed) {
         Parsed<Subject> subject = subject(typed);
-        return Subject.INTERNET.equals(subject.orNull())
+        return new Subject.Internet().equals(subject.orNull())
                 ? Parsed.invalid("internet can only be a destination")
                 : subject;
     }
 
     private @Nullable Subject find(String word) {
         if (word.equals(ALL) || word.equals("*") || word.equals(INTERNET)) {
-            return word.equals(INTERNET) ? Subject.INTERNET : Subject.ALL;
+            return word.equals(INTERNET) ? new Subject.Internet() : new Subject.All();
         }
         Prefix prefix = prefix(word);
         if (prefix != null) {

@@ -49,13 +49,14 @@ public final class Reach {
      */
     static List<Statement.Allow> rules(Policy policy) {
         if (!policy.isClosed()) {
-            return List.of(new Statement.Allow(Subject.ALL, Subject.ALL, Ports.ALL));
+            return List.of(new Statement.Allow(new Subject.All(), new Subject.All(), Ports.ALL));
         }
         List<Statement.Allow> rules = new ArrayList<>(policy.rules());
         policy.all(Statement.Device.class).forEach(device -> rules
                 .add(new Statement.Allow(new Subject.Host(device.key()), new Subject.Host(device.home()), Ports.DNS)));
         policy.all(Statement.Forward.class).forEach(forward -> rules
-                .add(new Statement.Allow(Subject.ALL, new Subject.Network(Prefix.host(forward.server())), Ports.DNS)));
+                .add(new Statement.Allow(new Subject.All(), new Subject.Network(Prefix.host(forward.server())),
+                        Ports.DNS)));
         return List.copyOf(rules);
     }
 
@@ -70,7 +71,7 @@ public final class Reach {
 
     /** The subjects that mean all of a party. A network means a member if it has one of the member's addresses. */
     private Set<Subject> subjects(Party party) {
-        Set<Subject> subjects = new HashSet<>(Set.of(Subject.ALL));
+        Set<Subject> subjects = new HashSet<>(Set.of(new Subject.All()));
         if (party.key() != null) {
             subjects.add(new Subject.Host(party.key()));
         }
@@ -82,7 +83,7 @@ public final class Reach {
         }
         if (party.kind() == Party.Kind.INTERNET
                 || (party.kind() == Party.Kind.NETWORK && parties.isInternet(party.addresses().getFirst()))) {
-            subjects.add(Subject.INTERNET);
+            subjects.add(new Subject.Internet());
         }
         List.copyOf(subjects).forEach(subject -> subjects.addAll(namesOf.getOrDefault(subject, Set.of())));
         return subjects;

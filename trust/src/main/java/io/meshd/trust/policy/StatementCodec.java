@@ -135,13 +135,13 @@ public final class StatementCodec {
 
     private static Subject subject(WireReader in) {
         return switch (in.u8()) {
-            case TO_ALL -> Subject.ALL;
-            case TO_INTERNET -> Subject.INTERNET;
+            case TO_ALL -> new Subject.All();
+            case TO_INTERNET -> new Subject.Internet();
             case TO_GROUP -> new Subject.Group(name(in));
             case TO_HOST -> new Subject.Host(in.key());
             case TO_NAME -> new Subject.Name(name(in));
             case TO_NETWORK -> new Subject.Network(prefix(in));
-            default -> invalid(in, Subject.ALL);
+            default -> invalid(in, new Subject.All());
         };
     }
 

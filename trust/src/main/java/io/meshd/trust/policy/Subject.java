@@ -7,9 +7,6 @@ import java.util.function.UnaryOperator;
 /** The source or the destination of a rule. */
 public sealed interface Subject {
 
-    Subject ALL = new All();
-    Subject INTERNET = new Internet();
-
     /** Every address: hosts, devices, the networks behind them, and the internet. */
     record All() implements Subject {}
 

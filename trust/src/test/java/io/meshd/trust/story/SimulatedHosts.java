@@ -84,7 +84,7 @@ public final class SimulatedHosts implements StoryHosts {
     }
 
     private static Statement rule(PublicKey host) {
-        return new Statement.Allow(Subject.ALL, new Subject.Host(host), Ports.parse("tcp/22").orThrow());
+        return new Statement.Allow(new Subject.All(), new Subject.Host(host), Ports.parse("tcp/22").orThrow());
     }
 
     @Override
