@@ -2,10 +2,10 @@ package io.meshd.daemon.log;
 
 import io.meshd.config.Config;
 import io.meshd.operator.control.ControlException;
-import io.meshd.operator.control.LogFeed;
 import io.meshd.operator.control.LogLine;
 import io.meshd.operator.control.LogReport;
 import io.meshd.operator.control.LogRequest;
+import io.meshd.operator.control.server.LogFeed;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.config.Config.Level;
 import io.meshd.operator.control.ControlException;
-import io.meshd.operator.control.LogFeed;
 import io.meshd.operator.control.LogLine;
 import io.meshd.operator.control.LogRequest;
+import io.meshd.operator.control.server.LogFeed;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

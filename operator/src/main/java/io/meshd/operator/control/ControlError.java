@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param error the failure
  */
-record ControlError(Failure error) {
+public record ControlError(Failure error) {
     /**
      * The failure of a request.
      *
@@ -18,7 +18,7 @@ record ControlError(Failure error) {
      */
     record Failure(Code code, String message, List<String> problems) {}
 
-    static ControlError of(ControlException e) {
+    public static ControlError of(ControlException e) {
         return new ControlError(new Failure(e.code(), String.valueOf(e.getMessage()), e.problems()));
     }
 

@@ -3,6 +3,8 @@ package io.meshd.operator.control;
 import io.meshd.config.Config;
 import io.meshd.config.Invited;
 import io.meshd.identity.HostPort;
+import io.meshd.operator.control.server.LogFeed;
+import io.meshd.operator.control.server.NodeControl;
 import io.meshd.operator.history.HistoryFile;
 import io.meshd.operator.history.SeriesId;
 import io.meshd.operator.history.Timeline;
@@ -81,7 +83,7 @@ public final class FakeNode implements NodeControl {
     }
 
     /** Released when the server gives up a status request that is stuck. */
-    CountDownLatch interrupted() {
+    public CountDownLatch interrupted() {
         return interrupted;
     }
 
@@ -91,7 +93,7 @@ public final class FakeNode implements NodeControl {
     }
 
     /** Makes reloads wait until the gate opens. Each then adds "reloaded" to the requests. */
-    void willReloadAfter(CountDownLatch opened) {
+    public void willReloadAfter(CountDownLatch opened) {
         gate = opened;
     }
 
@@ -111,7 +113,7 @@ public final class FakeNode implements NodeControl {
     }
 
     /** Makes every request fail with an unexpected exception. */
-    void willBreak(RuntimeException with) {
+    public void willBreak(RuntimeException with) {
         fault = with;
     }
 
@@ -121,7 +123,7 @@ public final class FakeNode implements NodeControl {
     }
 
     /** Makes status requests block for ever. */
-    void willBeStuck() {
+    public void willBeStuck() {
         stuck = true;
     }
 

@@ -1,12 +1,14 @@
 package io.meshd.operator.web;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.meshd.config.files.Owner;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
-import io.meshd.operator.control.ControlServer;
 import io.meshd.operator.control.FakeNode;
 import io.meshd.operator.control.Json;
+import io.meshd.operator.control.server.ControlServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -28,8 +30,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Tests the server with requests that no browser would let a page send. WebIT has the browser. */
 final class PageServerTest {

@@ -1,4 +1,6 @@
-package io.meshd.operator.control;
+package io.meshd.operator.control.server;
+
+import io.meshd.operator.control.LogLine;
 
 /** Gives one reader the lines of the log as they are written. Only one thread may read. */
 public interface LogFeed extends AutoCloseable {

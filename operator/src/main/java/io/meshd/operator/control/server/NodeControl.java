@@ -1,4 +1,8 @@
-package io.meshd.operator.control;
+package io.meshd.operator.control.server;
+
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.LogRequest;
 
 /**
  * Answers the requests of the control socket for a running node.

@@ -1,7 +1,13 @@
-package io.meshd.operator.control;
+package io.meshd.operator.control.server;
 
 import io.meshd.config.files.MeshdGroup;
+import io.meshd.operator.control.ControlError;
+import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlException.Code;
+import io.meshd.operator.control.ControlProtocol;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.Json;
+import io.meshd.operator.control.LogRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

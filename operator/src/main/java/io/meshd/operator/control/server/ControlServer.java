@@ -1,10 +1,12 @@
-package io.meshd.operator.control;
+package io.meshd.operator.control.server;
 
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.MeshdGroup;
 import io.meshd.config.files.Owner;
+import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlException.Code;
+import io.meshd.operator.control.ControlProtocol;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;

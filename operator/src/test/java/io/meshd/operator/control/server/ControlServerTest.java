@@ -1,4 +1,4 @@
-package io.meshd.operator.control;
+package io.meshd.operator.control.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,7 +6,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.Config;
 import io.meshd.config.files.FileException;
+import io.meshd.operator.control.ControlClient;
+import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlException.Code;
+import io.meshd.operator.control.ControlProtocol;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.FakeNode;
+import io.meshd.operator.control.Json;
+import io.meshd.operator.control.LogLine;
+import io.meshd.operator.control.LogReport;
+import io.meshd.operator.control.LogRequest;
+import io.meshd.operator.control.NotRunningException;
+import io.meshd.operator.control.PingReport;
+import io.meshd.operator.control.PingRequest;
+import io.meshd.operator.control.PlanRequest;
+import io.meshd.operator.control.ReloadReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
