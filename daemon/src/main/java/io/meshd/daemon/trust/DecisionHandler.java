@@ -28,6 +28,8 @@ import io.meshd.trust.Replay;
 import io.meshd.trust.Roster;
 import io.meshd.trust.TrustFile;
 import io.meshd.trust.TrustKeeper;
+import io.meshd.trust.policy.Policy;
+import io.meshd.trust.policy.Statement;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -271,11 +273,17 @@ public final class DecisionHandler {
                 // A decision is told with the names that its hosts had then.
                 Map<PublicKey, String> then = new HashMap<>();
                 for (LogEntry entry : replay == null ? List.<LogEntry>of() : replay.entries()) {
+                    if (entry.change() instanceof Change.Amend amend) {
+                        new Policy(amend.added()).all(Statement.Device.class)
+                                .forEach(device -> then.put(device.key(), device.name()));
+                    }
                     DecisionSummary summary = DecisionSummary.of(entry.change(),
                             one -> then.computeIfAbsent(one, names));
                     switch (entry.change()) {
                         case Change.Admit admit -> then.put(admit.host(), admit.facts().name());
                         case Change.Rename(PublicKey renamed, String name) -> then.put(renamed, name);
+                        case Change.Invite invite when !invite.name().isEmpty() ->
+                            then.put(invite.guest(), invite.name());
                         default -> {}
                     }
                     PublicKey about = summary.host();

@@ -15,6 +15,7 @@ import io.meshd.operator.control.AccessReport;
 import io.meshd.operator.control.PolicyChangeReport;
 import io.meshd.operator.control.PolicyReport;
 import io.meshd.operator.control.PolicyRequest;
+import io.meshd.operator.control.ReachReport;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.PolicyCommands;
@@ -103,6 +104,11 @@ public final class PolicyChanges {
                 .toList();
     }
 
+    /** Uses only values that never change, so it needs no lock. */
+    ReachReport table(String from, String to) {
+        return new ReachReports(policy, parties, words(policy), local.now()).report(from, to);
+    }
+
     /** Finds the rules that decide between two parties. */
     AccessReport why(String from, String to, String typedPorts) throws DecisionRefused {
         PolicyWords words = words(policy);
@@ -173,7 +179,7 @@ public final class PolicyChanges {
                                 + fault.message())
                         .collect(Collectors.joining("\n")));
             };
-            case SHOW, WHY -> policy;
+            case SHOW, WHY, TABLE -> policy;
         };
     }
 

@@ -28,6 +28,8 @@ public final class PolicyHandler {
             case SHOW -> trust.ask((keeper, local) -> changes(keeper, local).report());
             case WHY ->
                 trust.ask((keeper, local) -> changes(keeper, local).why(words.get(0), words.get(1), words.get(2)));
+            // Changes of trust do not wait while the table is computed.
+            case TABLE -> trust.ask((keeper, local) -> changes(keeper, local)).table(words.get(0), words.get(1));
             default -> {
                 PolicyChangeReport report = trust.command((keeper, local) -> changes(keeper, local).change(request));
                 yield report.applied() ? report.with(decisions.delivery()) : report;

@@ -32,6 +32,14 @@ import java.util.stream.Stream;
 final class Chromium implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Path PICTURES = Path.of("target", "pictures");
+    private static final String NOTHING_STICKS_OUT = """
+            [...document.querySelectorAll('html, #views, .card, dialog')]
+              .every(one => one.scrollWidth <= one.clientWidth)""";
+    private static final String NO_NODES_OVERLAP = """
+            [...document.querySelectorAll('.node')].map(one => one.getBoundingClientRect())
+              .every((a, i, all) => all.slice(i + 1)
+                .every(b => a.right <= b.left || b.right <= a.left || a.bottom <= b.top || b.bottom <= a.top))""";
     private static final long ANSWER_SECONDS = 120;
 
     private final Process process;
@@ -190,6 +198,13 @@ final class Chromium implements AutoCloseable {
             return this;
         }
 
+        /** Replaces the text of a field, in the dialog if one is open. */
+        Tab fill(String name, String text) {
+            click(":is(dialog, body:not(:has(dialog[open]))) input[name=" + name + "]", "")
+                    .evaluate("document.activeElement.select()");
+            return type(text);
+        }
+
         Tab press(String key) {
             int code = Map.of("Tab", 9, "Enter", 13, "Escape", 27, "ArrowLeft", 37, "ArrowRight", 39).get(key);
             for (String type : List.of("keyDown", "keyUp")) {
@@ -197,6 +212,20 @@ final class Chromium implements AutoCloseable {
                         key.equals("Enter") ? "\r" : ""));
             }
             return this;
+        }
+
+        /** Takes pictures in light and dark, on a phone and a desktop. Nothing may overlap or stick out in any. */
+        Tab look(String name) throws IOException {
+            for (int width : List.of(390, 1_440)) {
+                for (boolean isDark : List.of(false, true)) {
+                    Files.write(
+                            Files.createDirectories(PICTURES)
+                                    .resolve(name + "-" + width + (isDark ? "-dark" : "") + ".png"),
+                            screen(width, width < 1_000 ? 844 : 1_000, isDark).picture());
+                    awaitTrue(NOTHING_STICKS_OUT).awaitTrue(NO_NODES_OVERLAP);
+                }
+            }
+            return screen(1_440, 900, false);
         }
 
         byte[] picture() {

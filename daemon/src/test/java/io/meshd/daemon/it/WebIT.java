@@ -56,7 +56,6 @@ class WebIT {
     private static final String SHARED = "8822";
     private static final String LAN = "192.168.77.0/24";
     private static final String MARKUP = "<img src=x onerror=alert(1)><b>";
-    private static final Path PICTURES = Path.of("target", "pictures");
 
     @AutoClose
     private final Lab lab = Lab.open();
@@ -123,25 +122,6 @@ class WebIT {
         page.awaitTrue("document.querySelector(%s) !== null", ".node." + kind + "[aria-label^='" + label + "']");
     }
 
-    /** Takes pictures in light and dark, on a phone and a desktop. Nothing may overlap or stick out in any. */
-    private void look(String name) throws IOException {
-        for (int width : List.of(390, 1_440)) {
-            for (boolean isDark : List.of(false, true)) {
-                Files.write(
-                        Files.createDirectories(PICTURES)
-                                .resolve(name + "-" + width + (isDark ? "-dark" : "") + ".png"),
-                        page.screen(width, width < 1_000 ? 844 : 1_000, isDark).picture());
-                page.awaitTrue("document.documentElement.scrollWidth <= innerWidth").awaitTrue(
-                        """
-                                [...document.querySelectorAll('.node')].map(one => one.getBoundingClientRect())
-                                  .every((a, i, all) =>
-                                  all.slice(i + 1).every(b => a.right <= b.left || b.right <= a.left || a.bottom <= b.top
-                                    || b.bottom <= a.top))""");
-            }
-        }
-        page.screen(1_440, 900, false);
-    }
-
     @Test
     @Order(1)
     void mapAndTableShowEachKindOfPathAndItsTraffic() throws IOException {
@@ -155,11 +135,15 @@ class WebIT {
 
         page.click("nav a", "Table").awaitText("tbody tr", "relay vps").awaitText("tbody tr", office.overlay(false))
                 .click("thead button", "Sent").awaitText("tbody tr:first-child", "office");
-        look("table");
+        page.look("table");
         flood.destroy();
         page.evaluate("document.getElementById('filter').focus()");
         page.type("tcp").awaitTrue("document.querySelectorAll('tbody tr').length === 1").awaitText("tbody", "backup");
         page.press("Escape").awaitText("tbody", "office");
+
+        page.click("nav a", "Members").awaitText("#hosts", "need an administrator")
+                .awaitText("#hosts", office.overlay(false))
+                .click("nav a", "Access").awaitText("#reach", "so it is open").look("open");
     }
 
     @Test
@@ -200,7 +184,7 @@ class WebIT {
     void aPhoneGetsACodeThatCanBeScanned() throws IOException, ReaderException {
         page.click("#phone", "Add").type("phone").awaitText("dialog code", " peer add phone").press("Enter")
                 .awaitText("dialog", "Scan this");
-        look("phone");
+        page.look("phone");
 
         BufferedImage picture = ImageIO.read(new ByteArrayInputStream(page.screen(390, 844, true).picture()));
         assertThat(new QRCodeReader().decode(new BinaryBitmap(new HybridBinarizer(new RGBLuminanceSource(390, 844,
@@ -219,19 +203,19 @@ class WebIT {
         office.host().impairment().end();
 
         page.click(".node", "office").awaitText(".verdict", "office").click(".periods button", "1 h")
-                .awaitText(".past .events", "it was the peer or the way")
+                .awaitText(".past :has(+ .plots) > .events", "it was the peer or the way")
                 .awaitTrue("document.querySelectorAll('.plot canvas').length === 3")
                 .awaitTrue("document.querySelector('.band rect.down') !== null");
 
         awaitNode("direct", "office, direct");
-        look("peer");
+        page.look("peer");
         JsonNode plot = page.evaluate("document.querySelector('.u-over').getBoundingClientRect().toJSON()");
         double x = plot.get("right").asDouble();
         double y = plot.get("y").asDouble() + 9;
         page.mouse("mouseMoved", x - 90, y).mouse("mousePressed", x - 90, y).mouse("mouseMoved", x - 5, y)
                 .mouse("mouseReleased", x - 5, y).awaitText(".past code", "--until");
         page.press("Escape");
-        look("map");
+        page.look("map");
     }
 
     @Test
@@ -269,9 +253,11 @@ class WebIT {
     void findingsAndWarningsWithMarkupStayText() throws IOException {
         Path file = Files.writeString(laptop.host().home().resolve("authorized_keys").resolve(MARKUP + ".pub"),
                 "no key\n");
-        page.awaitText("#notices summary", "warnings").click("#notices summary", "").awaitText("#notices", MARKUP)
+        page.awaitText("#notices summary", "warnings").screen(390, 844, false)
+                .awaitTrue("document.querySelector('#notices .warning').offsetHeight < 40")
+                .click("#notices summary", "").awaitText("#notices", MARKUP)
                 .click("nav a", "Checks").awaitText(".findings", MARKUP);
-        look("checks");
+        page.look("checks");
 
         assertThat(page.evaluate("document.querySelectorAll('img, #checks b, #notices b').length").asInt(-1)).isZero();
         page.send("Browser.grantPermissions", Map.of("permissions", List.of("clipboardReadWrite")));
@@ -346,7 +332,12 @@ class WebIT {
             Chromium.Tab tab = other.open(shared).click(".node", "nas").awaitText(".verdict", "vps")
                     .awaitText(".past", "outage");
 
-            assertThat(tab.text("button, nav a")).doesNotContain("Invite", "End trust", "Checks");
+            assertThat(tab.text("button, nav a")).doesNotContain("Invite", "End trust", "Checks", "Members", "Access",
+                    "Decisions");
+            for (String report : List.of("policy", "reach", "invitations", "administrators", "decisions")) {
+                assertThat(tab.evaluate("fetch(%s).then(answer => answer.status)", "api/" + report).asInt()).as(report)
+                        .isEqualTo(403);
+            }
             assertThat(tab.evaluate("""
                     Promise.all([fetch('api/doctor'), fetch('api/action', { method: 'POST',
                       body: '{"action":"untrust","name":"nas"}' })].map(async answer => (await answer).status))""")
@@ -412,7 +403,7 @@ class WebIT {
         laptop.up();
 
         page.awaitText("#summary", "of 99 hosts").awaitTrue("document.getElementById('problem').textContent === ''");
-        look("hundred");
+        page.look("hundred");
         page.click(".node", "laptop").click(".periods button", "1 h").awaitText(".past .events", "meshd was stopped");
     }
 }

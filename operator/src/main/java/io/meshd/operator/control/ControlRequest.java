@@ -45,7 +45,8 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
             };
             case AdministratorRequest request -> request.action() == AdministratorRequest.Action.LIST;
             case PolicyRequest policy ->
-                policy.action() == PolicyRequest.Action.SHOW || policy.action() == PolicyRequest.Action.WHY;
+                policy.action() == PolicyRequest.Action.SHOW || policy.action() == PolicyRequest.Action.WHY
+                        || policy.action() == PolicyRequest.Action.TABLE;
             case Why _,DecisionLogs _,PingRequest _,LogRequest _,HistoryRequest _ -> true;
             // The daemon would read files for a user who may not read them.
             case PlanRequest plan -> plan.config() == null && plan.trust() == null;

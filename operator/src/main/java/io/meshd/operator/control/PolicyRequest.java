@@ -22,12 +22,14 @@ public record PolicyRequest(Action action, List<String> words, @Nullable String 
 
     private static final Duration TIME_MAX = Duration.ofSeconds(20);
 
-    /** What to do. All but the first two answer with a {@link PolicyChangeReport}. */
+    /** What to do. All but the first three answer with a {@link PolicyChangeReport}. */
     public enum Action {
         /** Asks for a {@link PolicyReport}. */
         SHOW(0, 0),
         /** Asks for an {@link AccessReport} about source, destination and ports. An empty source is this host. */
         WHY(3, 3),
+        /** Asks for a {@link ReachReport} of the sources and destinations that two texts find. Both may be empty. */
+        TABLE(2, 2),
         /** Source, destination and ports. */
         ALLOW(3, 3),
         DISALLOW(3, 3),

@@ -2,19 +2,21 @@ package io.meshd.operator.web;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.ShellText;
+import io.meshd.operator.control.AdministratorRequest;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.HistoryRequest;
 import io.meshd.operator.control.Json;
+import io.meshd.operator.control.PolicyRequest;
 import io.meshd.operator.control.RoutesReport;
-import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -29,6 +31,8 @@ final class PageApi {
     private static final int PEER_SHARE_DIVISOR = 10;
     private static final long WAIT_SECONDS = 20;
     private static final long ROUTES_FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Peers include guests and whole LANs, which are not to know rules, invitations or decisions. */
+    private static final Set<String> FOR_PEERS = Set.of("GET session", "GET why", "GET history");
 
     private final ControlClient daemon;
     private final PageCommands commands;
@@ -46,7 +50,7 @@ final class PageApi {
      * What a page may do.
      *
      * @param secret  of its new session; null if it has one or needs none
-     * @param role    "peer" looks, "viewer" also runs {@code doctor}, "operator" also acts
+     * @param role    "peer" sees paths, "viewer" sees all, "operator" also acts
      * @param program how the commands begin that it shows
      */
     record Session(@Nullable String secret, String role, String program) {
@@ -60,7 +64,7 @@ final class PageApi {
      * The result of an action.
      *
      * @param command what an operator would have typed
-     * @param report  what it prints with {@code --json}; null if it failed
+     * @param report  what it prints with {@code --json}; null if it failed, unless it is a refused change of the policy
      * @param notes   its notes, warnings and errors
      * @param code    the QR code for a new device; empty for all else
      */
@@ -89,14 +93,22 @@ final class PageApi {
             return session(secret, true);
         }
         audience.admit(request);
-        if (!isLocal && (!request.method().equals(HttpMethod.GET) || name.equals("doctor"))) {
-            throw new PageRefusal(HttpResponseStatus.FORBIDDEN, "Peers may only look.");
+        if (!isLocal && !FOR_PEERS.contains(asked)) {
+            throw new PageRefusal(HttpResponseStatus.FORBIDDEN, "Peers may only look at paths and their history.");
         }
         return switch (asked) {
             case "GET session" -> session(null, isLocal);
             case "GET why" -> ask(new ControlRequest.Why(request.query().getOrDefault("peer", "")), isLocal);
             case "GET history" -> history(request.query(), isLocal);
             case "GET doctor" -> doctor();
+            case "GET policy" -> ask(PolicyRequest.SHOW, isLocal);
+            case "GET reach" -> ask(new PolicyRequest(PolicyRequest.Action.TABLE,
+                    Stream.of("from", "to").map(side -> request.query().getOrDefault(side, "")).toList(), null, null),
+                    isLocal);
+            case "GET invitations" -> ask(ControlRequest.Simple.INVITATIONS, isLocal);
+            case "GET administrators" ->
+                ask(new AdministratorRequest(AdministratorRequest.Action.LIST, null, null), isLocal);
+            case "GET decisions" -> ask(new ControlRequest.DecisionLogs(null), isLocal);
             case "POST action" -> PageAnswer.json(Json.lineBytes(act(request.body())));
             default -> throw new PageRefusal(HttpResponseStatus.NOT_FOUND, "There is no such request.");
         };
@@ -191,13 +203,12 @@ final class PageApi {
         } catch (IOException | IllegalArgumentException _) {
             throw new PageRefusal(HttpResponseStatus.BAD_REQUEST, "There is no such action.");
         }
-        List<String> arguments = action.arguments(wanted.path("name").asText(""), wanted.path("endpoint").asText(""),
-                wanted.path("offered").valueStream().map(JsonNode::asText).toList());
+        List<String> arguments = action.arguments(wanted);
         PageCommands.Outcome outcome = run(arguments);
-        JsonNode report = outcome.status() == 0 ? Json.parse(outcome.out().getBytes(StandardCharsets.UTF_8)) : null;
+        JsonNode report = outcome.out().isBlank() ? null : Json.parse(outcome.out().getBytes(StandardCharsets.UTF_8));
         return new Done(
                 commands.program() + " " + arguments.stream().map(ShellText::word).collect(Collectors.joining(" ")),
-                report != null, report, outcome.err().strip(),
+                outcome.status() == 0, report, outcome.err().strip(),
                 report != null && report.has("config") ? commands.code(report.path("config").asText()) : List.of());
     }
 

@@ -1,23 +1,21 @@
-// Asks before each change, shows the command that does the same, and then its result.
+// The changes of hosts, devices and invitations.
 
-import { act } from './api.js';
-import { copyable, element, prose, replace, shape } from './dom.js';
-import { moment } from './format.js';
+import { get } from './api.js';
+import { NAME, ask, field, flag, items, option, tick } from './dialog.js';
+import { copyable, element, shape } from './dom.js';
+import { moment, several } from './format.js';
 
-const NAME = '[a-z0-9][a-z0-9._\\-]{0,62}';
+const options = (typed, ...names) => names.flatMap(name => option(`--${name}`, typed[name]));
+const pair = (...fields) => element('div', { class: 'pair' }, fields);
+const withGroups = action => typed => ({ action, group: items(typed.group).join(',') });
 
-const word = text => (/^[\w./:@%+,=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
-const option = (name, value) => (value ? [name, value] : []);
-
-function field(name, label, hint, attributes = {}) {
-  return element(
-    'label',
-    {},
-    label,
-    element('input', { name, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false', ...attributes }),
-    element('small', {}, hint),
-  );
-}
+const groupField = () =>
+  field('group', 'Groups', 'Optional, with commas.', {
+    choices: get('policy').then(
+      policy => policy.groups.map(group => group.name),
+      () => [],
+    ),
+  });
 
 const endpointField = () =>
   field(
@@ -40,102 +38,67 @@ function qrCode(rows) {
   );
 }
 
-/**
- * Opens the dialog of an action. `words` returns the arguments of its command for what is typed so far, and `result` what
- * to show of its report.
- */
-function ask(session, { title, text, fields = [], confirm, isDangerous = false, request, words, result }) {
-  const dialog = document.querySelector('dialog');
-  const heading = () => element('h2', { id: 'dialog-title', tabindex: -1 }, title);
-  const close = label =>
-    element('button', { type: 'button', autofocus: !fields.length, click: () => dialog.close() }, label);
-  const command = element('div');
-  const error = element('p', { class: 'error', role: 'alert' });
-  const button = element('button', { class: isDangerous ? 'danger' : 'primary' }, confirm);
-  const typed = () => ({
-    ...Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, value.trim()])),
-    ...request,
-  });
-  const preview = () => replace(command, copyable(`${session.program} ${words(typed()).map(word).join(' ')}`));
-  async function submit(event) {
-    event.preventDefault();
-    // A command cannot be taken back, so its result must be seen.
-    const wait = isWaiting => {
-      form.querySelectorAll('.buttons button').forEach(one => one.toggleAttribute('disabled', isWaiting));
-      dialog.oncancel = isWaiting ? cancel => cancel.preventDefault() : null;
-    };
-    wait(true);
-    try {
-      const done = await act(typed());
-      if (!done.succeeded) {
-        throw new Error(done.notes);
-      }
-      replace(
-        dialog,
-        heading(),
-        result(done),
-        done.notes && element('p', { class: 'notes' }, prose(done.notes)),
-        element('small', {}, 'This was run:'),
-        copyable(done.command),
-        element('div', { class: 'buttons' }, close('Close')),
-      );
-    } catch (failure) {
-      replace(error, prose(failure.message));
-      replace(dialog, form);
-    }
-    wait(false);
-    // Browsers close a dialog at the second Escape, whatever the page wants.
-    dialog.open || dialog.showModal();
-    dialog.querySelector('h2').focus();
-  }
-  const form = element(
-    'form',
-    { submit, input: preview },
-    heading(),
-    element('p', {}, text),
-    fields,
-    element('small', {}, 'The same as:'),
-    command,
-    error,
-    element('div', { class: 'buttons' }, close('Cancel'), button),
-  );
-  preview();
-  form.querySelector('input')?.setAttribute('autofocus', '');
-  // Keys and invitations do not remain in the page.
-  dialog.onclose = () => dialog.open || replace(dialog);
-  replace(dialog, form).showModal();
-}
-
 const said = text => () => element('p', {}, text);
 
 export const invite = session =>
   ask(session, {
     title: 'Invite a host',
-    text: 'The invitation admits one host within a day.',
+    text: 'Whoever has the invitation can join.',
     fields: [
-      field('name', 'Name', 'Optional: without one, the host keeps its own.', { pattern: NAME }),
+      pair(field('name', 'Name', 'Optional, for one host.', { pattern: NAME }), groupField()),
+      pair(
+        field('uses', 'Uses', 'A number, or any.', { placeholder: '1', pattern: '[1-9][0-9]*|any' }),
+        field('expires', 'Valid for', 'Such as 1h or 30d.', { placeholder: '24h' }),
+        field('for', 'Hosts stay for', 'Such as 7d.', { placeholder: 'no limit' }),
+      ),
+      tick('ephemeral', 'Ephemeral: a host vanishes soon after it stops'),
       endpointField(),
     ],
     confirm: 'Invite',
-    request: { action: 'invite' },
-    words: ({ name, endpoint }) => ['invite', ...option('--name', name), ...option('--endpoint', endpoint)],
+    request: withGroups('invite'),
+    words: typed => [
+      'invite',
+      ...options(typed, 'name', 'group', 'uses', 'expires', 'for'),
+      ...flag(typed, 'ephemeral'),
+      ...options(typed, 'endpoint'),
+    ],
     result: ({ report }) => [
-      element('p', {}, `Run this on the new host before ${moment(report.expires)}, and keep it secret:`),
+      element('p', {}, `Run this on each new host before ${moment(report.expires)}, and keep it secret:`),
       copyable(`sudo meshd join ${report.token}`, 'invitation'),
     ],
+  });
+
+export const cancelInvitation = (session, { id, name, hosts = [] }) =>
+  ask(session, {
+    title: `Cancel the invitation ${name ? `for ${name}` : id}`,
+    text: 'Nobody can join with it any more.',
+    fields: hosts.length ? [tick('remove-hosts', `Also remove all who used it: so far ${several(hosts)}`)] : [],
+    confirm: 'Cancel invitation',
+    dismiss: 'Keep it',
+    isDangerous: true,
+    request: () => ({ action: 'invite_cancel', name: id }),
+    words: typed => ['invite', 'cancel', id, ...flag(typed, 'remove-hosts')],
+    result: said('The invitation is cancelled.'),
   });
 
 export const addPhone = session =>
   ask(session, {
     title: 'Add a phone',
-    text: 'The phone needs the WireGuard app. It then reaches all hosts through this one.',
+    text: 'The phone needs the WireGuard app. It reaches the mesh through this host.',
     fields: [
       field('name', 'Name', 'Small letters, digits, dots and dashes.', { pattern: NAME, required: true }),
+      pair(groupField(), field('expires', 'Stays for', 'Such as 30d.', { placeholder: 'no limit' })),
       endpointField(),
     ],
     confirm: 'Add',
-    request: { action: 'phone' },
-    words: ({ name, endpoint }) => ['peer', 'add', name || 'NAME', ...option('--node-endpoint', endpoint)],
+    request: withGroups('phone'),
+    words: typed => [
+      'peer',
+      'add',
+      typed.name || 'NAME',
+      ...options(typed, 'group', 'expires'),
+      ...option('--node-endpoint', typed.endpoint),
+    ],
     result: ({ report, code }) =>
       report.config
         ? [
@@ -155,7 +118,7 @@ export const approve = (session, { name, offered }) =>
     title: `Approve the networks of ${name}`,
     text: `Packets to ${offered.join(', ')} will go to ${name}. On an administrator, this applies to all hosts.`,
     confirm: 'Approve',
-    request: { action: 'approve', name, offered },
+    request: () => ({ action: 'approve', name, offered }),
     words: () => ['approve', name, '--prefix', offered.join(',')],
     result: ({ report }) =>
       element(
@@ -170,7 +133,7 @@ export const useExit = (session, { name }) =>
     title: `Use ${name} as exit`,
     text: `All internet traffic of this host will go through ${name}. Nothing bypasses it, also while it is down.`,
     confirm: 'Use as exit',
-    request: { action: 'exit', name },
+    request: () => ({ action: 'exit', name }),
     words: () => ['exit', name],
     result: said('Done.'),
   });
@@ -180,7 +143,7 @@ export const leaveExit = session =>
     title: 'Stop using the exit',
     text: 'Internet traffic will leave by this host’s own connection.',
     confirm: 'Stop',
-    request: { action: 'exit', name: 'off' },
+    request: () => ({ action: 'exit', name: 'off' }),
     words: () => ['exit', 'off'],
     result: said('Done.'),
   });
@@ -193,7 +156,7 @@ export const untrust = (session, { name }) =>
       'On an administrator, this applies to all hosts.',
     confirm: 'End trust',
     isDangerous: true,
-    request: { action: 'untrust', name },
+    request: () => ({ action: 'untrust', name }),
     words: () => ['untrust', name],
     result: said(`${name} is no longer trusted.`),
   });

@@ -1,19 +1,25 @@
-// Starts the page, and shows the view that the address names: #map, #table or #checks, then /peer/NAME or /line.
+// Starts the page, and shows the view that the address names, such as #map, then /peer/NAME or /line.
 
+import { accessView } from './access.js';
 import { addPhone, approve, invite } from './actions.js';
 import { begin, watch } from './api.js';
 import { runChecks } from './checks.js';
+import { decisionsView } from './decisions.js';
 import { Details } from './details.js';
 import { announce, byId, element, prose, replace, setText, update } from './dom.js';
 import { count } from './format.js';
 import { prepareMap, showMap } from './map.js';
+import { membersView } from './members.js';
 import { describe, matching } from './mesh.js';
 import { prepareTable, showTable } from './table.js';
 
-const VIEWS = ['map', 'table', 'checks'];
+const PEER_VIEWS = ['map', 'table'];
+const VIEWS = [...PEER_VIEWS, 'members', 'access', 'decisions', 'checks'];
 /** More are folded, or they would push the map out of sight. */
-const NOTICES_MAX = 2;
+const OFFERS_MAX = 2;
 
+/** The views that ask for reports of their own. */
+let managing;
 let session;
 let mesh = null;
 let details = null;
@@ -21,7 +27,7 @@ let shownView = null;
 
 function route() {
   const [view, ...rest] = location.hash.slice(1).split('/');
-  const isKnown = VIEWS.includes(view) && !(view === 'checks' && session.role === 'peer');
+  const isKnown = (session.role === 'peer' ? PEER_VIEWS : VIEWS).includes(view);
   return { view: isKnown ? view : 'map', selected: rest.join('/') };
 }
 
@@ -69,13 +75,24 @@ function showNotices() {
       ),
     );
   const faults = () => warnings.map(text => element('li', { class: 'warn' }, element('span', {}, prose(text))));
-  const open = byId('notices').querySelector('details')?.open ?? false;
-  const list = (items, thing) =>
-    items.length > 0 &&
-    (items.length > NOTICES_MAX
-      ? element('details', { open }, element('summary', {}, count(items.length, thing)), element('ul', {}, items))
-      : element('ul', {}, items));
-  update(byId('notices'), [warnings, overview.offers], () => [list(offers(), 'offer'), list(faults(), 'warning')]);
+  const folded = (items, thing, first) =>
+    element(
+      'details',
+      { class: thing, open: byId('notices').querySelector(`.${thing}`)?.open ?? false },
+      element(
+        'summary',
+        { 'data-key': thing },
+        element('strong', {}, count(items.length, thing)),
+        element('span', {}, first),
+      ),
+      element('ul', {}, items),
+    );
+  update(byId('notices'), [warnings, overview.offers], () => [
+    warnings.length > 0 && folded(faults(), 'warning', prose(warnings[0])),
+    overview.offers.length > OFFERS_MAX
+      ? folded(offers(), 'offer', '')
+      : overview.offers.length > 0 && element('ul', {}, offers()),
+  ]);
 }
 
 function showDetails(selected) {
@@ -102,6 +119,8 @@ function show() {
     showMap(mesh, peers, selected);
   } else if (view === 'table') {
     showTable(mesh, peers);
+  } else if (view in managing) {
+    managing[view].show(mesh, shownView !== view);
   } else if (shownView !== view) {
     runChecks(session);
   }
@@ -139,6 +158,8 @@ async function start() {
   });
   document.querySelector('nav').hidden = false;
   byId('tools').hidden = false;
+  managing = { members: membersView(session), access: accessView(session), decisions: decisionsView(session) };
+  document.addEventListener('acted', () => managing[shownView]?.load());
   prepareMap();
   prepareTable(show);
   byId('filter').addEventListener('input', show);

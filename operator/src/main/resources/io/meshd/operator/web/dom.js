@@ -24,6 +24,14 @@ export function replace(node, ...children) {
   return node;
 }
 
+/** Gives the focus to the element that has replaced another one: that with its `data-key`, else the view. */
+export function refocus(former) {
+  const { key } = former.dataset;
+  if (key) {
+    (document.querySelector(`[data-key="${CSS.escape(key)}"]`) ?? byId('views')).focus({ preventScroll: true });
+  }
+}
+
 const shown = new WeakMap();
 
 /** Replaces the children only if `content` has changed, so that focus and selected text remain. */
@@ -31,7 +39,9 @@ export function update(node, content, children) {
   const text = JSON.stringify(content);
   if (shown.get(node) !== text) {
     shown.set(node, text);
+    const focused = document.activeElement;
     replace(node, children());
+    focused.isConnected || refocus(focused);
   }
 }
 

@@ -9,6 +9,12 @@ export const percent = share =>
 
 export const count = (number, thing) => `${number} ${thing}${number === 1 ? '' : 's'}`;
 
+export const NAMES_MAX = 8;
+
+/** The first of many names. */
+export const several = names =>
+  names.slice(0, NAMES_MAX).join(', ') + (names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '');
+
 export function bytes(value) {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const unit = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, value)) / 10));
@@ -39,6 +45,7 @@ export function duration(exact) {
 
 export const moment = time =>
   new Date(time).toLocaleString(undefined, {
+    year: new Date(time).getFullYear() === new Date().getFullYear() ? undefined : 'numeric',
     month: 'short',
     day: 'numeric',
     hour: '2-digit',

@@ -1,4 +1,4 @@
-// Shows the history of a peer or of this host's line: the choice of the period, the plots, and the events in words.
+// Shows the history of a peer or of this host's line: the choice of the period, the events in words, and the plots.
 
 import { get } from './api.js';
 import { copyable, element, prose, replace } from './dom.js';
@@ -16,6 +16,8 @@ const REFRESH_MS = 60000;
 const FOLLOWED_SECONDS_MAX = 86400;
 const ZOOM_SECONDS_MIN = 600;
 const EVENTS_MAX = 50;
+/** More would push the plots out of sight. */
+const UNFOLDED_MAX = 3;
 
 const CAUSES = {
   peer: 'others answered, so it was the peer or the way to it',
@@ -57,7 +59,8 @@ function summary(report) {
     .join(', ');
 }
 
-function events(report) {
+/** The last outages with their causes, and all else behind a fold. */
+function events(report, open) {
   const seconds = ({ from, to }) => (Date.parse(to) - Date.parse(from)) / 1000;
   const all = [
     ...report.outages.map(one => [
@@ -72,17 +75,31 @@ function events(report) {
       `The clock was set ${one.seconds < 0 ? 'back' : 'forward'} by ${duration(Math.abs(one.seconds))}`,
     ]),
   ].sort(([a], [b]) => Date.parse(b) - Date.parse(a));
-  return [
-    element('p', {}, summary(report), all.length > EVENTS_MAX && ` The last ${EVENTS_MAX} events:`),
+  const outages = all.filter(([, kind]) => kind === 'down');
+  const first = [...new Set([...outages, ...all])].slice(0, UNFOLDED_MAX);
+  const rest = all.filter(one => !first.includes(one));
+  const list = some =>
     element(
       'ul',
       { class: 'events' },
-      all
-        .slice(0, EVENTS_MAX)
-        .map(([at, kind, text]) =>
-          element('li', { class: kind }, element('time', { datetime: at }, moment(at)), element('span', {}, text)),
+      some.map(([at, kind, text]) =>
+        element('li', { class: kind }, element('time', { datetime: at }, moment(at)), element('span', {}, text)),
+      ),
+    );
+  return [
+    first.length > 0 && list(first),
+    rest.length > 0 &&
+      element(
+        'details',
+        { open },
+        element(
+          'summary',
+          {},
+          rest.length > EVENTS_MAX && `The last ${EVENTS_MAX} of `,
+          count(rest.length, 'further event'),
         ),
-    ),
+        list(rest.slice(0, EVENTS_MAX)),
+      ),
   ];
 }
 
@@ -95,6 +112,7 @@ export class Past {
   #erase = () => {};
   #buttons = PERIODS.map(period => element('button', { click: () => this.#choose({ period }) }, period[0]));
   #plots = element('div', { class: 'plots', 'aria-hidden': 'true' });
+  #events = element('div');
   #words = element('div');
   #timer = setInterval(
     () => !document.hidden && chosen.period?.[2] <= FOLLOWED_SECONDS_MAX && this.#load(),
@@ -116,6 +134,7 @@ export class Past {
         element('h3', {}, 'History'),
         element('div', { class: 'periods', role: 'group', 'aria-label': 'Period' }, this.#buttons),
       ),
+      this.#events,
       this.#plots,
       this.#words,
     );
@@ -146,9 +165,10 @@ export class Past {
       if (asked === this.#asked) {
         this.#report = report;
         this.#draw();
+        replace(this.#events, events(report, this.#events.querySelector('[open]') !== null));
         replace(
           this.#words,
-          events(report),
+          element('p', {}, summary(report)),
           copyable(
             [
               this.#session.program,

@@ -134,7 +134,8 @@ final class PageServerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"GET /api/watch", "GET /api/session", "GET /api/why?peer=beta", "GET /api/doctor",
-            "GET /api/history?since=60&points=1", "POST /api/action"})
+            "GET /api/history?since=60&points=1", "GET /api/policy", "GET /api/reach", "GET /api/invitations",
+            "GET /api/administrators", "GET /api/decisions", "POST /api/action"})
     void strangersAndOtherSitesGetNothing(String line) throws IOException {
         String secret = session();
 
@@ -202,11 +203,29 @@ final class PageServerTest {
     }
 
     @Test
+    void thePolicyChangesOnlyWithTheBasisOfADryRun() throws IOException {
+        String allow = "{\"action\":\"allow\",\"words\":[\"staff\",\"fd00::/8\",\"%s\"],\"basis\":%s}";
+
+        for (String wrong : List.of(allow.formatted("--yes", "null"), allow.formatted("--", "null"),
+                allow.formatted(" -h", "null"),
+                allow.formatted("icmp", "\"--yes\""), "{\"action\":\"invite\",\"group\":\"--relay\"}")) {
+            assertThat(send("POST /api/action", session(), wrong).status).as(wrong).isEqualTo(400);
+        }
+        for (String basis : List.of("null", "\"0a1b\"")) {
+            assertThat(send("POST /api/action", session(), allow.formatted("icmp", basis)).status).isEqualTo(200);
+        }
+
+        assertThat(commands).extracting(words -> String.join(" ", words)).containsExactly(
+                "allow staff fd00::/8 icmp --dry-run --json", "allow staff fd00::/8 icmp --basis 0a1b --yes --json");
+    }
+
+    @Test
     void whoMayOnlyLookCannotAct() throws IOException {
         server.close();
         serve(false);
 
         assertThat(send("GET /api/session", session(), "").body).contains("viewer");
+        assertThat(send("GET /api/decisions", session(), "").body).contains("\"decisions\"");
         assertThat(send("POST /api/action", session(), UNTRUST).status).isEqualTo(403);
         assertThat(commands).isEmpty();
     }

@@ -70,7 +70,7 @@ public final class Reach {
     }
 
     /** The subjects that mean all of a party. A network means a member if it has one of the member's addresses. */
-    private Set<Subject> subjects(Party party) {
+    Set<Subject> subjects(Party party) {
         Set<Subject> subjects = new HashSet<>(Set.of(new Subject.All()));
         if (party.key() != null) {
             subjects.add(new Subject.Host(party.key()));
@@ -97,7 +97,7 @@ public final class Reach {
         return found;
     }
 
-    private Stream<Statement.Allow> common(BitSet from, BitSet to) {
+    Stream<Statement.Allow> common(BitSet from, BitSet to) {
         return from.stream().filter(to::get).mapToObj(rules::get);
     }
 

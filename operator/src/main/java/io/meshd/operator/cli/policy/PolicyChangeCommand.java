@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 public final class PolicyChangeCommand implements Command {
 
     private static final String DRY_RUN = "dry-run";
+    private static final String BASIS = "basis";
     private static final String LOCK_OUT = "lock-me-out";
     private static final int STATEMENTS_MAX = 40;
     /** Leaves room in a request for the escapes of JSON. */
@@ -37,6 +38,7 @@ public final class PolicyChangeCommand implements Command {
     private PolicyChangeCommand(PolicyRequest.Action action, CommandSpec spec) {
         this.action = action;
         this.spec = spec.reporting().with(CommandSpec.flag(DRY_RUN, "only show what would change"),
+                CommandSpec.value(BASIS, "ID", "make only the change for which --dry-run --json printed this basis"),
                 CommandSpec.flag(Prompt.YES, "do not ask"),
                 CommandSpec.flag(LOCK_OUT, "make the change although it ends the ssh connection in which you type"));
     }
@@ -117,6 +119,10 @@ public final class PolicyChangeCommand implements Command {
         try {
             requirePossible(report);
             if (!isNothing && !invocation.has(DRY_RUN)) {
+                if (invocation.has(BASIS) && !report.basis().equals(invocation.value(BASIS))) {
+                    throw CommandException.failed("nothing has changed, because the change now has other effects than "
+                            + "those that you have seen: look at them again");
+                }
                 confirm(invocation, report);
                 report = ask(invocation, request.confirming(report));
                 tell(invocation, report);

@@ -1,0 +1,244 @@
+package io.meshd.daemon.it;
+
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.identity.Identity;
+import io.meshd.identity.OpenSshKey;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** Manages an office on the page of its administrator, in Chromium. Leaves pictures, as {@link WebIT} does. */
+@NeedsLab
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class WebOfficeIT {
+    private static final Duration SOON = Duration.ofSeconds(30);
+
+    @AutoClose
+    private final Lab lab = Lab.open();
+    private final MeshdHost hq = new MeshdHost(lab.host("hq"), "");
+    private final MeshdHost nas = MeshdHost.onBareHost(lab.host("nas"));
+    private final MeshdHost anna = MeshdHost.onBareHost(lab.host("anna"));
+    private Chromium browser;
+    private Chromium.Tab page;
+
+    @BeforeAll
+    void start() throws IOException {
+        hq.up();
+        anna.meshd("join", hq.json("invite", "--name", "anna", "--for", "30d").get("token").asText()).orThrow();
+        browser = new Chromium(hq.host(), lab.folder());
+        page = open(hq, Map.of("SSH_CONNECTION", anna.overlay(false) + " 50000 " + hq.overlay(false) + " 22"));
+    }
+
+    /** The command runs beside the browser, and reaches the host's daemon by its socket. */
+    private Chromium.Tab open(MeshdHost of, Map<String, String> variables) {
+        String log = "web-" + of.name() + ".log";
+        hq.host().start(log, variables, of.command("web", "--no-browser").toArray(String[]::new));
+        await(SOON, () -> assertThat(hq.host().log(log)).contains("opens the page once"));
+        return browser
+                .open(hq.host().log(log).lines().filter(line -> line.startsWith("http")).findFirst().orElseThrow())
+                .awaitText("h1", of.name());
+    }
+
+    @AfterAll
+    void end() {
+        if (browser != null) {
+            browser.close();
+        }
+    }
+
+    @AfterEach
+    void nothingHasFailedInThePage() {
+        assertThat(page.errors()).isEmpty();
+        page.evaluate("document.querySelector('dialog').close()");
+    }
+
+    private static String labelled(String label) {
+        return "[aria-label^='" + label + "']";
+    }
+
+    private Chromium.Tab click(String label) {
+        return page.click(labelled(label), "");
+    }
+
+    private void apply(String effect) {
+        page.awaitText(".effects", effect).click("dialog button", "Apply").awaitText("dialog", "The policy is changed")
+                .press("Escape");
+    }
+
+    private String policy() {
+        return hq.meshd("policy", "show").out();
+    }
+
+    @Test
+    @Order(1)
+    void invitationsAreMadeListedAndCancelled() throws IOException {
+        page.click("nav a", "Members").click("#invite", "").fill("name", "nas").fill("group", "servers, backup")
+                .look("invite")
+                .press("Enter").awaitText("dialog code", "meshd://");
+        nas.meshd("join", page.text("dialog code").lines().findFirst().orElseThrow().replace("sudo meshd join ", ""))
+                .orThrow();
+        page.press("Escape").awaitText("#hosts", nas.overlay(false)).awaitText("#hosts .chip", "servers")
+                .awaitText("#hosts .chip", "backup").awaitText("#hosts .expiry", ":")
+                .awaitText("#administrators", "hq");
+
+        hq.meshd("invite", "--name", "carl", "--for", "7d").orThrow();
+        String id = hq.json("invite").get("id").asText();
+        click("Cancel the invitation " + id).click("dialog button", "Cancel invitation")
+                .awaitText("dialog", "is cancelled")
+                .awaitTrue("!document.getElementById('invitations').innerText.includes(%s)", id);
+        assertThat(hq.meshd("invite", "list").out()).containsPattern(id + " +cancelled");
+    }
+
+    @Test
+    @Order(2)
+    void groupsAndNamesAreEdited() throws IOException {
+        click("Add anna to a group").type("staff").press("Enter");
+        apply("+ group staff anna");
+        page.awaitText("#groups", "anna").awaitText(labelled("Add anna to") + ":focus", "group");
+        click("Take nas out of backup");
+        apply("− group backup nas");
+        click("Remove the group backup");
+        apply("− group backup");
+        click("Add a name").type("wiki").fill("targets", "nsa").press("Enter")
+                .awaitText("dialog .error", "no host or device")
+                .fill("targets", "nas").press("Enter");
+        apply("+ name wiki nas");
+        click("Forward a domain").type("corp.example").fill("servers", "192.168.50.1").press("Enter");
+        apply("+ forward corp.example");
+        hq.meshd("name", "add", "printer", "192.168.50.30").orThrow();
+
+        page.awaitText("#names", "printer.mesh").look("members");
+        assertThat(policy()).contains("staff = [\"anna\"", "wiki = ", "corp.example").doesNotContain("backup");
+        click("Remove the domain corp.example");
+        apply("− forward corp.example");
+    }
+
+    @Test
+    @Order(3)
+    void theFirstRuleTellsWhatItClosesAndLocksOutOnlyOnRequest() throws IOException {
+        await(SOON, () -> assertSucceeds(anna.ping(nas.overlay(false))));
+        page.click("nav a", "Access");
+        click("staff to wiki: all ports").type("tcp/443").press("Enter").awaitText(".effects", "first rule")
+                .awaitText(".effects", "anna hq tcp/22").look("first-rule").click("dialog button", "Apply")
+                .awaitTrue("document.activeElement.name === 'lock-me-out'");
+        assertThat(policy()).doesNotContain("tcp/443");
+
+        page.click(".tick input", "");
+        apply("lose");
+
+        page.awaitText(labelled("staff to wiki") + " .own", "tcp/443");
+        await(SOON, () -> assertFails(anna.ping(nas.overlay(false))));
+    }
+
+    @Test
+    @Order(4)
+    void theKeyboardChangesARule() {
+        // The dialog has given the focus back to its cell.
+        page.awaitText(labelled("staff to wiki") + ":focus", "tcp/443").press("ArrowRight")
+                .awaitTrue("document.activeElement.matches('td:has(.own) + td button')").press("ArrowLeft")
+                .press("Enter")
+                .type("icmp").press("Enter").awaitText(".effects:focus", "icmp on nas").press("Enter");
+        assertThat(policy()).doesNotContain("icmp");
+
+        page.press("Tab").press("Tab").press("Tab").press("Enter").awaitText("dialog", "The policy is changed");
+
+        await(SOON, () -> assertSucceeds(anna.ping(nas.overlay(false))));
+    }
+
+    @Test
+    @Order(5)
+    void onlyWhatWasShownIsApplied() throws IOException {
+        click("staff to servers").type("tcp/80").press("Enter").awaitText(".effects", "tcp/80 on nas")
+                .fill("ports", "tcp/445").awaitText("dialog .primary", "Preview").press("Enter")
+                .awaitText(".effects", "tcp/445 on nas").look("rule");
+        hq.meshd("group", "add", "servers", "hq").orThrow();
+
+        page.click("dialog button", "Apply").awaitText("dialog .error", "other effects");
+
+        assertThat(policy()).doesNotContain("tcp/445");
+        page.click("dialog button", "Preview");
+        apply("hq");
+        assertThat(policy()).contains("tcp/445").doesNotContain("tcp/80");
+    }
+
+    @Test
+    @Order(6)
+    void aChangeThatFailsATestCannotBeApplied() throws IOException {
+        Path file = Files.writeString(lab.folder().resolve("policy.toml"), policy() + """
+                [[allow]]
+                from = "staff"
+                to = "printer"
+                ports = ["tcp/631"]
+                [[test]]
+                from = "staff"
+                to = "wiki"
+                allow = ["tcp/443"]
+                """);
+        hq.meshd("policy", "apply", file.toString()).orThrow();
+
+        click("staff to wiki").click("dialog button", "Remove").awaitText(".effects", "does not reach nas on tcp/443")
+                .look("failed-test");
+
+        assertThat(page.text("dialog button")).doesNotContain("Apply");
+        page.fill("ports", "icmp").press("Enter");
+        apply("icmp on nas");
+        await(SOON, () -> assertFails(anna.ping(nas.overlay(false))));
+        click("Add a rule").type("carl").fill("to", "nas").fill("ports", "tcp/22").press("Enter");
+        apply("carl gains tcp/22 on nas");
+        page.awaitText(labelled("carl to servers") + " .partly", "tcp/22").look("access").click("nav a", "Decisions")
+                .awaitText("#log li:first-child", "allow carl nas tcp/22").look("decisions");
+    }
+
+    @Test
+    @Order(7)
+    void anotherMemberOnlyLooks() {
+        try (Chromium.Tab tab = open(anna, Map.of())) {
+            tab.click("nav a", "Members").awaitText("#hosts", "on an administrator").awaitText("#groups", "staff");
+            assertThat(tab.text("#members button")).isEmpty();
+            tab.click("nav a", "Access").click(labelled("staff to wiki"), "").awaitText("dialog", "tcp/443");
+            assertThat(tab.text("dialog button")).isEqualTo("Close");
+            assertThat(tab.errors()).isEmpty();
+        }
+    }
+
+    @Test
+    @Order(8)
+    void aSearchFindsEachOfHundredsOfHosts() throws IOException {
+        SplittableRandom random = new SplittableRandom(47);
+        List<String> command = new ArrayList<>(List.of("group", "add", "servers"));
+        for (int i = 0; i < 300; i++) {
+            command.add("branch-" + i);
+            Files.writeString(hq.host().home().resolve("authorized_keys/branch-" + i + ".pub"),
+                    new OpenSshKey(Identity.generate(random).publicKey(), "").line() + "\n");
+        }
+        await(SOON, () -> assertSucceeds(hq.meshd(command.toArray(String[]::new))));
+
+        page.click("nav a", "Access").awaitText(".grid th", "group of 302").fill("to", "servers").fill("from", "s")
+                .awaitText("#reach", "263 destinations").look("access-many").fill("to", "branch-299")
+                .awaitText(labelled("staff to branch-299"), "tcp/445");
+        page.click("nav a", "Members").click("#filter", "").type("branch-299");
+        click("Remove branch-299").click("dialog button", "End trust").awaitText("dialog", "removed from the mesh")
+                .awaitText("#hosts", "No hosts or devices match");
+    }
+}
