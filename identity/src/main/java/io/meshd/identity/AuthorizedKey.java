@@ -151,6 +151,17 @@ public sealed interface AuthorizedKey {
             return new Stock(name, tunnelKey, prefixes, other, forwarded, endpoint, persistentKeepaliveSeconds, pskFile,
                     comment);
         }
+
+        /** A copy with another name, and another file for its preshared key. */
+        public Stock named(String other, @Nullable String otherPskFile) {
+            return new Stock(other, tunnelKey, prefixes, traffic, forwarded, endpoint, persistentKeepaliveSeconds,
+                    otherPskFile, comment);
+        }
+
+        public Stock withComment(String other) {
+            return new Stock(name, tunnelKey, prefixes, traffic, forwarded, endpoint, persistentKeepaliveSeconds,
+                    pskFile, other);
+        }
     }
 
     /**

@@ -2,11 +2,13 @@ package io.meshd.identity;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,26 @@ public final class Trust {
                 byKey.put(key, peer);
             }
         }
+    }
+
+    /**
+     * The same trust with fewer WireGuard devices, or other names for them.
+     *
+     * @param names gives each device its name, or null to drop it. A device keeps its name if another peer has that one.
+     */
+    public Trust withDevices(Function<TrustedPeer, @Nullable String> names) {
+        Set<String> taken = new HashSet<>(byName.keySet());
+        List<TrustedPeer> left = new ArrayList<>();
+        for (TrustedPeer peer : peers) {
+            String name = peer.isStock() ? names.apply(peer) : peer.name();
+            if (name != null) {
+                left.add(taken.add(name) && peer.entry() instanceof AuthorizedKey.Stock device
+                        ? new TrustedPeer(device.named(name, device.pskFile()), peer.source(), peer.tunnelKey(),
+                                peer.prefixes())
+                        : peer);
+            }
+        }
+        return left.equals(peers) ? this : new Trust(left, ownPrefixes);
     }
 
     /**

@@ -29,6 +29,15 @@ final class Founding {
         }
     }
 
+    /** Begins this host's own log, unless it decides in one already. */
+    static void beginOwn(TrustKeeper keeper, LocalTrust local) throws DecisionRefused {
+        Meshes meshes = keeper.meshes;
+        meshes.requireLogs();
+        if (meshes.deciding().isEmpty() && !meshes.own().isBegun(null) && meshes.exchanged().contains(meshes.own())) {
+            begin(keeper, meshes.own(), null, local);
+        }
+    }
+
     /**
      * Enters the hosts that a log lacks.
      *

@@ -180,10 +180,10 @@ public final class HostCommands {
      * @param groups  those of the newcomer
      */
     public void invite(Change.Invite invitation, boolean expires, List<String> groups) throws DecisionRefused {
-        meshes.requireLogs();
-        if (meshes.deciding().isEmpty() && !meshes.own().isBegun(null) && meshes.exchanged().contains(meshes.own())) {
-            Founding.begin(keeper, meshes.own(), null, local);
+        if (local.devices.stream().anyMatch(device -> device.name().equals(invitation.name()))) {
+            throw new DecisionRefused("a device has the name " + invitation.name() + ": choose another one");
         }
+        Founding.beginOwn(keeper, local);
         new PolicyCommands(keeper, local).join(invitation.guest(), groups);
         Mesh mesh = meshes.inviting();
         if (mesh != null && !mesh.decide(invitation, local.now()) && expires) {

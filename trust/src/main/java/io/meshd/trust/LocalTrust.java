@@ -2,10 +2,12 @@ package io.meshd.trust;
 
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.PublicKey;
+import io.meshd.trust.policy.Statement;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +20,8 @@ public final class LocalTrust {
     private final Map<PublicKey, TrustFile> members = new LinkedHashMap<>();
     private final Set<PublicKey> untrusted;
     private final KeySuccession renewals;
+    /** The devices of the mesh, whose names no host may get. */
+    List<Statement.Device> devices = List.of();
 
     LocalTrust(TrustDisk disk, ThisHost host, Instant now) throws IOException {
         this.host = host;
@@ -104,6 +108,7 @@ public final class LocalTrust {
         TakenNames names = new TakenNames(host.domain());
         names.add(host.facts().name(), host.key());
         listing.names().forEach(name -> names.add(name, null));
+        devices.forEach(device -> names.add(device.name(), device.key()));
         return names;
     }
 }

@@ -37,7 +37,9 @@ public final class PolicyCommands {
         LoggedMesh mesh = ruling();
         Set<Founders> awaited = meshes.exchanged().stream().filter(this::isAwaited).map(one -> one.log().founders())
                 .collect(Collectors.toSet());
-        MeshPolicy decided = mesh == null ? MeshPolicy.NONE : mesh.replay().policy().at(local.now());
+        MeshPolicy decided = mesh == null
+                ? MeshPolicy.NONE
+                : mesh.replay().policy().at(local.now()).ending(lapsedDevices(mesh));
         boolean isAwaited = !awaited.isEmpty() && !decided.policy().isClosed();
         if (!isAwaited && (mesh == null || !decided.policy().isClosed())) {
             return decided;
@@ -48,7 +50,7 @@ public final class PolicyCommands {
         Set<TunnelKey> exempt = new HashSet<>();
         for (TrustFile file : local.listing().files()) {
             if (file.entry().key() instanceof AuthorizedKey.Stock device) {
-                PublicKey key = PublicKey.of(device.tunnelKey().bytes());
+                PublicKey key = Statement.Device.keyOf(device.tunnelKey());
                 if (isAwaited || !(members.contains(key) || decided.removedDevices().contains(key))) {
                     exempt.add(device.tunnelKey());
                 }
@@ -61,8 +63,17 @@ public final class PolicyCommands {
         return new MeshPolicy(decided.policy(), decided.members(), decided.removedDevices(), exempt, isAwaited);
     }
 
+    /** A host that joins another mesh must not keep for ever the devices that it had added for a time. */
+    private List<PublicKey> lapsedDevices(LoggedMesh ruling) {
+        return meshes.exchanged().stream().filter(other -> !other.equals(ruling))
+                .flatMap(other -> other.replay().policy().statements().all(Statement.Device.class).stream())
+                .filter(device -> device.expires() != null && device.home().equals(local.host().key()))
+                .map(Statement.Device::key).toList();
+    }
+
     /** The mesh whose policy applies: the one that the operator means, unless only another one has rules. */
-    private @Nullable LoggedMesh ruling() {
+    @Nullable
+    LoggedMesh ruling() {
         List<LoggedMesh> all = Stream.concat(Stream.ofNullable(meshes.home()), meshes.all().stream())
                 .filter(LoggedMesh.class::isInstance).map(LoggedMesh.class::cast).toList();
         return all.stream().filter(mesh -> mesh.replay().policy().statements().isClosed()).findFirst()

@@ -50,8 +50,21 @@ final class PolicyReplay {
                 Objects.requireNonNull(unfinished.remove(entry.author())).forEach(this::apply);
             }
         }
-        this.policy = new Policy(
-                added.values().stream().filter(this::knowsRemovedDevices).map(Added::statement).toList());
+        this.policy = withUniqueNames(new Policy(
+                added.values().stream().filter(this::knowsRemovedDevices).map(Added::statement).toList()));
+    }
+
+    /** Two administrators can give one name at once. A host keeps it, else the first device. */
+    private Policy withUniqueNames(Policy decided) {
+        Set<String> taken = replay.roster().hosts().stream().filter(Roster.Host::isIn).map(Roster.Host::name)
+                .collect(Collectors.toCollection(HashSet::new));
+        List<Statement> renamed = new ArrayList<>();
+        for (Statement.Device device : decided.all(Statement.Device.class)) {
+            if (!taken.add(device.name())) {
+                renamed.add(device.named(TakenNames.withKey(device.name(), device.key())));
+            }
+        }
+        return renamed.isEmpty() ? decided : decided.with(renamed);
     }
 
     private void apply(LogEntry entry) {
@@ -74,12 +87,20 @@ final class PolicyReplay {
                     .allMatch(entry::knows)) {
                 continue;
             }
-            if (!removals.getOrDefault(statement.slot(), List.of()).stream().allMatch(entry::knows)) {
+            if (!removals.getOrDefault(statement.slot(), List.of()).stream().allMatch(entry::knows)
+                    || outlastsConcurrent(statement, entry)) {
                 overruled.add(entry);
             } else if (isSure && added.size() < ADDED_MAX) {
                 added.put(statement.slot(), new Added(statement, entry));
             }
         }
+    }
+
+    /** A new name for a device must not undo an expiry that its author did not know. */
+    private boolean outlastsConcurrent(Statement statement, LogEntry entry) {
+        return statement instanceof Statement.Device device
+                && added.get(device.key()) instanceof Added(Statement.Device other, LogEntry by) && !entry.knows(by)
+                && other.expires() != null && !device.isExpired(other.expires());
     }
 
     private void remove(Object slot, LogEntry entry) {
@@ -116,6 +137,12 @@ final class PolicyReplay {
         return policy;
     }
 
+    /** The devices that an administrator has removed, and nobody has added again. */
+    Set<PublicKey> removedDevices() {
+        return removals.keySet().stream().filter(slot -> slot instanceof PublicKey && !added.containsKey(slot))
+                .map(PublicKey.class::cast).collect(Collectors.toSet());
+    }
+
     /** Whether a part of this decision lost against a concurrent one. */
     boolean isOverruled(LogEntry entry) {
         return overruled.contains(entry);
@@ -127,9 +154,7 @@ final class PolicyReplay {
         replay.roster().hosts().stream().filter(Roster.Host::isIn).forEach(host -> members.put(host.key(),
                 Party.of(Party.Kind.HOST, host.name(), host.key(), host.admitted().expires())));
 
-        Set<PublicKey> removed = new HashSet<>();
-        removals.keySet().stream().filter(slot -> slot instanceof PublicKey && !added.containsKey(slot))
-                .forEach(slot -> removed.add((PublicKey) slot));
+        Set<PublicKey> removed = new HashSet<>(removedDevices());
         Set<Statement> ended = new HashSet<>();
         for (Statement.Device device : policy.all(Statement.Device.class)) {
             if (device.isExpired(now) || replay.roster().host(device.key()) != null) {

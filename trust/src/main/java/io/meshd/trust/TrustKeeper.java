@@ -104,9 +104,11 @@ public final class TrustKeeper {
             saveEdits(now);
             edits.sign(local);
             passOnRenewals(local);
+            new DeviceCommands(this, local).addOwn();
         } catch (DecisionRefused e) {
             news.add(String.valueOf(e.getMessage()));
         }
+        local.devices = new DeviceCommands(this, local).all();
         return local;
     }
 
@@ -209,7 +211,8 @@ public final class TrustKeeper {
             output = new FileOutput(disk, memory, meshes, local, news::add);
             boolean hasChanged = false;
             try {
-                hasChanged = delete(output) || followRenewals(local) || write(output);
+                hasChanged = delete(output) || new DeviceCommands(this, local).deleteRemoved(news::add)
+                        || followRenewals(local) || write(output);
             } catch (IOException e) {
                 problem = "cannot apply the decisions of administrators, trying again: " + e.getMessage();
             }

@@ -11,6 +11,7 @@ import io.meshd.protocol.WireReader;
 import io.meshd.protocol.WireWriter;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
+import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.PolicyText;
 import io.meshd.trust.policy.PolicyWords;
@@ -152,6 +153,29 @@ class PolicyReplayTest {
         add(alpha, new Statement.Device(phone.key(), "phone", alpha.key, phone.prefixes(), null));
         assertThat(statements(alpha.learn(beta))).isEmpty();
         assertThat(at(alpha, Signer.TIME).removedDevices()).containsOnly(phone.key());
+    }
+
+    @Test
+    void renameOfADeviceDoesNotUndoAConcurrentExpiry() {
+        Statement.Device phone = device(alpha, null);
+        Instant end = Signer.TIME.plusSeconds(60);
+        add(alpha, phone);
+        beta.learn(alpha);
+        add(alpha, new Statement.Device(phone.key(), phone.name(), phone.home(), phone.prefixes(), end));
+        add(beta, phone.named("mobile"));
+        add(beta, phone.named("handy"));
+        assertThat(at(alpha.learn(beta), end).removedDevices()).containsOnly(phone.key());
+        add(beta.learn(alpha), phone);
+        assertThat(at(beta, end).removedDevices()).isEmpty();
+    }
+
+    @Test
+    void deviceGivesWayToAHostThatGotItsNameAtTheSameTime() {
+        Statement.Device phone = device(alpha, null).named("dora");
+        add(alpha, phone);
+        beta.admit("dora", random);
+        assertThat(at(alpha.learn(beta), Signer.TIME).members()).extracting(Party::name).doesNotHaveDuplicates()
+                .contains("dora", TakenNames.withKey("dora", phone.key()));
     }
 
     /** Earlier versions store any bytes of this kind, and the logs of all versions must be the same. */

@@ -146,7 +146,9 @@ public final class ConfigurationSources implements AutoCloseable {
         List<String> warnings = new ArrayList<>(reading.warnings());
         config.warnings().forEach(warning -> warnings.add(warning.toString()));
         Set<PublicKey> ended = open ? ended(setup, reading.trust(), warnings) : null;
-        Trust trust = ended == null ? reading.trust() : joined(setup, reading.trust(), ended, warnings);
+        MeshPolicy policy = decidedGrants.policy();
+        Trust trust = MemberDevices.applied(
+                ended == null ? reading.trust() : joined(setup, reading.trust(), ended, warnings), policy, warnings);
         List<Overlay> overlays = config.interfaceAddresses(setup.identity().publicKey()).stream()
                 .map(address -> new Overlay(address.address(), address.length())).toList();
         warnings.addAll(Setup.untrustedSeedWarnings(config, trust));
@@ -176,7 +178,6 @@ public final class ConfigurationSources implements AutoCloseable {
                 new RelaySettings(config.policy().allowRelay(), config.relay().serve(), config.relay().maxPeers(),
                         config.relay().maxBytesPerSecond(),
                         config.relay().listenTcp(), config.relay().tcpAddress()));
-        MeshPolicy policy = decidedGrants.policy();
         PublicKey self = setup.identity().publicKey();
         Parties parties = MeshParties.of(policy, config, self, trust, grants);
         NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),

@@ -18,6 +18,7 @@ import io.meshd.operator.plan.ComparedSetup;
 import io.meshd.trust.TakenNames;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
+import io.meshd.trust.policy.Statement;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -99,9 +100,12 @@ public record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan 
         return NameConflicts.find(config().names().domain(), config().node().name(), identity().publicKey(), trust);
     }
 
-    /** The names of all hosts. */
+    /** The names of all hosts and devices. */
     public TakenNames takenNames() {
-        return TakenNames.of(config().names().domain(), config().node().name(), identity().publicKey(), trust);
+        TakenNames names = TakenNames.of(config().names().domain(), config().node().name(), identity().publicKey(),
+                trust);
+        policy.policy().all(Statement.Device.class).forEach(device -> names.add(device.name(), device.key()));
+        return names;
     }
 
     /** When the trust in each peer ends, by name; without peers whose trust has no end. */

@@ -4,6 +4,7 @@ import io.meshd.config.ExitGrants;
 import io.meshd.identity.Prefix;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.RouteView;
+import io.meshd.operator.control.DevicesReport;
 import io.meshd.operator.control.Overview;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
@@ -24,7 +25,7 @@ public final class OverviewBuilder {
     }
 
     public Overview build(Collection<NeighbourView> neighbours, List<RouteView> routes, ExitGrants exits,
-            List<Overview.Removed> removed) {
+            List<Overview.Removed> removed, List<DevicesReport.Device> devices) {
         List<String> reached = new ArrayList<>();
         List<Overview.Missing> notReached = new ArrayList<>();
         List<Overview.Offer> offers = new ArrayList<>();
@@ -41,7 +42,8 @@ public final class OverviewBuilder {
                 offers.add(new Overview.Offer(name, offered.stream().map(Prefix::toString).toList()));
             }
         }
-        return new Overview(reached, notReached, exit(routes, exits), offers, removed);
+        return new Overview(reached, notReached, exit(routes, exits), offers, removed,
+                devices.stream().filter(device -> device.via() != null).toList());
     }
 
     /** A living peer without a path counts as reached if nothing is wrong: a path is found when it is needed. */

@@ -5,6 +5,7 @@ import io.meshd.daemon.core.NodeThread;
 import io.meshd.daemon.lan.PortMapper;
 import io.meshd.daemon.metrics.MetricsSnapshot;
 import io.meshd.daemon.packets.Pings;
+import io.meshd.daemon.report.DeviceStatus;
 import io.meshd.daemon.report.ExitNodes;
 import io.meshd.daemon.report.LastIncrease;
 import io.meshd.daemon.report.MeetingEndpoints;
@@ -13,6 +14,7 @@ import io.meshd.daemon.report.OverviewBuilder;
 import io.meshd.daemon.report.ReportBuilder;
 import io.meshd.daemon.report.WhyReportBuilder;
 import io.meshd.daemon.trust.DecisionHandler;
+import io.meshd.daemon.trust.DeviceHandler;
 import io.meshd.daemon.trust.InvitationHandler;
 import io.meshd.daemon.trust.PolicyHandler;
 import io.meshd.discovery.SeedStatus;
@@ -27,12 +29,15 @@ import io.meshd.nat.mapping.MappedPort;
 import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
+import io.meshd.operator.cli.common.Texts;
 import io.meshd.operator.control.AdministratorRequest;
 import io.meshd.operator.control.AdmitReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.CountersReport;
 import io.meshd.operator.control.DecideRequest;
+import io.meshd.operator.control.DeviceRequest;
+import io.meshd.operator.control.DevicesReport;
 import io.meshd.operator.control.ExitsReport;
 import io.meshd.operator.control.HistoryReport;
 import io.meshd.operator.control.HistoryRequest;
@@ -121,6 +126,7 @@ final class ControlHandler implements NodeControl {
             case InviteRequest invite -> invite(invite);
             case AdministratorRequest change -> decisions.administrators(change);
             case DecideRequest decision -> decisions.decide(decision);
+            case DeviceRequest device -> DeviceHandler.answer(device, daemon.trust(), daemon.snapshot());
             case PolicyRequest policy -> new PolicyHandler(daemon.trust(), decisions, daemon::snapshot).answer(policy);
             case ControlRequest.DecisionLogs(var host) -> decisions.decisions(host);
             case ControlRequest.CancelInvitation(String target) -> daemon.invitations().cancel(target);
@@ -183,7 +189,7 @@ final class ControlHandler implements NodeControl {
                 count(neighbours, PathClass.RELAY),
                 (int) neighbours.stream().filter(reportBuilder::isByKernel).count());
         Overview overview = new OverviewBuilder(reportBuilder, why).build(neighbours, node.routes(),
-                daemon.snapshot().exits(), log.removed().list());
+                daemon.snapshot().exits(), log.removed().list(), devices().members());
         return new StatusReport(daemon.program(), daemon.node(),
                 own.publicEndpoints(reportBuilder.nowNanos()).stream()
                         .filter(seen -> !unconfirmed.contains(seen.endpoint()))
@@ -193,7 +199,8 @@ final class ControlHandler implements NodeControl {
                 node.inspection().seedStatus().stream().map(seed -> seed(seed, reportBuilder)).toList(),
                 daemon.ciphers().report(),
                 Stream.of(log.warnings(), daemon.streams().warnings(neighbours), why.warnings(neighbours),
-                        why.refusals(neighbours), why.foreignSources(neighbours)).flatMap(List::stream)
+                        why.refusals(neighbours), why.foreignSources(neighbours), devices().warnings())
+                        .flatMap(List::stream)
                         .toList(),
                 daemon.network(), List.of(), overview);
     }
@@ -216,8 +223,12 @@ final class ControlHandler implements NodeControl {
     }
 
     private PeersReport peers(MeshNode node, ReportBuilder reportBuilder) {
-        return reportBuilder.peers(trusted(node, reportBuilder),
-                new WhyReportBuilder(node, reportBuilder)::whyNot);
+        return new PeersReport(reportBuilder.peers(trusted(node, reportBuilder),
+                new WhyReportBuilder(node, reportBuilder)::whyNot).peers(), devices().members());
+    }
+
+    private DeviceStatus devices() {
+        return new DeviceStatus(daemon.snapshot(), log::name);
     }
 
     private RoutesReport routes(MeshNode node, ReportBuilder reportBuilder) {
@@ -302,7 +313,9 @@ final class ControlHandler implements NodeControl {
         return ask(check::report);
     }
 
-    private WhyReport why(String peer) throws ControlException, InterruptedException {
+    private WhyReport why(String target) throws ControlException, InterruptedException {
+        DevicesReport.Device device = devices().remote(target);
+        String peer = device == null ? target : device.homeText();
         Optional<WhyReport> report = ask((node, reportBuilder) -> {
             NeighbourView view = find(node.neighbours(reportBuilder.nowNanos()), peer);
             return Optional.ofNullable(view).map(found -> new WhyReportBuilder(node, reportBuilder).why(found));
@@ -310,7 +323,7 @@ final class ControlHandler implements NodeControl {
         if (report.isEmpty()) {
             throw noPeer(peer);
         }
-        return report.get();
+        return device == null ? report.get() : devices().why(device, report.get());
     }
 
     private ControlException noPeer(String target) throws ControlException, InterruptedException {
@@ -324,8 +337,12 @@ final class ControlHandler implements NodeControl {
         NeighbourView target = ask(
                 (node, reportBuilder) -> find(node.neighbours(reportBuilder.nowNanos()), request.target()));
         PublicKey key = target == null ? null : target.grant().key();
+        DevicesReport.Device device = devices().remote(request.target());
         if (target == null) {
-            throw noPeer(request.target());
+            throw device == null
+                    ? noPeer(request.target())
+                    : new ControlException(ControlException.Code.NOT_FOUND, device.name() + " is a WireGuard device of "
+                            + device.via() + ", and only answers ping(8): it has " + Texts.list(device.prefixes()));
         }
         if (key == null) {
             throw new ControlException(ControlException.Code.NOT_FOUND,

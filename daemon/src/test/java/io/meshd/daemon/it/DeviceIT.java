@@ -69,7 +69,11 @@ class DeviceIT {
         Path file = file(device);
         Files.writeString(file, configuration);
         device.run("chmod", "600", file.toString()).orThrow();
-        device.run("env", "WG_QUICK_USERSPACE_IMPLEMENTATION=wireguard-go", "wg-quick", "up", file.toString())
+        // The real resolvconf would change the resolver of the machine. This one keeps what wg-quick gives it.
+        Path resolvconf = Files.writeString(device.home().resolve("resolvconf"),
+                "resolvconf() { cat > " + device.home().resolve("wg-resolv.conf") + "; }\n");
+        device.run("env", "BASH_ENV=" + resolvconf, "WG_QUICK_USERSPACE_IMPLEMENTATION=wireguard-go", "wg-quick", "up",
+                file.toString())
                 .orThrow();
     }
 

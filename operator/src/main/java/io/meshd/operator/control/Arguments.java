@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.Prefix;
+import java.time.DateTimeException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,6 +31,16 @@ record Arguments(JsonNode object) {
     @Nullable
     String textOrNull(String name) {
         return object.hasNonNull(name) ? text(name) : null;
+    }
+
+    /** Returns null if the argument is missing. */
+    @Nullable
+    Instant timeOrNull(String name) {
+        try {
+            return has(name) ? Instant.parse(text(name)) : null;
+        } catch (DateTimeException e) {
+            throw new IllegalArgumentException("\"" + name + "\" must be an RFC 3339 time", e);
+        }
     }
 
     int number(String name, int otherwise) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ControlRequest permits AdministratorRequest, ControlRequest.Simple, ControlRequest.Admit,
         ControlRequest.CancelInvitation, ControlRequest.Meet, ControlRequest.RenewKey, ControlRequest.StartNetwork,
         ControlRequest.Why, ControlRequest.DecisionLogs, DecideRequest, HistoryRequest, InviteRequest, LogRequest,
-        PingRequest, PlanRequest, PolicyRequest {
+        PingRequest, PlanRequest, PolicyRequest, DeviceRequest {
     /** Longest time for a test of the network. */
     Duration LOOK_MAX = Duration.ofSeconds(3);
 
@@ -44,6 +44,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
                 case RELOAD, STOP -> false;
             };
             case AdministratorRequest request -> request.action() == AdministratorRequest.Action.LIST;
+            case DeviceRequest device -> device.action() == DeviceRequest.Action.LIST;
             case PolicyRequest policy ->
                 policy.action() == PolicyRequest.Action.SHOW || policy.action() == PolicyRequest.Action.WHY
                         || policy.action() == PolicyRequest.Action.TABLE;
@@ -249,6 +250,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
         return switch (command) {
             case AdministratorRequest.COMMAND -> AdministratorRequest.read(arguments);
             case DecideRequest.COMMAND -> DecideRequest.read(arguments);
+            case DeviceRequest.COMMAND -> DeviceRequest.read(arguments);
             case PolicyRequest.COMMAND -> PolicyRequest.read(arguments);
             case "decisions" -> new DecisionLogs(arguments.textOrNull("host"));
             case "why" -> new Why(arguments.text("target"));

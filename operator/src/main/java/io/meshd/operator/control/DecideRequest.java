@@ -1,7 +1,6 @@
 package io.meshd.operator.control;
 
 import io.meshd.identity.AuthorizedKey;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -80,7 +79,7 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
 
     static DecideRequest read(Arguments arguments) {
         return new DecideRequest(arguments.choice("action", Action.class), arguments.textOrNull("host"),
-                entry(arguments), since(arguments),
+                entry(arguments), arguments.timeOrNull("since"),
                 arguments.names("keep"), arguments.textOrNull("recovery"));
     }
 
@@ -93,14 +92,6 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
             return member;
         }
         throw new IllegalArgumentException("\"entry\" must be the line of a trust file for a meshd host");
-    }
-
-    private static @Nullable Instant since(Arguments arguments) {
-        try {
-            return arguments.has("since") ? Instant.parse(arguments.text("since")) : null;
-        } catch (DateTimeException e) {
-            throw new IllegalArgumentException("\"since\" must be an RFC 3339 time", e);
-        }
     }
 
     /** Does not show the recovery line. */

@@ -12,14 +12,22 @@ import org.jspecify.annotations.Nullable;
  * @param exitNode   the peer through which this host reaches the internet; null if it uses its own connection
  * @param offers     networks that peers claim and this host does not grant, except default routes
  * @param removed    peers whose trust ended lately, the last one first
+ * @param devices    the WireGuard devices of other hosts
  */
 public record Overview(List<String> reached, List<Missing> notReached, @Nullable Exit exitNode, List<Offer> offers,
-        List<Removed> removed) {
+        List<Removed> removed, List<DevicesReport.Device> devices) {
     public Overview {
         reached = List.copyOf(reached);
         notReached = List.copyOf(notReached);
         offers = List.copyOf(offers);
         removed = List.copyOf(removed);
+        // Earlier versions of the daemon do not report them.
+        devices = devices == null ? List.of() : List.copyOf(devices);
+    }
+
+    public Overview(List<String> reached, List<Missing> notReached, @Nullable Exit exitNode, List<Offer> offers,
+            List<Removed> removed) {
+        this(reached, notReached, exitNode, offers, removed, List.of());
     }
 
     /**

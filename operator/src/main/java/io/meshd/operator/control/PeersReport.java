@@ -10,11 +10,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * All trusted peers, whether they were ever seen or not, and the newcomers of an open node.
  *
- * @param peers by name
+ * @param peers   by name
+ * @param devices those of all hosts of the mesh, by name
  */
-public record PeersReport(List<Peer> peers) {
+public record PeersReport(List<Peer> peers, List<DevicesReport.Device> devices) {
     public PeersReport {
         peers = List.copyOf(peers);
+        // Earlier versions of the daemon do not report them.
+        devices = devices == null ? List.of() : List.copyOf(devices);
+    }
+
+    public PeersReport(List<Peer> peers) {
+        this(peers, List.of());
     }
 
     /**

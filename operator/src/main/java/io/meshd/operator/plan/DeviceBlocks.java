@@ -56,7 +56,7 @@ final class DeviceBlocks {
      *
      * @param taken prefixes of other hosts that the trust files do not contain
      */
-    static @Nullable IpAddress free(ComparedSetup node, Collection<Prefix> taken, boolean isV6) {
+    static @Nullable IpAddress free(ComparedSetup node, Collection<Prefix> taken, List<Prefix> members, boolean isV6) {
         Prefix range = range(node.config().tun().deriveFrom(), isV6);
         if (range == null) {
             return null;
@@ -75,7 +75,7 @@ final class DeviceBlocks {
         for (Prefix block : candidates) {
             for (int i = 0; i < SIZE; i++) {
                 IpAddress address = new IpAddress(isV6, block.address().high(), block.address().low() + i);
-                if (Devices.isFree(node, address)) {
+                if (Devices.isFree(node, address) && !members.contains(Prefix.host(address))) {
                     return address;
                 }
             }

@@ -80,13 +80,14 @@ public final class Devices {
      *                     unknown, because other devices have some of them.
      * @param taken        prefixes of other hosts that the trust files do not contain; null for a device that is not
      *                     forwarded
+     * @param members      prefixes of the mesh's devices, whose rights a new one must not get
      */
     public static List<Prefix> addresses(ComparedSetup node, TunnelKey device, List<Prefix> hostNetworks,
-            @Nullable List<Prefix> taken) {
+            @Nullable List<Prefix> taken, List<Prefix> members) {
         List<Prefix> addresses = new ArrayList<>();
         for (boolean v6 : new boolean[]{false, true}) {
-            IpAddress found = free(node, hostNetworks, v6);
-            found = found == null && taken != null ? DeviceBlocks.free(node, taken, v6) : found;
+            IpAddress found = free(node, hostNetworks, members, v6);
+            found = found == null && taken != null ? DeviceBlocks.free(node, taken, members, v6) : found;
             IpAddress address = found == null ? derived(node, device, v6) : found;
             if (address != null) {
                 addresses.add(Prefix.host(address));
@@ -95,14 +96,15 @@ public final class Devices {
         return addresses;
     }
 
-    private static @Nullable IpAddress free(ComparedSetup node, List<Prefix> hostNetworks, boolean v6) {
+    private static @Nullable IpAddress free(ComparedSetup node, List<Prefix> hostNetworks, List<Prefix> members,
+            boolean v6) {
         for (Prefix own : node.config().configuredPrefixes()) {
             // A prefix of one or two addresses has none to spare.
             if (own.address().isV6() == v6 && !own.isDefaultRoute() && own.address().bits() - own.length() > 1
                     && hostNetworks.stream().noneMatch(own::overlaps)) {
                 IpAddress candidate = next(own.address());
                 for (int i = 0; i < SEARCHED_MAX && own.contains(next(candidate)); i++) {
-                    if (isFree(node, candidate)) {
+                    if (isFree(node, candidate) && !members.contains(Prefix.host(candidate))) {
                         return candidate;
                     }
                     candidate = next(candidate);
@@ -154,10 +156,14 @@ public final class Devices {
         all.addAll(node.trust().ownPrefixes());
         node.trust().peers().stream().filter(peer -> !peer.tunnelKey().equals(device))
                 .forEach(peer -> all.addAll(peer.prefixes()));
-        return all.stream().filter(prefix -> !prefix.isDefaultRoute())
-                .filter(prefix -> all.stream().noneMatch(other -> !other.equals(prefix) && !other.isDefaultRoute()
-                        && contains(other, prefix)))
-                .toList();
+        List<Prefix> outer = new ArrayList<>();
+        // In this order, a prefix follows those around it.
+        for (Prefix prefix : all) {
+            if (!prefix.isDefaultRoute() && (outer.isEmpty() || !contains(outer.getLast(), prefix))) {
+                outer.add(prefix);
+            }
+        }
+        return List.copyOf(outer);
     }
 
     private static boolean contains(Prefix range, Prefix prefix) {

@@ -190,6 +190,7 @@ public final class FakeNode implements NodeControl {
             case ControlRequest.Simple simple -> answer(simple);
             case AdministratorRequest administrator -> administrators(administrator);
             case DecideRequest decide -> decide(decide);
+            case DeviceRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no devices");
             case PolicyRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no policy");
             case ControlRequest.DecisionLogs(var host) -> decisions(host);
             case ControlRequest.Why(String peer) -> why(peer);

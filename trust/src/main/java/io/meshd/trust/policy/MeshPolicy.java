@@ -3,6 +3,7 @@ package io.meshd.trust.policy;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -26,6 +27,14 @@ public record MeshPolicy(Policy policy, List<Party> members, Set<PublicKey> remo
         members = List.copyOf(members);
         removedDevices = Set.copyOf(removedDevices);
         exempt = Set.copyOf(exempt);
+    }
+
+    /** The same with further removed devices, unless they are members. */
+    public MeshPolicy ending(List<PublicKey> devices) {
+        Set<PublicKey> removed = new HashSet<>(removedDevices);
+        devices.stream().filter(key -> members.stream().noneMatch(member -> key.equals(member.key())))
+                .forEach(removed::add);
+        return new MeshPolicy(policy, members, removed, exempt, isAwaited);
     }
 
     /** Whether a device or an invitation in it has expired since it was made. */

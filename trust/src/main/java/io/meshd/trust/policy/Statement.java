@@ -3,6 +3,7 @@ package io.meshd.trust.policy;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
+import io.meshd.identity.TunnelKey;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -46,6 +47,25 @@ public sealed interface Statement {
         public Device {
             prefixes = List.copyOf(prefixes);
             expires = expires == null ? null : expires.truncatedTo(ChronoUnit.MILLIS);
+        }
+
+        /** The key that stands for a device in statements. */
+        public static PublicKey keyOf(TunnelKey key) {
+            return PublicKey.of(key.bytes());
+        }
+
+        public TunnelKey tunnelKey() {
+            return TunnelKey.of(key.bytes());
+        }
+
+        public Device named(String other) {
+            return new Device(key, other, home, prefixes, expires);
+        }
+
+        /** Whether one of its single addresses is in these prefixes, apart from default routes. */
+        public boolean hasAnyOf(List<Prefix> others) {
+            return prefixes.stream().filter(own -> own.equals(Prefix.host(own.address())))
+                    .anyMatch(own -> others.stream().filter(Parties::isNetwork).anyMatch(own::overlaps));
         }
 
         public boolean isExpired(Instant now) {

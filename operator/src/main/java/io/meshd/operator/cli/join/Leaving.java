@@ -29,7 +29,7 @@ import io.meshd.operator.cli.common.OwnKey;
 import io.meshd.operator.cli.daemon.DownCommand;
 import io.meshd.operator.cli.daemon.Supervisor;
 import io.meshd.operator.cli.daemon.UpCommand;
-import io.meshd.operator.cli.trust.PeerAddCommand;
+import io.meshd.operator.cli.trust.DeviceFiles;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.PeersReport;
@@ -207,7 +207,7 @@ final class Leaving {
         for (Path file : trustFiles) {
             delete(file);
             for (TrustEntry entry : entries) {
-                String secret = entry.key().name() + PeerAddCommand.SECRET_SUFFIX;
+                String secret = entry.key().name() + DeviceFiles.SECRET_SUFFIX;
                 if (entry.source().equals(file.toString()) && secret.equals(entry.key().pskFile())) {
                     delete(file.resolveSibling(secret));
                 }

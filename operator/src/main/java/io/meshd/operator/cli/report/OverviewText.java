@@ -32,6 +32,10 @@ final class OverviewText {
                     + (peer.lastSeen() == null ? "never seen" : "seen " + Texts.ago(peer.lastSeen(), now)) + ")")
                     .toList(), paint, Colour.RED));
         }
+        if (!overview.devices().isEmpty()) {
+            table.row("devices", names(overview.devices().stream().map(device -> device.name() + " via " + device.via())
+                    .toList(), paint, Colour.FAINT));
+        }
         Overview.Exit exit = overview.exitNode();
         if (exit != null) {
             table.row("exit node", exit.available()

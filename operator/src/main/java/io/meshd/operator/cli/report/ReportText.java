@@ -1,5 +1,6 @@
 package io.meshd.operator.cli.report;
 
+import io.meshd.identity.Prefix;
 import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.cli.common.LineBreaks;
 import io.meshd.operator.cli.common.Paint;
@@ -9,9 +10,11 @@ import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.RoutesReport;
 import io.meshd.operator.control.SessionsReport;
 import io.meshd.operator.control.StatusReport;
+import io.meshd.trust.policy.Party;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Formats the reports of the daemon as text. */
@@ -89,7 +92,17 @@ final class ReportText {
         StringBuilder text = new StringBuilder(table.text(paint.columns()));
         report.peers().stream().filter(peer -> peer.why() != null).forEach(
                 peer -> text.append(paint.in(Colour.YELLOW, peer.name() + ": " + peer.why())).append('\n'));
-        return text.toString();
+        return text + (report.devices().isEmpty() ? "" : "\n" + devices(report, paint));
+    }
+
+    private static String devices(PeersReport report, Paint paint) {
+        TextTable table = new TextTable().row("DEVICE", "ADDRESS", "VIA", "GROUPS", "EXPIRES").wrapping("GROUPS")
+                .below("EXPIRES", "GROUPS", "VIA");
+        report.devices().forEach(device -> table.row(device.name(),
+                device.prefixes().stream().map(text -> Party.text(Prefix.parse(text).orThrow())).findFirst()
+                        .orElse("-"),
+                device.homeText(), Texts.list(device.groups()), Objects.toString(device.expires(), "never")));
+        return table.text(paint.columns());
     }
 
     private static String[] peerRow(boolean hasAddress, String name, String address, String... rest) {

@@ -3,6 +3,7 @@ package io.meshd.operator.cli.trust;
 import io.meshd.config.TrustStore;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
+import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PresharedKey;
@@ -15,6 +16,7 @@ import io.meshd.operator.cli.common.Texts;
 import io.meshd.operator.doctor.HostView;
 import io.meshd.operator.doctor.KernelSettings;
 import io.meshd.operator.plan.ComparedSetup;
+import io.meshd.operator.plan.DeviceProfile;
 import io.meshd.operator.plan.Devices;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
 import org.apache.commons.cli.Option;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +33,13 @@ final class DeviceOutput {
     static final String QR = "qr";
     static final String OUT = "out";
     private static final String ALLOWED = "allowed-ips";
+    private static final String EXIT = "exit";
+    private static final String DNS = "dns";
+    private static final String NO_DNS = "no-dns";
+    /** As value of {@link #ALLOWED}, it returns to the default. */
+    private static final String MESH = "mesh";
+    /** What the apps for Android and iOS choose themselves, because mobile networks drop larger packets. */
+    private static final int MOBILE_MTU = 1280;
 
     private final Invocation invocation;
     private final ComparedSetup node;
@@ -46,7 +56,38 @@ final class DeviceOutput {
         return List.of(CommandSpec.flag(QR, "also print it as a QR code for the WireGuard app"),
                 CommandSpec.value(OUT, "FILE", "write the configuration to FILE, readable only by its owner"),
                 CommandSpec.values(ALLOWED, "CIDR,…",
-                        "what the device sends to this host; default: all prefixes of the mesh"));
+                        "what the device sends to this host; default: mesh, for all its prefixes"),
+                CommandSpec.flag(EXIT, "the device sends everything to this host, also for the internet"),
+                CommandSpec.flag(DNS, "this host is its name server; default without --wireguard, and with --exit"),
+                CommandSpec.flag(NO_DNS, "the device keeps its own name server"));
+    }
+
+    /**
+     * What the configuration shall say: what the options ask for, else what it said last.
+     *
+     * @param isApp whether a first configuration is for an app. A router keeps its name server, and has the full MTU.
+     */
+    static DeviceProfile profile(Invocation invocation, ComparedSetup node, AuthorizedKey device, boolean isApp)
+            throws CommandException {
+        for (List<String> pair : List.of(List.of(DNS, NO_DNS), List.of(EXIT, ALLOWED))) {
+            if (pair.stream().allMatch(invocation::has)) {
+                throw invocation.usage("give either --" + pair.getFirst() + " or --" + pair.getLast());
+            }
+        }
+        if (invocation.has(EXIT) && node.trust().ownPrefixes().stream().noneMatch(Prefix::isDefaultRoute)) {
+            throw CommandException
+                    .failed("this host is no exit node, so " + device.name() + " would lose the internet: "
+                            + "run `meshd claim 0.0.0.0/0` first, or add the device on an exit node");
+        }
+        int mtu = node.config().tun().mtu();
+        DeviceProfile last = Objects.requireNonNullElse(DeviceProfile.of(device),
+                new DeviceProfile(isApp ? MOBILE_MTU : mtu, isApp, false, List.of()));
+        List<Prefix> chosen = invocation.has(EXIT)
+                ? Prefix.DEFAULT_ROUTES
+                : last.isChosen() && !invocation.has(ALLOWED) ? last.allowedIps() : allowed(invocation);
+        return new DeviceProfile(Math.min(mtu, last.mtu()),
+                !invocation.has(NO_DNS) && (last.hasDns() || invocation.has(DNS) || invocation.has(EXIT)),
+                !chosen.isEmpty(), chosen.isEmpty() ? Devices.destinations(node, device.tunnelKey()) : chosen);
     }
 
     /**
@@ -55,8 +96,13 @@ final class DeviceOutput {
      * @param endpointOption the option that names this node's endpoint
      * @param privateKey     in base64; null if only the device has it
      */
-    String text(String endpointOption, @Nullable String privateKey) throws CommandException, IOException {
-        DevicePlan plan = DevicePlan.of(node, device, allowed(), endpoint(endpointOption));
+    String text(DeviceProfile profile, String endpointOption, @Nullable String privateKey)
+            throws CommandException, IOException {
+        DevicePlan plan = DevicePlan.of(node, device, profile, endpoint(endpointOption));
+        if (profile.hasDns() && plan.dns().isEmpty()) {
+            invocation.note(device.name() + " gets no name server. That needs names.enabled, port rules that allow "
+                    + "udp/53, and an address of this host in AllowedIPs");
+        }
         PresharedKey secret = TrustStore.presharedKey(device);
         if (secret == null) {
             return plan.text(privateKey, null);
@@ -68,7 +114,10 @@ final class DeviceOutput {
         return text;
     }
 
-    private List<Prefix> allowed() throws CommandException {
+    private static List<Prefix> allowed(Invocation invocation) throws CommandException {
+        if (invocation.values(ALLOWED).equals(List.of(MESH))) {
+            return List.of();
+        }
         List<Prefix> allowed = new ArrayList<>();
         for (String list : invocation.values(ALLOWED)) {
             allowed.addAll(invocation.parsed(ALLOWED, list, Prefix::parseList));

@@ -1,13 +1,20 @@
 package io.meshd.operator.cli.trust;
 
+import io.meshd.config.Config;
+import io.meshd.config.InterfaceAddress;
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PrefixMapping;
+import io.meshd.identity.ServiceRules;
 import io.meshd.identity.TrustedPeer;
+import io.meshd.netio.dns.DnsServer;
 import io.meshd.operator.plan.ComparedSetup;
-import io.meshd.operator.plan.Devices;
+import io.meshd.operator.plan.DeviceProfile;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,13 +25,14 @@ import org.jspecify.annotations.Nullable;
  * @param addresses        of the device, as single addresses, because the networks behind it are not on its interface
  * @param behind           networks that are reached through the device
  * @param mtu              of the device's interface
+ * @param dns              its name servers, then its search domain; empty if it keeps its own
  * @param nodeKey          this node's tunnel key
  * @param allowedIps       destinations whose packets the device sends to this node
  * @param endpoint         address where the device reaches this node; null if unknown
  * @param keepaliveSeconds interval of the device's keepalives, which let packets from this node pass NATs; 0: none
  */
 public record DevicePlan(String device, String node, List<Prefix> addresses, List<Prefix> behind, int mtu,
-        String nodeKey,
+        List<String> dns, String nodeKey,
         List<Prefix> allowedIps, @Nullable String endpoint, int keepaliveSeconds) {
     /** The interval that WireGuard's own documentation recommends for hosts behind NATs. */
     static final int KEEPALIVE_SECONDS = 25;
@@ -32,13 +40,12 @@ public record DevicePlan(String device, String node, List<Prefix> addresses, Lis
     public DevicePlan {
         addresses = List.copyOf(addresses);
         behind = List.copyOf(behind);
+        dns = List.copyOf(dns);
         allowedIps = List.copyOf(allowedIps);
     }
 
-    /**
-     * Creates the configuration for a device of this node. Empty {@code allowedIps} stand for all prefixes of the mesh.
-     */
-    static DevicePlan of(ComparedSetup node, TrustedPeer device, List<Prefix> allowedIps, @Nullable String endpoint) {
+    /** Creates the configuration for a device of this node. */
+    static DevicePlan of(ComparedSetup node, TrustedPeer device, DeviceProfile profile, @Nullable String endpoint) {
         List<Prefix> addresses = new ArrayList<>();
         List<Prefix> behind = new ArrayList<>();
         for (Prefix here : device.prefixes()) {
@@ -50,10 +57,25 @@ public record DevicePlan(String device, String node, List<Prefix> addresses, Lis
             }
         }
         boolean calls = device.entry() instanceof AuthorizedKey.Stock stock && stock.endpoint() == null;
-        return new DevicePlan(device.name(), node.config().node().name(), addresses, behind, node.config().tun().mtu(),
+        return new DevicePlan(device.name(), node.config().node().name(), addresses, behind, profile.mtu(),
+                profile.hasDns() ? dns(node, device, profile) : List.of(),
                 node.key().tunnelKey().base64(),
-                allowedIps.isEmpty() ? Devices.destinations(node, device.tunnelKey()) : allowedIps, endpoint,
-                calls ? KEEPALIVE_SECONDS : 0);
+                profile.allowedIps(), endpoint, calls ? KEEPALIVE_SECONDS : 0);
+    }
+
+    /** The apps send all queries to these servers, so one that cannot answer would take all names from the device. */
+    private static List<String> dns(ComparedSetup node, TrustedPeer device, DeviceProfile profile) {
+        Config config = node.config();
+        List<String> servers = config.interfaceAddresses(node.key()).stream().map(InterfaceAddress::address)
+                .filter(address -> profile.sends(Prefix.host(address))
+                        && device.prefixes().stream().anyMatch(own -> own.address().isV6() == address.isV6()))
+                .map(IpAddress::toString).toList();
+        boolean answers = config.names().enabled() && config.tun().enabled()
+                && Objects.requireNonNullElse(device.entry().traffic().accept(), config.policy().accept())
+                        .allows(ServiceRules.Protocol.UDP, DnsServer.PORT);
+        return servers.isEmpty() || !answers
+                ? List.of()
+                : Stream.concat(servers.stream(), Stream.of(config.names().domain())).toList();
     }
 
     /**
@@ -71,6 +93,10 @@ public record DevicePlan(String device, String node, List<Prefix> addresses, Lis
         text.append(addresses.isEmpty()
                 ? "# Address = (an address of the device in " + joined(behind) + ")\n"
                 : "Address = " + joined(addresses) + "\n");
+        if (!dns.isEmpty()) {
+            text.append("# Without resolvconf, wg-quick fails at the next line: delete it there.\nDNS = ")
+                    .append(String.join(", ", dns)).append('\n');
+        }
         text.append("MTU = ").append(mtu).append("\n\n[Peer]\nPublicKey = ").append(nodeKey).append('\n');
         if (presharedKey != null) {
             text.append("PresharedKey = ").append(presharedKey).append('\n');

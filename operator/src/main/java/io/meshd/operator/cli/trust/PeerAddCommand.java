@@ -2,10 +2,7 @@ package io.meshd.operator.cli.trust;
 
 import io.meshd.config.ConfigException;
 import io.meshd.config.InterfaceAddress;
-import io.meshd.config.files.Access;
 import io.meshd.config.files.ArgumentFile;
-import io.meshd.config.files.AtomicFile;
-import io.meshd.config.files.Owner;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.FileText;
 import io.meshd.identity.HostPort;
@@ -24,7 +21,9 @@ import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.NodeRunner;
+import io.meshd.operator.control.DevicesReport;
 import io.meshd.operator.plan.ComparedSetup;
+import io.meshd.operator.plan.DeviceProfile;
 import io.meshd.operator.plan.Devices;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,10 +42,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Adds a WireGuard device that is connected to the mesh through this node. */
 public final class PeerAddCommand implements Command {
-    /** Suffix of the file next to the trust file that contains the preshared key. */
-    public static final String SECRET_SUFFIX = ".psk";
-
-    private static final String WIREGUARD = "wireguard";
+    static final String WIREGUARD = "wireguard";
     private static final String FORWARD = "forward";
     private static final String PREFIX = "prefix";
     private static final String PRESHARED_KEY = "preshared-key";
@@ -69,19 +65,17 @@ public final class PeerAddCommand implements Command {
     @Override
     public CommandSpec spec() {
         List<Option> options = new ArrayList<>(List.of(
+                CommandSpec.values(DeviceMembership.GROUP, "GROUP",
+                        "group of the device, for the rules of `meshd allow`"),
+                CommandSpec.value(DeviceMembership.EXPIRES, "DATE",
+                        "end of its access: YYYY-MM-DD, 30d from now, or never"),
+                CommandSpec.flag(DeviceMembership.NEW_KEY, "replace its key and configuration; it keeps all else"),
+                CommandSpec.value(DeviceMembership.VIA, "HOST",
+                        "on an administrator: the device connects to that host"),
                 CommandSpec.value(WIREGUARD, "KEY|new",
                         "public key of the device, as `wg pubkey` prints it; new creates a key"),
-                CommandSpec.flag(FORWARD,
-                        "let the device and all hosts reach each other; default for a new key"),
-                CommandSpec.values(PREFIX, "CIDR", "prefix of the device"),
-                TrafficArguments.AS, TrafficArguments.ACCEPT,
-                CommandSpec.value(PRESHARED_KEY, "FILE", "preshared key, as `wg genpsk` prints it"),
-                CommandSpec.value(KEEPALIVE, "S", "send a keepalive every S seconds, 1 to 65535; 0 or off: never"),
-                CommandSpec.value(ENDPOINT, "HOST:PORT",
-                        "address of the device; default: the device contacts this host"),
-                CommandSpec.value(NODE_ENDPOINT, "HOST:PORT",
-                        "for a new key: address where the device reaches this host")));
-        options.addAll(DeviceOutput.options());
+                CommandSpec.values(PREFIX, "CIDR", "prefix of the device")));
+        options.addAll(fileOptions());
         return CommandSpec.of("peer add", "Add a device with plain WireGuard, such as a phone or router.")
                 .taking("NAME", 1, 1)
                 .saying("Without --wireguard, the command creates a key and addresses, and prints the configuration: on a",
@@ -92,21 +86,40 @@ public final class PeerAddCommand implements Command {
                         "With --wireguard, the device reaches only this host, unless you add --forward or this host",
                         "forwards packets anyway.",
                         "",
-                        "If the device exists, it keeps its key and all options that you leave out. For a new key,",
-                        "first run `meshd untrust NAME`.")
+                        "If the device exists, it keeps its key and all options that you leave out.",
+                        "",
+                        "On an administrator, the device becomes a member: all hosts know its name, groups and expiry.")
                 .reporting()
                 .with(options.toArray(Option[]::new))
                 .example("sudo meshd peer add phone", "a phone, which scans the QR code")
+                .example("sudo meshd peer add tablet --group staff --expires 30d",
+                        "with the rules of staff, for a month")
                 .example("sudo meshd peer add router --wireguard KEY --prefix 10.42.1.9/32 --forward",
                         "a router that has its own key")
                 .example("sudo meshd peer add nas --wireguard KEY --prefix fd42:9::/64 --endpoint nas.example:51820",
                         "a device that this host contacts");
     }
 
+    /** The options for the trust file and the configuration. */
+    private static List<Option> fileOptions() {
+        List<Option> options = new ArrayList<>(List.of(
+                CommandSpec.flag(FORWARD,
+                        "let the device and all hosts reach each other; default for a new key"),
+                TrafficArguments.AS, TrafficArguments.ACCEPT,
+                CommandSpec.value(PRESHARED_KEY, "FILE", "preshared key, as `wg genpsk` prints it"),
+                CommandSpec.value(KEEPALIVE, "S", "send a keepalive every S seconds, 1 to 65535; 0 or off: never"),
+                CommandSpec.value(ENDPOINT, "HOST:PORT",
+                        "address of the device; default: the device contacts this host"),
+                CommandSpec.value(NODE_ENDPOINT, "HOST:PORT",
+                        "for a new key: address where the device reaches this host")));
+        options.addAll(DeviceOutput.options());
+        return options;
+    }
+
     @Override
     public int run(Invocation invocation)
             throws CommandException, ConfigException, IOException, InterruptedException {
-        boolean asJson = invocation.isJson();
+        boolean _ = invocation.isJson();
         String name = invocation.peer();
         if (!NodeName.isValid(name)) {
             throw invocation.usage("expected a name that matches " + NodeName.RULE + ", such as " + NodeName.fit(name)
@@ -114,29 +127,57 @@ public final class PeerAddCommand implements Command {
         }
         // Check this before the device is added, because its private key exists only in this output.
         Path _ = invocation.outputFile(DeviceOutput.OUT);
-        TrustFiles files = TrustFiles.of(invocation);
-        String given = invocation.value(WIREGUARD);
-        AuthorizedKey.Stock present = given == null ? files.device(name) : null;
-        TunnelPrivateKey made = NEW.equalsIgnoreCase(given) || (given == null && present == null) ? generated() : null;
-        if (made == null) {
-            requireNoConfiguration(invocation, present);
+        for (String endpoint : invocation.values(NODE_ENDPOINT)) {
+            HostPort _ = invocation.parsed(NODE_ENDPOINT, endpoint, HostPort::parse);
         }
-        TunnelKey key = made != null ? made.publicKey() : present != null ? present.tunnelKey() : key(invocation);
+        DeviceMembership mesh = new DeviceMembership(invocation);
+        if (invocation.has(DeviceMembership.VIA)) {
+            addAtOtherHost(invocation, mesh, name);
+            return ExitStatus.DONE;
+        }
+        DeviceFiles.deleteRemoved(TrustFiles.of(invocation), mesh);
+        TrustFiles files = DeviceFiles.following(invocation, mesh);
+        String given = invocation.value(WIREGUARD);
+        boolean isRenewal = invocation.has(DeviceMembership.NEW_KEY);
+        AuthorizedKey.Stock present = given == null || isRenewal ? files.device(name) : null;
+        if (isRenewal && present == null) {
+            throw DeviceFiles.missing(name, files, mesh);
+        }
+        TunnelPrivateKey made = NEW.equalsIgnoreCase(given) || (given == null && (present == null || isRenewal))
+                ? generated()
+                : null;
+        if (made == null) {
+            requireNoConfiguration(invocation, isRenewal ? null : present);
+        }
+        TunnelKey key = made != null
+                ? made.publicKey()
+                : given == null && present != null ? present.tunnelKey() : key(invocation);
+        TunnelKey former = present == null ? key : present.tunnelKey();
         List<Prefix> prefixes = invocation.prefixes(PREFIX);
         byte[] secret = secret(invocation);
         try {
             ComparedSetup node = files.side();
-            if (made != null && prefixes.isEmpty()) {
+            if (made != null && prefixes.isEmpty() && !isRenewal) {
                 prefixes.addAll(Devices.addresses(node, key, hostNetworks(node),
-                        isForwarded(invocation) ? DeviceReach.taken(invocation) : null));
+                        isForwarded(invocation) ? DeviceReach.taken(invocation) : null, mesh.taken()));
             }
-            AuthorizedKey.Stock entry = entry(invocation, files, name, key, prefixes, secret != null);
+            AuthorizedKey.Stock entry = entry(invocation, files, name, former, key, prefixes, secret != null);
+            DeviceProfile profile = DeviceOutput.profile(invocation, node, present == null ? entry : present,
+                    given == null);
+            entry = made == null ? entry : entry.withComment(profile.comment());
             if (entry.forwarded()) {
                 DeviceReach.requireRoom(node, name, entry.prefixesHere());
             }
-            write(invocation, files, entry, secret);
-            tell(invocation, files, entry, made, asJson,
+            DeviceFiles.check(invocation, files, entry, former);
+            boolean isDecided = mesh.enter(entry, former);
+            DeviceFiles.write(invocation, files, entry, secret);
+            tell(invocation, files, entry, made, profile,
                     Devices.announced(node.trust(), node.config().tun().deriveFrom()));
+            if (isDecided) {
+                mesh.tell(key);
+            } else {
+                mesh.tellWhatIsLeft(entry);
+            }
         } finally {
             if (made != null) {
                 made.destroy();
@@ -146,6 +187,48 @@ public final class PeerAddCommand implements Command {
             }
         }
         return ExitStatus.DONE;
+    }
+
+    /** Decides about a device whose trust file is on another host. */
+    private static void addAtOtherHost(Invocation invocation, DeviceMembership mesh, String name)
+            throws CommandException, IOException {
+        String via = invocation.value(DeviceMembership.VIA);
+        for (Option option : fileOptions()) {
+            if (invocation.has(option.getLongOpt())) {
+                throw invocation
+                        .usage("option --" + option.getLongOpt() + " does not go with --via: give it on " + via);
+            }
+        }
+        DevicesReport.Device before = mesh.named(name);
+        List<Prefix> prefixes = before == null || invocation.has(PREFIX)
+                ? invocation.prefixes(PREFIX)
+                : DeviceMembership.prefixes(before);
+        boolean isRenewal = invocation.has(DeviceMembership.NEW_KEY);
+        // A wrong host would take the device's addresses from it.
+        if (invocation.has(WIREGUARD)
+                ? prefixes.isEmpty()
+                : before == null || isRenewal || !Objects.equals(before.via(), via)) {
+            throw CommandException
+                    .failed("the mesh has no such device at " + via + ": see `meshd peers`, or run `meshd "
+                            + "peer add " + name + "` there, which prints the command for this host");
+        }
+        TunnelKey key = before == null || invocation.has(WIREGUARD) ? key(invocation) : DeviceMembership.key(before);
+        mesh.put(name, key, via, prefixes, isRenewal || Objects.equals(before, mesh.withKey(key)) ? before : null);
+        if (invocation.isJson()) {
+            invocation.json(document(name, key, prefixes, null));
+        }
+        mesh.tell(key);
+    }
+
+    private static Map<String, @Nullable Object> document(String name, TunnelKey key, List<Prefix> prefixes,
+            @Nullable Path file) {
+        Map<String, @Nullable Object> document = new LinkedHashMap<>();
+        document.put("name", name);
+        document.put("peer_id", null);
+        document.put("wireguard_public_key", key.base64());
+        document.put("prefixes", prefixes.stream().map(Prefix::toString).toList());
+        document.put("source", Objects.toString(file, null));
+        return document;
     }
 
     private static boolean isForwarded(Invocation invocation) {
@@ -161,9 +244,9 @@ public final class PeerAddCommand implements Command {
     }
 
     /** Without an option, a device that is already trusted keeps the present value. */
-    private static AuthorizedKey.Stock entry(Invocation invocation, TrustFiles files, String name, TunnelKey key,
-            List<Prefix> given, boolean hasSecret) throws CommandException {
-        AuthorizedKey.Stock before = files.device(name, key);
+    private static AuthorizedKey.Stock entry(Invocation invocation, TrustFiles files, String name, TunnelKey former,
+            TunnelKey key, List<Prefix> given, boolean hasSecret) throws CommandException {
+        AuthorizedKey.Stock before = files.device(name, former);
         List<Prefix> prefixes = given.isEmpty() && before != null ? before.prefixes() : given;
         String endpoint = invocation.value(ENDPOINT);
         HostPort place = endpoint != null
@@ -174,11 +257,11 @@ public final class PeerAddCommand implements Command {
                 ? 0
                 : invocation.number(KEEPALIVE, formerKeepalive, 0,
                         AuthorizedKey.Stock.PERSISTENT_KEEPALIVE_MAX_SECONDS);
-        String pskFile = hasSecret ? name + SECRET_SUFFIX : before == null ? null : before.pskFile();
+        String pskFile = hasSecret ? name + DeviceFiles.SECRET_SUFFIX : before == null ? null : before.pskFile();
         // A change of another option must not open the mesh to a device.
         boolean isForwarded = before == null ? isForwarded(invocation) : before.forwarded() || invocation.has(FORWARD);
-        return new AuthorizedKey.Stock(name, key, prefixes, traffic(invocation, files, key, prefixes, before),
-                isForwarded, place, keepalive, pskFile, "");
+        return new AuthorizedKey.Stock(name, key, prefixes, traffic(invocation, files, former, prefixes, before),
+                isForwarded, place, keepalive, pskFile, before == null ? "" : before.comment());
     }
 
     private static TrafficOptions traffic(Invocation invocation, TrustFiles files, TunnelKey key,
@@ -205,7 +288,7 @@ public final class PeerAddCommand implements Command {
         for (String option : unused) {
             if (invocation.has(option) && present != null) {
                 throw invocation.usage("option --" + option + " needs a new key, but " + present.name()
-                        + " exists and keeps its key: run `meshd untrust " + present.name() + "` first, or `meshd peer "
+                        + " exists and keeps its key: add --new-key, or run `meshd peer "
                         + "config " + present.name() + "` if you have its private key");
             }
             if (invocation.has(option)) {
@@ -268,35 +351,8 @@ public final class PeerAddCommand implements Command {
         return encoded;
     }
 
-    /** Writes the preshared key first, because a trust file that names a missing one is invalid. */
-    private static void write(Invocation invocation, TrustFiles files, AuthorizedKey.Stock entry,
-            byte @Nullable [] secret) throws CommandException, IOException {
-        Path file = files.file(entry.name());
-        Path secretFile = file.resolveSibling(entry.name() + SECRET_SUFFIX);
-        if (secret != null) {
-            files.check(entry);
-            AtomicFile.makeDirectory(Objects.requireNonNull(file.getParent()), invocation.home().access());
-            AtomicFile.write(secretFile, secret, Access.SECRET);
-            letTheDaemonRead(secretFile, invocation.home().state());
-        }
-        files.write(entry);
-        if (entry.pskFile() == null) {
-            AtomicFile.delete(secretFile);
-        }
-    }
-
-    /**
-     * With the package, the trust files belong to root and the state to the user of the daemon. In a directory of another
-     * user the file already belongs to that user.
-     */
-    private static void letTheDaemonRead(Path secretFile, Path state) throws IOException {
-        if (Files.exists(state) && Owner.of(Objects.requireNonNull(secretFile.getParent())).isRoot()) {
-            Owner.inherit(secretFile, state);
-        }
-    }
-
     private static void tell(Invocation invocation, TrustFiles files, AuthorizedKey.Stock entry,
-            @Nullable TunnelPrivateKey made, boolean asJson, List<Prefix> announced)
+            @Nullable TunnelPrivateKey made, DeviceProfile profile, List<Prefix> announced)
             throws CommandException, IOException, InterruptedException {
         Path file = files.file(entry.name());
         ComparedSetup node = files.side();
@@ -305,17 +361,10 @@ public final class PeerAddCommand implements Command {
             throw CommandException.failed(entry.name() + " is not trusted: see `meshd doctor`");
         }
         DeviceOutput output = new DeviceOutput(invocation, node, device);
-        String text = made == null ? null : configuration(output, made);
-        if (asJson) {
-            Map<String, @Nullable Object> document = new LinkedHashMap<>();
-            document.put("name", entry.name());
-            document.put("peer_id", null);
-            document.put("wireguard_public_key", entry.tunnelKey().base64());
-            document.put("prefixes", entry.prefixes().stream().map(Prefix::toString).toList());
-            document.put("source", file.toString());
-            if (text != null) {
-                document.put("config", text);
-            }
+        String text = made == null ? null : configuration(output, profile, made);
+        if (invocation.isJson()) {
+            Map<String, @Nullable Object> document = document(entry.name(), entry.tunnelKey(), entry.prefixes(), file);
+            document.compute("config", (_, _) -> text);
             invocation.json(document);
         } else if (text != null) {
             invocation.note("added the WireGuard device " + entry.name() + ", written to " + file
@@ -342,11 +391,11 @@ public final class PeerAddCommand implements Command {
         }
     }
 
-    private static String configuration(DeviceOutput output, TunnelPrivateKey made)
+    private static String configuration(DeviceOutput output, DeviceProfile profile, TunnelPrivateKey made)
             throws CommandException, IOException {
         byte[] secret = made.copyOfSecret();
         try {
-            return output.text(NODE_ENDPOINT, Base64.getEncoder().encodeToString(secret));
+            return output.text(profile, NODE_ENDPOINT, Base64.getEncoder().encodeToString(secret));
         } finally {
             Arrays.fill(secret, (byte) 0);
         }

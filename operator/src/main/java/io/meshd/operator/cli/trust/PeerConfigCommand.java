@@ -2,8 +2,8 @@ package io.meshd.operator.cli.trust;
 
 import io.meshd.config.ConfigException;
 import io.meshd.config.files.ArgumentFile;
+import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.FileText;
-import io.meshd.identity.Suggestion;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelPrivateKey;
 import io.meshd.operator.cli.common.Command;
@@ -11,8 +11,10 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.plan.DeviceProfile;
 import io.meshd.operator.plan.Devices;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -51,10 +53,12 @@ public final class PeerConfigCommand implements Command {
     @Override
     public int run(Invocation invocation) throws CommandException, ConfigException, IOException {
         boolean asJson = invocation.isJson();
-        TrustFiles files = TrustFiles.of(invocation);
-        TrustedPeer device = device(files, invocation.peer());
+        DeviceMembership mesh = new DeviceMembership(invocation);
+        TrustFiles files = DeviceFiles.following(invocation, mesh);
+        TrustedPeer device = device(files, mesh, invocation.peer());
         DeviceOutput output = new DeviceOutput(invocation, files.side(), device);
-        String text = output.text(ENDPOINT, privateKey(invocation, device));
+        DeviceProfile profile = DeviceOutput.profile(invocation, files.side(), device.entry(), false);
+        String text = output.text(profile, ENDPOINT, privateKey(invocation, device));
         if (asJson) {
             Map<String, Object> document = new LinkedHashMap<>();
             document.put("name", device.name());
@@ -62,6 +66,11 @@ public final class PeerConfigCommand implements Command {
             invocation.json(document);
         } else {
             output.print(text);
+        }
+        DeviceProfile last = DeviceProfile.of(device.entry());
+        Path file = Path.of(device.source());
+        if (last != null && !last.equals(profile) && Files.isWritable(file)) {
+            files.rewrite(file, ((AuthorizedKey.Stock) device.entry()).withComment(profile.comment()));
         }
         if (Devices.isForwarded(device)) {
             DeviceReach.tell(invocation, files.side(), device, List.of());
@@ -71,11 +80,10 @@ public final class PeerConfigCommand implements Command {
         return ExitStatus.DONE;
     }
 
-    private static TrustedPeer device(TrustFiles files, String name) throws CommandException {
+    private static TrustedPeer device(TrustFiles files, DeviceMembership mesh, String name) throws CommandException {
         TrustedPeer peer = files.side().trust().peer(name);
         if (peer == null) {
-            throw CommandException.failed("there is no device " + name + ": see `meshd trust list`"
-                    + Suggestion.hint(name, files.names()));
+            throw DeviceFiles.missing(name, files, mesh);
         }
         if (!peer.isStock()) {
             throw CommandException.failed(name + " is a meshd host, not a WireGuard device");

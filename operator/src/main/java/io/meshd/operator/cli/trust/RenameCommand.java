@@ -11,6 +11,7 @@ import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.Delivery;
+import io.meshd.operator.control.DevicesReport;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class RenameCommand implements Command {
     @Override
     public CommandSpec spec() {
-        return CommandSpec.of("rename", "Give a host another name.")
+        return CommandSpec.of("rename", "Give a host or device another name.")
                 .taking("NAME NEW", 2, 2)
                 .saying("On an administrator of the mesh, the new name applies on all hosts, and the",
                         "host itself takes it. On others, only this host uses it.")
@@ -35,7 +36,8 @@ public final class RenameCommand implements Command {
     @Override
     public int run(Invocation invocation) throws CommandException, ConfigException, IOException {
         boolean asJson = invocation.isJson();
-        TrustFiles files = TrustFiles.of(invocation);
+        DeviceMembership mesh = new DeviceMembership(invocation);
+        TrustFiles files = DeviceFiles.following(invocation, mesh);
         String given = files.nameOf(invocation.peer());
         List<TrustEntry> found = files.names().contains(given) ? List.of() : files.find(given).entries();
         String former = found.isEmpty() ? given : found.getFirst().key().name();
@@ -53,15 +55,27 @@ public final class RenameCommand implements Command {
             throw CommandException.failed(former + " is an administrator, which decides itself about its name: set "
                     + "node.name there, and run `meshd reload`");
         }
-        if (present == null && !isDone) {
+        DevicesReport.Device device = mesh.meant(former, present == null ? List.of() : List.of(present));
+        boolean isDevice = device != null || (present != null && present.key() instanceof AuthorizedKey.Stock);
+        DevicesReport.Device namesake = mesh.named(name);
+        if ((present != null || isDevice) && !former.equals(name)
+                && ((namesake != null && !namesake.equals(device)) || (isDevice && files.names().contains(name)))) {
+            throw CommandException.failed("the name " + name + " is already used: choose another one");
+        }
+        if (present == null && !isDone && device == null && namesake == null) {
             throw CommandException.failed("there is no host " + former + ": see `meshd trust list`");
         }
         MeshDecisions decisions = new MeshDecisions(invocation);
+        if (device != null) {
+            mesh.rename(device, name);
+        }
         if (present != null && !former.equals(name)) {
-            if (!(present.key() instanceof AuthorizedKey.Member member)) {
-                throw CommandException.failed(former + " is a WireGuard device: rename its file " + present.source());
+            if (present.key() instanceof AuthorizedKey.Member member) {
+                isAdministrator = decisions.change(files, member.named(name, name), present, true);
+            } else {
+                DeviceFiles.rename(files, present, name);
+                isAdministrator = device != null;
             }
-            isAdministrator = decisions.change(files, member.named(name, name), present, true);
         }
         if (!asJson) {
             invocation.line(former + " is " + name + " now" + (isAdministrator ? "" : " on this host"));

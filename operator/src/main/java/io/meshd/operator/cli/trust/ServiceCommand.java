@@ -193,7 +193,7 @@ public final class ServiceCommand implements Command {
             policy(invocation, changed(forAll, given));
             return;
         }
-        TrustFiles files = TrustFiles.of(invocation);
+        TrustFiles files = DeviceFiles.following(invocation, new DeviceMembership(invocation));
         TrustEntry entry = entry(files, peer.toLowerCase(Locale.ROOT));
         ServiceRules present = entry.key().traffic().accept();
         ServiceRules changed = changed(present == null ? forAll : present, given);
@@ -251,7 +251,7 @@ public final class ServiceCommand implements Command {
 
     private static void reset(Invocation invocation)
             throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
-        TrustFiles files = TrustFiles.of(invocation);
+        TrustFiles files = DeviceFiles.following(invocation, new DeviceMembership(invocation));
         String peer = invocation.value(PEER);
         if (peer != null) {
             write(invocation, files, entry(files, peer.toLowerCase(Locale.ROOT)), null);

@@ -382,7 +382,7 @@ public final class TrustFiles {
         return check(entry, null);
     }
 
-    private List<Trust.Note> check(AuthorizedKey entry, @Nullable TrustEntry replaced) throws CommandException {
+    List<Trust.Note> check(AuthorizedKey entry, @Nullable TrustEntry replaced) throws CommandException {
         Written checked = check(List.of(entry), replaced);
         String why = checked.refused.get(entry.name());
         if (why != null) {

@@ -26,6 +26,7 @@ import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.DecideReport;
 import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.Delivery;
+import io.meshd.operator.control.DevicesReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +52,7 @@ public final class UntrustCommand implements Command {
                 .aliased("revoke", "peer remove")
                 .taking("NAME…", 1, Integer.MAX_VALUE)
                 .saying("NAME can also be a peer_id, or at least 6 characters of its beginning. On an administrator,",
-                        "this removes the host from the whole mesh. On other hosts it applies only there, and no",
+                        "this removes the host or device from the whole mesh. On others it applies only there, and no",
                         "administrator or older invitation can undo it. `meshd trust NAME` trusts the host again.",
                         "",
                         "If NAME is an administrator, it counts as stolen: run the command on two others, or once with",
@@ -120,7 +121,8 @@ public final class UntrustCommand implements Command {
 
     private Ended untrust(Invocation invocation, String given, boolean asJson)
             throws CommandException, ConfigException, IOException {
-        TrustFiles files = TrustFiles.of(invocation);
+        DeviceMembership mesh = new DeviceMembership(invocation);
+        TrustFiles files = DeviceFiles.following(invocation, mesh);
         String text = files.nameOf(given);
         TrustFiles.Found found = files.find(text);
         List<TrustEntry> entries = found.entries();
@@ -145,7 +147,14 @@ public final class UntrustCommand implements Command {
                 ? null
                 : files.read().trust().peer(entries.getFirst().key().tunnelKey());
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
-        DecideReport decided = decide(invocation, files, text, found, administrators);
+        DevicesReport.Device device = mesh.meant(text, entries);
+        if (device != null && entries.isEmpty() && found.broken().isEmpty() && !mesh.isAdministrator()) {
+            throw CommandException.failed(text + " is a device of " + device.homeText()
+                    + ": run the command on an administrator");
+        }
+        DecideReport decided = device == null
+                ? decide(invocation, files, text, found, administrators)
+                : mesh.remove(device);
         if (entries.isEmpty() && found.broken().isEmpty() && (decided == null || administrators == null
                 || !administrators.includesThisHost())) {
             throw CommandException.failed("there is no peer " + text + ": see `meshd trust list`"
@@ -167,6 +176,14 @@ public final class UntrustCommand implements Command {
             invocation.note("to trust " + entry.name() + " again"
                     + (entry.pskFile() == null ? "" : ", without its preshared key") + ", run: "
                     + TrustOptions.command(entry));
+        }
+        if (device != null && device.via() != null && mesh.isAdministrator()) {
+            invocation.note(device.via() + " drops " + text + " as soon as it has the decision");
+        }
+        if (administrators == null && Files.exists(invocation.home().decisions())) {
+            invocation.note("no other host knows this yet. " + (former != null && former.isStock()
+                    ? "To free its name in the mesh, repeat the command on an administrator whose daemon runs"
+                    : "If this host is an administrator, its daemon tells them when it runs"));
         }
         Delivery delivery = tellWhoFollows(invocation, names.getFirst(), decided, administrators);
         if (forgotten != null) {
@@ -221,10 +238,6 @@ public final class UntrustCommand implements Command {
     /** Says what has happened in the mesh. {@code before} are its administrators before the command. */
     private static @Nullable Delivery tellWhoFollows(Invocation invocation, String name, @Nullable DecideReport decided,
             @Nullable AdministratorsReport before) throws CommandException, IOException {
-        if (before == null && Files.exists(invocation.home().decisions())) {
-            invocation.note("no other host knows this yet. If this host is an administrator, its daemon tells them "
-                    + "when it runs");
-        }
         if (decided == null || before == null || before.administrators().isEmpty()) {
             return null;
         }
@@ -262,15 +275,8 @@ public final class UntrustCommand implements Command {
     /** Deletes the trust files of a peer, and adds their names to {@code removed}. */
     private static void remove(TrustFiles files, TrustFiles.Found found, List<String> removed) throws IOException {
         for (TrustEntry entry : found.entries()) {
-            Path file = Objects.requireNonNull(files.path(entry));
-            // The daemon may have been faster.
-            AtomicFile.delete(file);
+            DeviceFiles.delete(Objects.requireNonNull(files.path(entry)), entry.key());
             removed.add(entry.source());
-            // Also remove the preshared key that `peer add` wrote next to the file.
-            Path secret = file.resolveSibling(entry.key().name() + PeerAddCommand.SECRET_SUFFIX);
-            if (secret.getFileName().toString().equals(entry.key().pskFile())) {
-                AtomicFile.delete(secret);
-            }
         }
         for (Path file : found.broken()) {
             if (AtomicFile.delete(file)) {

@@ -105,6 +105,57 @@ final class DeviceCommandTest {
                 .containsPattern("meshd peer add phone --wireguard \\S+ .*--forward");
     }
 
+    private String add(String name, String... options) {
+        return shell.run(Stream.concat(Stream.of("peer", "add", name, "--node-endpoint", "a.b:1"), Stream.of(options))
+                .toArray(String[]::new)).done().out();
+    }
+
+    @Test
+    void appGetsANameServerAndASmallMtuAndARouterDoesNot() {
+        String phone = add("phone");
+        assertThat(value(phone, "DNS")).matches("10\\.42\\.1\\.1, fd99:\\S+, mesh");
+        assertThat(shell.run("peer", "config", "phone").done().out()).contains("MTU = 1280", value(phone, "DNS"));
+        shell.run("peer", "add", "router", "--wireguard", KEY, "--prefix", "10.77.0.2/32", "--forward").done();
+        assertThat(shell.run("peer", "config", "router").done().out()).contains("MTU = 1420").doesNotContain("DNS");
+        assertThat(value(shell.run("peer", "config", "router", "--dns").done().out(), "DNS"))
+                .isEqualTo("10.42.1.1, mesh");
+    }
+
+    @Test
+    void nameServerIsLeftOutWhereItWouldNotAnswer() throws Exception {
+        assertThat(add("one", "--no-dns")).doesNotContain("DNS =");
+        assertThat(add("two", "--allowed-ips", "192.168.7.0/24")).doesNotContain("DNS =");
+        assertThat(add("three", "--accept", "tcp/22")).doesNotContain("DNS =");
+        configure("[names]\nenabled = false\n");
+        assertThat(add("four")).doesNotContain("DNS =");
+    }
+
+    @Test
+    void newKeyAndNewNameKeepAllElse() throws Exception {
+        Path secret = Files.writeString(directory.resolve("secret"), KEY);
+        Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
+        String first = add("phone", "--no-dns", "--allowed-ips", "10.42.0.0/16", "--accept", "udp", "--preshared-key",
+                secret.toString());
+        shell.run("rename", "phone", "mobile").done();
+        add("phone");
+        assertThat(shell.run("rename", "phone", "mobile").failed(1)).contains("already used");
+        String second = add("mobile", "--new-key");
+        assertThat(DevicePlan.bare(second)).doesNotContain(value(first, "PrivateKey"))
+                .isEqualTo(DevicePlan.bare(first).replace(value(first, "PrivateKey"), value(second, "PrivateKey")));
+        assertThat(directory.resolve("home/authorized_keys/mobile.pub")).content().contains("accept=\"udp\"");
+        assertThat(value(add("mobile", "--new-key", "--allowed-ips", "mesh"), "AllowedIPs")).contains("10.99.0.0/16");
+    }
+
+    @Test
+    void deviceIsNotAddedWithoutWhatItsOptionsPromise() {
+        assertThat(shell.run("peer", "add", "phone", "--expires", "1d").failed(1)).contains("need the daemon");
+        assertThat(shell.run("peer", "add", "phone", "--exit").failed(1)).contains("no exit node");
+        assertThat(shell.run("peer", "add", "phone", "--new-key").failed(1)).contains("there is no device phone");
+        assertThat(shell.run("peer", "add", "phone", "--allowed-ips", "x").failed(2)).contains("--allowed-ips");
+        assertThat(shell.run("peer", "add", "phone", "--via", "beta", "--qr").failed(2)).contains("give it on beta");
+        assertThat(directory.resolve("home/authorized_keys/phone.pub")).doesNotExist();
+    }
+
     private static IpAddress address(String config) {
         return IpAddress.parse(value(config, "Address").split("/", 2)[0]).orThrow();
     }
@@ -133,7 +184,7 @@ final class DeviceCommandTest {
         shell.run("peer", "add", "phone", "--wireguard", KEY).done();
         assertThat(file).content().contains("forward");
         assertThat(shell.run("peer", "add", "phone", "--qr").failed(2)).contains("phone exists and keeps its key",
-                "meshd untrust phone");
+                "add --new-key");
     }
 
     @Test

@@ -1,0 +1,56 @@
+package io.meshd.daemon.core;
+
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.Trust;
+import io.meshd.operator.control.DevicesReport;
+import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Party;
+import io.meshd.trust.policy.Policy;
+import io.meshd.trust.policy.Statement;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+
+/** What the mesh's decisions about WireGuard devices mean on this host. */
+public final class MemberDevices {
+    private MemberDevices() {}
+
+    /**
+     * Drops this host's devices that were removed or have expired, and gives the others their names in the mesh. Their
+     * files are the operator's, which the daemon of the package cannot change.
+     */
+    static Trust applied(Trust trust, MeshPolicy mesh, List<String> warnings) {
+        List<Statement.Device> members = mesh.policy().all(Statement.Device.class);
+        return trust.withDevices(peer -> {
+            PublicKey key = Statement.Device.keyOf(peer.tunnelKey());
+            if (mesh.removedDevices().contains(key)) {
+                return null;
+            }
+            String name = peer.name();
+            for (Statement.Device member : members) {
+                if (member.key().equals(key)) {
+                    name = member.name();
+                } else if (member.hasAnyOf(peer.prefixes()) && trust.peer(member.tunnelKey()) == null
+                        && trust.peer(member.home()) == null) {
+                    // It would have the rights of the device whose file is gone.
+                    warnings.add(peer.name() + " is ignored, because it has an address of the mesh's device "
+                            + member.name() + ": run `meshd untrust " + member.name() + "` on an administrator");
+                    return null;
+                }
+            }
+            return name;
+        });
+    }
+
+    /** The devices of a policy. {@code names} gives those of their homes. */
+    public static List<DevicesReport.Device> list(Policy policy, PublicKey self, Function<PublicKey, String> names) {
+        return policy.all(Statement.Device.class).stream().sorted(Comparator.comparing(Statement.Device::name))
+                .map(device -> new DevicesReport.Device(device.name(), device.tunnelKey().base64(),
+                        device.home().equals(self) ? null : names.apply(device.home()),
+                        device.prefixes().stream().map(Prefix::toString).toList(),
+                        List.copyOf(policy.groupsOf(Party.of(Party.Kind.DEVICE, device.name(), device.key(), null))),
+                        device.expires()))
+                .toList();
+    }
+}

@@ -1,0 +1,72 @@
+package io.meshd.daemon.trust;
+
+import io.meshd.daemon.core.MemberDevices;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.TunnelKey;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.DeviceRequest;
+import io.meshd.operator.control.DevicesReport;
+import io.meshd.protocol.Capability;
+import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.DeviceCommands;
+import io.meshd.trust.HostCommands;
+import io.meshd.trust.LocalTrust;
+import io.meshd.trust.PolicyCommands;
+import io.meshd.trust.Roster;
+import io.meshd.trust.TrustKeeper;
+import io.meshd.trust.policy.Statement;
+import java.util.List;
+import java.util.Objects;
+
+/** Answers the operator's requests about the devices of the mesh. */
+public final class DeviceHandler {
+    private DeviceHandler() {}
+
+    public static DevicesReport answer(DeviceRequest request, TrustService trust, Snapshot now)
+            throws ControlException {
+        TrustService.Work<DevicesReport> work = (keeper, local) -> {
+            DeviceCommands devices = new DeviceCommands(keeper, local);
+            switch (request.action()) {
+                case LIST -> {}
+                case PUT -> put(request.name(), Objects.requireNonNull(request.wanted()), keeper, local, now);
+                case RENAME -> devices.put(
+                        devices.named(request.name()).named(Objects.requireNonNull(request.newName())), List.of(),
+                        null);
+                case REMOVE -> devices.remove(devices.named(request.name()));
+            }
+            return new DevicesReport(
+                    MemberDevices.list(devices.statements(), local.host().key(),
+                            key -> TrustKeeper.name(key, local, keeper.meshes())),
+                    devices.removed().stream().map(key -> TunnelKey.of(key.bytes()).base64()).sorted().toList(),
+                    new PolicyCommands(keeper, local).isAdministrator());
+        };
+        return request.isLook() ? trust.ask(work) : trust.command(work);
+    }
+
+    private static void put(String name, DeviceRequest.Wanted wanted, TrustKeeper keeper, LocalTrust local,
+            Snapshot now)
+            throws DecisionRefused {
+        String via = wanted.home();
+        PublicKey home = via == null ? local.host().key() : new HostCommands(keeper, local).find(via);
+        if (home == null || (via != null && !keeper.meshes().is(home, Roster.State.IN))) {
+            throw new DecisionRefused("the mesh has no host " + via + ": see `meshd peers`");
+        }
+        if ((local.host().capabilities().getOrDefault(home, Capability.POLICY) & Capability.POLICY) == 0) {
+            throw new DecisionRefused(via + " has an earlier version of meshd, which would never drop " + name
+                    + ": upgrade it first");
+        }
+        Statement.Device device = new Statement.Device(Statement.Device.keyOf(wanted.key()), name, home,
+                wanted.prefixes(), wanted.expires());
+        if (via != null && device.hasAnyOf(local.host().ranges().of(home).stream().map(Prefix::host).toList())) {
+            throw new DecisionRefused(name + " would have an address of " + via + ": give its own ones with --prefix");
+        }
+        List<String> groups = new PolicyChanges(keeper, local, now).groupsFor(device.key(), name, wanted.groups());
+        if (groups.contains(name)) {
+            throw new DecisionRefused("a device and its group need different names");
+        }
+        TunnelKey former = wanted.former();
+        new DeviceCommands(keeper, local).put(device, groups, former == null ? null : Statement.Device.keyOf(former));
+    }
+}

@@ -1,0 +1,172 @@
+package io.meshd.trust;
+
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.PublicKey;
+import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.policy.Party;
+import io.meshd.trust.policy.Policy;
+import io.meshd.trust.policy.Statement;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides about the WireGuard devices of the mesh. A device has a trust file on its home, which lets it connect, and a
+ * statement in the policy, which makes it a member. An instance serves one command, after {@link TrustKeeper#look}.
+ */
+public final class DeviceCommands {
+    private final TrustKeeper keeper;
+    private final LocalTrust local;
+    private final PolicyCommands policy;
+
+    public DeviceCommands(TrustKeeper keeper, LocalTrust local) {
+        this.keeper = keeper;
+        this.local = local;
+        this.policy = new PolicyCommands(keeper, local);
+    }
+
+    /** The policy, also with the statements about expired devices. */
+    public Policy statements() {
+        LoggedMesh mesh = policy.ruling();
+        return mesh == null ? Policy.NONE : mesh.replay().policy().statements();
+    }
+
+    /** All devices, also expired ones. */
+    public List<Statement.Device> all() {
+        return statements().all(Statement.Device.class);
+    }
+
+    /** The keys of the removed devices. */
+    public Set<PublicKey> removed() {
+        LoggedMesh mesh = policy.ruling();
+        return mesh == null ? Set.of() : mesh.replay().policy().removedDevices();
+    }
+
+    /** Returns the device with this name, or refuses the command. */
+    public Statement.Device named(String name) throws DecisionRefused {
+        return all().stream().filter(device -> device.name().equals(name)).findFirst()
+                .orElseThrow(() -> new DecisionRefused("the mesh has no device " + name + ": see `meshd peers`"));
+    }
+
+    /**
+     * Adds or changes a device. A host without a mesh begins one, as with its first invitation.
+     *
+     * @param groups further groups of it
+     * @param former a device that it replaces, with its groups, rules and names; else null
+     */
+    public void put(Statement.Device device, List<String> groups, @Nullable PublicKey former) throws DecisionRefused {
+        Policy others = statements().without(one -> one.slot().equals(former) || one.slot().equals(device.key()));
+        boolean keepsName = all().stream().anyMatch(one -> one.name().equals(device.name())
+                && !others.statements().contains(one));
+        String conflict = keepsName ? null : names(others).conflict(device.name(), device.key());
+        String obstacle = conflict == null ? obstacle(device, others) : conflict + ": choose another one";
+        if (obstacle != null) {
+            throw new DecisionRefused(obstacle);
+        }
+        if (keeper.meshes.home() == null) {
+            Founding.beginOwn(keeper, local);
+        }
+        policy.amend(statements(), new Policy(Stream.concat(
+                others.statements().stream().map(one -> one.withKeys(key -> key.equals(former) ? device.key() : key)),
+                Stream.of(device)).toList()));
+        policy.join(device.key(), groups);
+    }
+
+    public void remove(Statement.Device device) throws DecisionRefused {
+        policy.amend(statements(), statements().without(device::equals));
+    }
+
+    /** All words that mean something else than a further device. */
+    private TakenNames names(Policy others) {
+        TakenNames names = new TakenNames(local.host().domain());
+        names.add(local.host().facts().name(), local.host().key());
+        local.members().forEach((key, file) -> names.add(file.host().name(), key));
+        policy.present().members().stream().filter(member -> member.kind() != Party.Kind.DEVICE)
+                .forEach(member -> names.add(member.name(), member.key()));
+        others.all(Statement.Device.class).forEach(device -> names.add(device.name(), device.key()));
+        Stream.concat(others.groups().stream(), others.names().keySet().stream())
+                .forEach(word -> names.add(word, null));
+        return names;
+    }
+
+    /** Why a device cannot have its key or its addresses; null if it can. */
+    private @Nullable String obstacle(Statement.Device device, Policy others) {
+        if (device.prefixes().size() > NodeRecord.PREFIXES_MAX) {
+            return "a device of the mesh has at most " + NodeRecord.PREFIXES_MAX + " prefixes";
+        }
+        if (keeper.meshes.host(device.key()) != null) {
+            return "that is the key of a meshd host";
+        }
+        // Rules know a device by its single addresses. Two routers may lead to one network.
+        return others.all(Statement.Device.class).stream().filter(other -> other.hasAnyOf(device.prefixes()))
+                .map(other -> device.name() + " would have an address of " + other.name()
+                        + ": give other ones with --prefix, or run `meshd untrust " + other.name() + "`")
+                .findFirst().orElse(null);
+    }
+
+    /**
+     * On an administrator, makes members of its forwarded devices that the log has never had: those from earlier
+     * versions, from before the first invitation, and from commands without a daemon.
+     */
+    void addOwn() throws DecisionRefused {
+        LoggedMesh mesh = policy.ruling();
+        Map<PublicKey, AuthorizedKey.Stock> own = new LinkedHashMap<>();
+        for (TrustFile file : local.listing().files()) {
+            if (file.entry().key() instanceof AuthorizedKey.Stock entry && entry.forwarded()) {
+                own.put(Statement.Device.keyOf(entry.tunnelKey()), entry);
+            }
+        }
+        if (own.isEmpty() || mesh == null || !policy.isAdministrator()) {
+            return;
+        }
+        keeper.meshes.exchanged().stream().flatMap(log -> log.replay().entries().stream()
+                .flatMap(
+                        entry -> entry.change() instanceof Change.Amend amend ? amend.added().stream() : Stream.empty())
+                .filter(Statement.Device.class::isInstance).map(Statement.Device.class::cast)
+                .filter(device -> log.equals(mesh) || device.expires() != null))
+                .forEach(device -> own.remove(device.key()));
+        if (!own.isEmpty()) {
+            policy.amend(statements(), with(own.values()));
+        }
+    }
+
+    private Policy with(Collection<AuthorizedKey.Stock> own) {
+        Policy after = statements();
+        for (AuthorizedKey.Stock entry : own) {
+            after = after.without(one -> one instanceof Statement.Device former && isReplaced(former, entry));
+            PublicKey key = Statement.Device.keyOf(entry.tunnelKey());
+            Statement.Device device = new Statement.Device(key, names(after).numbered(entry.name(), key),
+                    local.host().key(), entry.prefixesHere(), null);
+            after = obstacle(device, after) == null ? after.with(List.of(device)) : after;
+        }
+        return after;
+    }
+
+    /** A missing file alone removes no device, because the file may return. Another one in its place does. */
+    private boolean isReplaced(Statement.Device former, AuthorizedKey.Stock entry) {
+        return former.home().equals(local.host().key()) && local.listing().isWhole()
+                && (former.name().equals(entry.name()) || former.hasAnyOf(entry.prefixesHere()))
+                && local.listing().files().stream().noneMatch(file -> isOf(Set.of(former.key()), file));
+    }
+
+    private static boolean isOf(Set<PublicKey> devices, TrustFile file) {
+        return file.member() == null && devices.contains(Statement.Device.keyOf(file.entry().key().tunnelKey()));
+    }
+
+    /** Deletes the files of removed devices, and returns whether there were any. Expiry deletes none: clocks err. */
+    boolean deleteRemoved(Consumer<String> news) {
+        Set<PublicKey> removed = removed();
+        List<TrustFile> files = local.listing().files().stream().filter(file -> isOf(removed, file)).toList();
+        for (TrustFile file : files) {
+            keeper.save();
+            keeper.disk.delete(file);
+            news.accept(file.entry().key().name() + " is no longer trusted: an administrator removed it");
+        }
+        return !files.isEmpty();
+    }
+}
