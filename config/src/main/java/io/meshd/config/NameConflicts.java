@@ -76,7 +76,7 @@ public final class NameConflicts {
     }
 
     /** Whether the daemon wrote this entry, for a guest, an administrator or a newcomer of an open node. */
-    private static boolean isAdmitted(String source) {
+    public static boolean isAdmitted(String source) {
         Path file = Path.of(source);
         if (!source.endsWith(TrustDirectory.SUFFIX)) {
             // An entry of the configuration has a line number.

@@ -74,8 +74,14 @@ public final class ServiceRules {
     private final BitSet udp = new BitSet();
     private final boolean icmp;
     private final boolean others;
+    private final NameService queries;
 
     private ServiceRules(boolean otherwise, List<Rule> rules) {
+        this(otherwise, rules, NameService.NONE);
+    }
+
+    private ServiceRules(boolean otherwise, List<Rule> rules, NameService queries) {
+        this.queries = queries;
         this.otherwise = otherwise;
         this.rules = List.copyOf(rules);
         boolean icmpNow = otherwise;
@@ -172,6 +178,19 @@ public final class ServiceRules {
         };
     }
 
+    /**
+     * The same rules, which also let a device ask this host for names. A rule for the port would open it on all hosts
+     * behind this one. The text of the rules, and rules that are made from them, do not have this exception.
+     */
+    public ServiceRules serving(NameService service) {
+        return service.equals(queries) ? this : new ServiceRules(otherwise, rules, service);
+    }
+
+    /** The DNS queries that pass whatever the rules say. */
+    public NameService queries() {
+        return queries;
+    }
+
     public boolean allowsEverything() {
         return otherwise && rules.isEmpty();
     }
@@ -232,7 +251,8 @@ public final class ServiceRules {
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof ServiceRules same && same.otherwise == otherwise && same.rules.equals(rules);
+        return other instanceof ServiceRules same && same.otherwise == otherwise && same.rules.equals(rules)
+                && same.queries.equals(queries);
     }
 
     @Override

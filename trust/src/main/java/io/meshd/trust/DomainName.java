@@ -37,14 +37,28 @@ public final class DomainName {
         return plain.endsWith("." + domain) ? plain.substring(0, plain.length() - domain.length() - 1) : plain;
     }
 
+    /** Whether a name is this domain or below it. */
+    public static boolean contains(String domain, String name) {
+        return name.equals(domain) || name.endsWith("." + domain);
+    }
+
+    /** As {@link #parse}, but an office's name server may also have corp.local, home.arpa or a reverse domain. */
+    public static Parsed<String> parseForwarded(String text) {
+        return parse(text, Set.of("local", "arpa"));
+    }
+
     /** Returns the domain in lower case, without dots at its ends. */
     public static Parsed<String> parse(String text) {
+        return parse(text, Set.of());
+    }
+
+    private static Parsed<String> parse(String text, Set<String> withSubdomains) {
         String domain = text.toLowerCase(Locale.ROOT).replaceFirst("^\\.", "").replaceFirst("\\.$", "");
         if (domain.length() > LENGTH_MAX || !RULE.matcher(domain).matches()) {
             return Parsed.invalid("");
         }
         String last = domain.substring(domain.lastIndexOf('.') + 1);
-        if (SPECIAL.contains(last)) {
+        if (SPECIAL.contains(last) && (domain.equals(last) || !withSubdomains.contains(last))) {
             return Parsed.invalid("." + last + " has a special meaning");
         }
         return NUMBER.matcher(last).matches()

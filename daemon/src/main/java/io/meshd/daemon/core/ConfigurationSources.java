@@ -22,6 +22,7 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.KeyCheck;
+import io.meshd.identity.NameService;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
@@ -31,7 +32,6 @@ import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
 import io.meshd.netio.dns.DnsServer;
-import io.meshd.netio.dns.ForwardingServer;
 import io.meshd.node.NodePlan;
 import io.meshd.node.NodeSettings;
 import io.meshd.node.PeerGrant;
@@ -159,7 +159,8 @@ public final class ConfigurationSources implements AutoCloseable {
         for (TrustedPeer peer : trust.peers()) {
             List<Prefix> prefixes = Stream.concat(peer.prefixes().stream(),
                     decidedGrants.of(peer, trust, config.tun().deriveFrom()).stream()).toList();
-            PeerGrant grant = grant(peer, prefixes, config.policy().accept(), isExit, warnings);
+            PeerGrant grant = grant(peer, prefixes, config.policy().accept(), isExit,
+                    DeviceQueries.service(config, overlays, List.of(peer)), warnings);
             if (grant != null) {
                 grants.add(grant);
             }
@@ -214,13 +215,13 @@ public final class ConfigurationSources implements AutoCloseable {
         return claims;
     }
 
-    /** Returns rules that also allow queries to the {@link ForwardingServer} if they allow DNS queries at all. */
+    /** Returns rules that also allow queries to an exit node if they allow DNS queries at all. */
     static ServiceRules acceptingQueries(ServiceRules rules) {
         ServiceRules accepted = rules;
         for (ServiceRules.Protocol protocol : List.of(ServiceRules.Protocol.UDP, ServiceRules.Protocol.TCP)) {
             if (rules.allows(protocol, DnsServer.PORT)) {
                 accepted = accepted.with(
-                        new ServiceRules.Rule(true, protocol, ForwardingServer.PORT, ForwardingServer.PORT));
+                        new ServiceRules.Rule(true, protocol, DnsServer.EXIT_PORT, DnsServer.EXIT_PORT));
             }
         }
         return accepted;
@@ -279,7 +280,7 @@ public final class ConfigurationSources implements AutoCloseable {
 
     /** What the trust grants a peer; null if its preshared key cannot be read, since nothing may pass without it. */
     private @Nullable PeerGrant grant(TrustedPeer peer, List<Prefix> prefixes, ServiceRules accepted, boolean isExit,
-            List<String> warnings) {
+            NameService queries, List<String> warnings) {
         InetSocketAddress endpoint = null;
         int keepalive = 0;
         if (peer.entry() instanceof AuthorizedKey.Stock stock) {
@@ -291,7 +292,7 @@ public final class ConfigurationSources implements AutoCloseable {
         ServiceRules accept = isExit ? acceptingQueries(given) : given;
         try {
             return new PeerGrant(peer.name(), peer.key(), peer.tunnelKey(), prefixes,
-                    traffic.accepting(accept.allowsEverything() ? null : accept), peer.relay(),
+                    traffic.accepting(accept.allowsEverything() ? null : accept.serving(queries)), peer.relay(),
                     TrustStore.presharedKey(peer), endpoint, keepalive);
         } catch (IOException e) {
             warnings.add(peer.name() + " is ignored: " + FileException.line(e));

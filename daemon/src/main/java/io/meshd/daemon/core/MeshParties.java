@@ -9,7 +9,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
-import io.meshd.netio.dns.ForwardingServer;
+import io.meshd.netio.dns.DnsServer;
 import io.meshd.node.PeerGrant;
 import io.meshd.operator.plan.Devices;
 import io.meshd.trust.policy.AccessPlan;
@@ -80,7 +80,7 @@ public final class MeshParties {
                 .filter(rule -> isExit
                         && (rule.to().equals(new Subject.Internet()) || rule.to().equals(new Subject.All())))
                 .map(rule -> new Statement.Allow(rule.from(), new Subject.Host(self),
-                        Ports.ofBoth(ForwardingServer.PORT)))
+                        Ports.ofBoth(DnsServer.EXIT_PORT)))
                 .toList());
     }
 }

@@ -5,7 +5,7 @@ import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.core.StateFiles;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.TunnelKey;
-import io.meshd.netio.dns.ForwardingServer;
+import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.NameServerCheck;
 import io.meshd.netio.exit.InternetAccess;
 import io.meshd.netio.host.Firewall;
@@ -278,7 +278,7 @@ final class ExitQueries {
                 found = here.exits().isEmpty()
                         ? ExitQueryAdvice.Exit.CLOSED
                         : ExitQueryAdvice.Exit.of(NameServerCheck.of(
-                                new InetSocketAddress(here.exits().getFirst().toInetAddress(), ForwardingServer.PORT)));
+                                new InetSocketAddress(here.exits().getFirst().toInetAddress(), DnsServer.EXIT_PORT)));
             }
             Set<IpAddress> redirected = redirected();
             for (IpAddress server : here.through()) {

@@ -1,7 +1,7 @@
 package io.meshd.daemon.host;
 
 import io.meshd.identity.IpAddress;
-import io.meshd.netio.dns.ForwardingServer;
+import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.NameServerCheck;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -101,7 +101,7 @@ record ExitQueryAdvice(String name, boolean isWanted, Exit exit, String problem,
         return switch (exit) {
             case FAILS -> "correct /etc/resolv.conf on " + name;
             case SILENT -> "update meshd on " + name + ", and let its firewall accept UDP and TCP port "
-                    + ForwardingServer.PORT + " from the mesh";
+                    + DnsServer.EXIT_PORT + " from the mesh";
             default -> "update meshd on " + name;
         };
     }

@@ -1,9 +1,10 @@
 package io.meshd.daemon.host;
 
 import io.meshd.identity.IpAddress;
-import io.meshd.netio.dns.ForwardingServer;
+import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.exit.InternetAccess;
 import io.meshd.netio.host.Firewall;
+import io.meshd.netio.netlink.KernelWireGuard;
 import io.meshd.netio.netlink.RoutingRule;
 import java.util.List;
 import java.util.Set;
@@ -43,22 +44,25 @@ record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits,
         // An interface-bound socket, which a link-local server needs, cannot send into the mesh.
         String bound = isV6 ? "ip6 daddr fe80::/10 accept" : "";
         String own = "meta mark 0x" + Integer.toHexString(RoutingRule.OWN_MARK) + " accept";
+        // Peers may ask a name server in a network that this host claims.
+        String ofPeers = "iifname " + Firewall.names(List.of(device, KernelWireGuard.nameBeside(device))) + " accept";
         return new Firewall.Table(family(isV6), InternetAccess.QUERIES_TABLE,
                 Firewall.chain("own", "nat hook output priority -90",
                         List.of(own, bound, redirect(out, exit), redirect(other, exit)))
                         + Firewall.chain("passed", "nat hook prerouting priority -90",
-                                List.of("iifname \"" + device + "\" accept", "fib daddr type local accept",
+                                List.of(ofPeers, "fib daddr type local accept",
                                         redirect("fib daddr . mark " + out, exit), redirect(other, exit)))
                         + Firewall.chain("source", "nat hook postrouting priority 90", List.of(source(out, exit)))
                         + Firewall.chain("closed_own", "filter hook output priority 10", List.of(own, reject(out)))
-                        + Firewall.chain("closed_passed", "filter hook forward priority 10", List.of(reject(out))));
+                        + Firewall.chain("closed_passed", "filter hook forward priority 10",
+                                List.of(ofPeers, reject(out))));
     }
 
     private static String redirect(String matching, @Nullable IpAddress exit) {
         if (matching.isEmpty() || exit == null) {
             return "";
         }
-        String to = " dport 53 dnat to " + (exit.isV6() ? "[" + exit + "]" : exit) + ":" + ForwardingServer.PORT + "\n";
+        String to = " dport 53 dnat to " + (exit.isV6() ? "[" + exit + "]" : exit) + ":" + DnsServer.EXIT_PORT + "\n";
         return matching + " udp" + to + matching + " tcp" + to;
     }
 

@@ -105,7 +105,7 @@ public final class LinuxHost implements HostSetup {
             Supplier<Set<Integer>> interfaces) {
         CleanupStack cleanup = context.cleanup();
         names = MeshNames.of(context, port.group(), keeper::accepted, device);
-        names.answer(MeshNames.zone(first, accepted(first.overlays())));
+        names.answer(MeshZones.of(first, accepted(first.overlays())));
         cleanup.add(names::close);
         PeerQueries queries = new PeerQueries(context.log(), context.faults(), port.group(), keeper::accepted);
         cleanup.add(queries::close);

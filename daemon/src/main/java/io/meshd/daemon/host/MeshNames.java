@@ -1,8 +1,7 @@
 package io.meshd.daemon.host;
 
-import io.meshd.config.Config;
-import io.meshd.config.NameConflicts;
 import io.meshd.daemon.core.DaemonContext;
+import io.meshd.daemon.core.DeviceQueries;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Faults;
 import io.meshd.daemon.core.Overlay;
@@ -10,9 +9,11 @@ import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.packets.MeshInterface;
 import io.meshd.identity.IpAddress;
-import io.meshd.identity.Prefix;
+import io.meshd.identity.NameService;
 import io.meshd.netio.dns.DnsServer;
+import io.meshd.netio.dns.ForwardedDomains;
 import io.meshd.netio.dns.HostsFile;
+import io.meshd.netio.dns.MeshAnswers;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.dns.NameServerCheck;
 import io.meshd.netio.dns.ResolverProgram;
@@ -24,13 +25,11 @@ import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
@@ -40,11 +39,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers DNS queries for the names of the mesh at this host's own mesh addresses, and makes the host's resolver ask
- * there.
+ * there. The host's WireGuard devices ask there too.
  *
  * <p>Retries what fails, because the resolver may start later. Thread-safe; callers never wait for sockets or programs.
  */
-public final class MeshNames implements Part, AutoCloseable {
+final class MeshNames implements Part, AutoCloseable {
     private static final long RETRY_MILLIS_MIN = 1_000;
     private static final long RETRY_MILLIS_MAX = 60_000;
 
@@ -56,6 +55,8 @@ public final class MeshNames implements Part, AutoCloseable {
     private final String device;
     private final IntSupplier deviceIndex;
     private final NamePort namePort;
+    private final DevicePort devicePort;
+    private final ForwardCheck forwardCheck;
     /** The port without a redirection: 53, except in tests. */
     private final int port;
     private boolean isRedirected;
@@ -64,6 +65,9 @@ public final class MeshNames implements Part, AutoCloseable {
     private final Set<InetSocketAddress> refusedPlaces = new HashSet<>();
     /** Null while names are disabled in the configuration. */
     private volatile @Nullable MeshZone zone;
+    private volatile NameService service = NameService.NONE;
+    private final MeshAnswers answers = new MeshAnswers(() -> zone, asker -> service.devices().contains(asker));
+    private @Nullable String deviceProblem;
     private @Nullable String problem;
     private @Nullable String refusal;
     private long retryMillis = RETRY_MILLIS_MIN;
@@ -77,13 +81,12 @@ public final class MeshNames implements Part, AutoCloseable {
      * @param accepted    this host's addresses without those that the host refuses
      * @param device      name of the mesh's interface
      * @param deviceIndex its number, which may change
-     * @param namePort    redirects port 53 to the server
+     * @param firewall    redirects port 53 to the server
      * @param port        where the server listens if that does not work: 53, except in tests
      */
     MeshNames(EventLog log, Faults faults, EventLoopGroup loop, ResolverRegistration resolver,
             UnaryOperator<List<Overlay>> accepted, String device, IntSupplier deviceIndex,
-            NamePort namePort,
-            int port) {
+            Firewall firewall, int port) {
         this.log = log;
         this.faults = faults;
         this.loop = loop;
@@ -91,7 +94,9 @@ public final class MeshNames implements Part, AutoCloseable {
         this.accepted = accepted;
         this.device = device;
         this.deviceIndex = deviceIndex;
-        this.namePort = namePort;
+        this.namePort = new NamePort(device, firewall);
+        this.devicePort = new DevicePort(device, firewall);
+        this.forwardCheck = new ForwardCheck(log);
         this.port = port;
     }
 
@@ -101,48 +106,18 @@ public final class MeshNames implements Part, AutoCloseable {
         return new MeshNames(context.log(), context.faults(), loop,
                 new ResolverRegistration(ResolverProgram::ofThisHost, HostProgram::run,
                         HostsEntries.of(context.home())),
-                accepted, device.name(), device::index,
-                new NamePort(device.name(), new Firewall()),
-                DnsServer.PORT);
-    }
-
-    /**
-     * The names that follow from a configuration and its trust; null if the configuration disables names.
-     *
-     * @param own this host's addresses, without those that the host refuses
-     */
-    static @Nullable MeshZone zone(Snapshot snapshot, List<Overlay> own) {
-        Config config = snapshot.config();
-        if (!config.names().enabled()) {
-            return null;
-        }
-        List<Prefix> ranges = Stream.concat(
-                Stream.of(config.tun().deriveFrom().v4(), config.tun().deriveFrom().v6()).filter(Objects::nonNull),
-                own.stream().map(Overlay::range)).toList();
-        return new MeshZone(config.names().domain(),
-                new MeshZone.Host(config.node().name(), own.stream().map(Overlay::address).toList()),
-                peers(snapshot), ranges);
-    }
-
-    /** The other hosts with their names here. None has a name that belongs to another. */
-    public static List<MeshZone.Host> peers(Snapshot snapshot) {
-        Map<String, String> others = new HashMap<>();
-        for (NameConflicts.Conflict conflict : snapshot.nameConflicts()) {
-            if (conflict.instead() != null) {
-                others.put(conflict.peer(), conflict.instead());
-            }
-        }
-        return snapshot.trust().peers().stream().map(peer -> new MeshZone.Host(
-                others.getOrDefault(peer.name(), peer.name()), snapshot.config().addressesOf(peer))).toList();
+                accepted, device.name(), device::index, new Firewall(), DnsServer.PORT);
     }
 
     @Override
     public void follow(Snapshot now) {
-        answer(zone(now, accepted.apply(now.overlays())));
+        List<Overlay> own = accepted.apply(now.overlays());
+        answer(MeshZones.of(now, own));
+        service = DeviceQueries.service(now.config(), own, now.trust().peers());
         if (now.isReadAgain(last)) {
             begin();
         } else {
-            lookAgain();
+            soon(this::turn);
         }
         last = now;
     }
@@ -170,6 +145,7 @@ public final class MeshNames implements Part, AutoCloseable {
             retryMillis = RETRY_MILLIS_MIN;
             refusedPlaces.clear();
             resolver.forget();
+            forwardCheck.forget();
             turn();
         });
     }
@@ -200,27 +176,36 @@ public final class MeshNames implements Part, AutoCloseable {
             again = null;
         }
         MeshZone now = zone;
-        String found = listen(now == null ? List.of() : now.self().addresses());
+        NameService served = service;
+        String found = listen(now, served);
         log.replace(problem, found);
         problem = found;
+        String unserved = devicePort.keep(served,
+                served.addresses().stream().allMatch(address -> servers.containsKey(at(address, port))));
+        log.replace(deviceProblem, unserved);
+        deviceProblem = unserved;
         String refused = resolver.want(new ResolverRegistration.Registration(device, deviceIndex.getAsInt(),
-                servers.keySet().stream().filter(place -> place.getPort() == DnsServer.OWN_PORT).toList(),
+                servers.keySet().stream().filter(place -> now != null && place.getPort() == DnsServer.OWN_PORT)
+                        .toList(),
                 isRedirected || servers.keySet().stream().anyMatch(place -> place.getPort() == port),
                 now == null ? List.of() : now.domains()), now == null ? List.of() : HostsFile.entries(now));
         String unknown = refused.isEmpty() ? null : StatusReport.NAMES_UNKNOWN + refused;
         log.replace(refusal, unknown);
         refusal = unknown;
+        forwardCheck.look(resolver.asksDaemon() ? null : now);
         if (problem != null || unknown != null) {
             again = loop.next().schedule(() -> soon(this::turn), retryMillis, TimeUnit.MILLISECONDS);
             retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MAX);
         }
     }
 
-    /** Listens at these addresses and nowhere else. Returns the problem; null if there is none. */
-    private @Nullable String listen(List<IpAddress> own) {
+    /** Listens for this host and its devices, and nowhere else. Returns the problem; null if there is none. */
+    private @Nullable String listen(@Nullable MeshZone now, NameService served) {
+        List<IpAddress> own = now == null ? List.of() : now.self().addresses();
         Set<InetSocketAddress> places = new LinkedHashSet<>();
-        own.forEach(address -> places.add(at(address, DnsServer.OWN_PORT)));
-        places.addAll(atNamePort(own));
+        Stream.concat(own.stream(), served.addresses().stream())
+                .forEach(address -> places.add(at(address, DnsServer.OWN_PORT)));
+        places.addAll(atNamePort(own, now == null ? ForwardedDomains.NONE : now.forwarded()));
         servers.entrySet().removeIf(entry -> {
             boolean isOld = !places.contains(entry.getKey());
             if (isOld) {
@@ -234,7 +219,7 @@ public final class MeshNames implements Part, AutoCloseable {
                 continue;
             }
             try {
-                servers.put(place, DnsServer.start(place, loop, () -> zone));
+                servers.put(place, DnsServer.start(place, loop, answers));
             } catch (IOException e) {
                 if (place.getPort() == DnsServer.OWN_PORT) {
                     found = StatusReport.NO_NAMES + IpAddress.of(place.getAddress()) + " port " + place.getPort() + ": "
@@ -249,8 +234,10 @@ public final class MeshNames implements Part, AutoCloseable {
     }
 
     /** Where to listen for queries to port 53 of these addresses and of one loopback address. */
-    private List<InetSocketAddress> atNamePort(List<IpAddress> own) {
+    private List<InetSocketAddress> atNamePort(List<IpAddress> own, ForwardedDomains forwarded) {
         List<IpAddress> addresses = new ArrayList<>(own);
+        // If this host has the server of a forwarded domain, the daemon would else ask itself.
+        addresses.removeIf(forwarded::hasServer);
         // Older versions told people to enter this address in /etc/resolv.conf. Queries there must fail at once when the
         // daemon was killed, and a redirection would remain.
         own.stream().limit(1).map(DnsServer::loopback).filter(address -> !NameServerCheck.isConfigured(address))
@@ -272,6 +259,8 @@ public final class MeshNames implements Part, AutoCloseable {
         }
         resolver.end();
         namePort.end();
+        devicePort.end();
+        forwardCheck.look(null);
         servers.values().forEach(DnsServer::close);
         servers.clear();
     }

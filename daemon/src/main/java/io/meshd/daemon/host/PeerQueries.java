@@ -8,10 +8,12 @@ import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
-import io.meshd.netio.dns.ForwardingServer;
+import io.meshd.netio.dns.DnsServer;
+import io.meshd.netio.dns.ExitAnswers;
 import io.meshd.netio.dns.MeshZone;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,9 +35,12 @@ final class PeerQueries implements Part, AutoCloseable {
     private final Faults faults;
     private final EventLoopGroup loop;
     private final UnaryOperator<List<Overlay>> accepted;
-    private final Map<IpAddress, ForwardingServer> servers = new HashMap<>();
+    private final Map<IpAddress, DnsServer> servers = new HashMap<>();
     private volatile Set<IpAddress> peers = Set.of();
+    private volatile Set<IpAddress> members = Set.of();
     private volatile @Nullable MeshZone zone;
+    private final ExitAnswers answers = new ExitAnswers(peer -> peers.contains(peer), peer -> members.contains(peer),
+            () -> zone);
     private volatile List<IpAddress> wanted = List.of();
     private @Nullable String problem;
     private boolean isAgain;
@@ -56,7 +61,9 @@ final class PeerQueries implements Part, AutoCloseable {
         List<Overlay> own = accepted.apply(snapshot.overlays());
         peers = snapshot.trust().peers().stream().flatMap(peer -> config.addressesOf(peer).stream())
                 .collect(Collectors.toUnmodifiableSet());
-        zone = MeshNames.zone(snapshot, own);
+        members = snapshot.parties().members().stream().flatMap(member -> member.addresses().stream())
+                .map(Prefix::address).collect(Collectors.toUnmodifiableSet());
+        zone = MeshZones.of(snapshot, own);
         wanted = snapshot.node().settings().prefixes().stream().anyMatch(Prefix::isDefaultRoute)
                 ? own.stream().map(Overlay::address).toList()
                 : List.of();
@@ -82,11 +89,11 @@ final class PeerQueries implements Part, AutoCloseable {
         for (IpAddress address : now) {
             if (!servers.containsKey(address)) {
                 try {
-                    servers.put(address, ForwardingServer.start(address, loop, peer -> peers.contains(peer),
-                            () -> zone));
+                    servers.put(address, DnsServer
+                            .start(new InetSocketAddress(address.toInetAddress(), DnsServer.EXIT_PORT), loop, answers));
                 } catch (IOException e) {
                     found = "peers that use this host as exit node get no answers to DNS queries: " + address + " port "
-                            + ForwardingServer.PORT + ": " + e.getMessage()
+                            + DnsServer.EXIT_PORT + ": " + e.getMessage()
                             + ". Stop the program that uses the port; the daemon keeps trying";
                 }
             }

@@ -29,7 +29,7 @@ final class ResolverRegistration {
     private final Supplier<ResolverProgram> resolver;
     private final BiFunction<List<String>, String, String> run;
     private final HostsEntries hosts;
-    private volatile boolean isUnregistered;
+    private volatile boolean isByFile;
     private @Nullable Registration registered;
     /** Whether systemd-resolved was told anything, of which a part may still hold. */
     private boolean hasTold;
@@ -68,13 +68,18 @@ final class ResolverRegistration {
     String want(Registration wanted, List<String> entries) {
         removeOlderRecord("lo." + wanted.device());
         String refused = resolver.get() == ResolverProgram.RESOLVED ? ask(wanted) : "not asked";
-        isUnregistered = !refused.isEmpty() && hosts.isShared();
+        isByFile = !refused.isEmpty();
         return hosts.want(wanted.device(), refused.isEmpty() ? List.of() : entries);
     }
 
     /** Whether this network namespace has neither a resolver nor a hosts file of its own. Any thread. */
     boolean isUnregistered() {
-        return isUnregistered;
+        return isByFile && hosts.isShared();
+    }
+
+    /** Whether systemd-resolved has accepted the settings. */
+    boolean asksDaemon() {
+        return !isByFile;
     }
 
     /** Older versions leave a record when they are killed, and all names are then looked up at the mesh's address. */

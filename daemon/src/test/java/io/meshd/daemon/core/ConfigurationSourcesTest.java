@@ -7,7 +7,7 @@ import io.meshd.config.KnownPeers;
 import io.meshd.config.Overrides;
 import io.meshd.config.Revocations;
 import io.meshd.config.files.Home;
-import io.meshd.daemon.host.MeshNames;
+import io.meshd.daemon.host.MeshZones;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.PublicKey;
@@ -107,7 +107,7 @@ final class ConfigurationSourcesTest {
         Files.writeString(file("wiki.beta"), "# admitted by the invitation abcdefgh\n"
                 + new OpenSshKey(gamma, "").line() + "\n");
 
-        assertThat(MeshNames.peers(load())).extracting(MeshZone.Host::name).containsExactlyInAnyOrder("beta",
+        assertThat(MeshZones.peers(load())).extracting(MeshZone.Host::name).containsExactlyInAnyOrder("beta",
                 "wiki-beta");
         assertThat(load().warnings()).anyMatch(text -> text.contains("wiki.beta.mesh means the peer beta"));
     }

@@ -56,10 +56,10 @@ final class MeshNamesTest {
 
     private MeshNames names(int port) {
         return new MeshNames(log, new Faults(log), loop, resolver, own -> own, "mesh0", () -> 7,
-                new NamePort("mesh0", new Firewall(text -> {
+                new Firewall(text -> {
                     rules += text;
                     return canRedirect ? "" : "nft cannot be run";
-                }, _ -> false)), port);
+                }, _ -> false), port);
     }
 
     @AfterEach

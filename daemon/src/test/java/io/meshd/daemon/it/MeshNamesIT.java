@@ -202,6 +202,31 @@ class MeshNamesIT {
         awaitFound(OTHER, OTHER_ADDRESS);
     }
 
+    @Test
+    void systemdResolvedAsksForForwardedDomainsButNotForTheWayIntoTheMesh() throws Exception {
+        LabHost office = lab.host("office");
+        byte[] inside = InetAddress.ofLiteral("192.0.2.5").getAddress();
+        try (NameServer _ = new NameServer(
+                NamespaceCall.in(office.namespace(), () -> new DatagramSocket(DnsServer.PORT)),
+                Map.of("A files." + OTHER, inside, "A " + OTHER, inside))) {
+            separate("127.0.0.53", "true");
+            startResolved();
+            alpha.trust(beta, "--seed", OTHER + ":51821");
+            up();
+            alpha.meshd("invite").orThrow();
+
+            alpha.meshd("name", "add", "wiki", "alpha").orThrow();
+            alpha.meshd("name", "forward", OTHER, office.address()).orThrow();
+
+            awaitFound("wiki.mesh", alpha.overlay(false));
+            awaitFound("files." + OTHER, "192.0.2.5");
+            assertThat(getent(OTHER)).as("a seed").isEqualTo(OTHER_ADDRESS);
+            assertThat(alpha.json("status").get("warnings").toString()).doesNotContain("find names");
+            alpha.meshd("name", "remove", OTHER).orThrow();
+            awaitFound("files." + OTHER, "");
+        }
+    }
+
     /**
      * Runs the daemon with the limits of the package's unit: as its user, with its rights, and with the package's
      * polkit rule.

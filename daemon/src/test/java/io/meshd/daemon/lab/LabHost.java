@@ -252,6 +252,11 @@ public final class LabHost {
         return Path.of("/etc/netns", namespace);
     }
 
+    /** Gives the host a resolv.conf of its own. Programs that have started since the first call see later changes. */
+    public void resolvConf(String text) throws IOException {
+        Files.writeString(Files.createDirectories(etc()).resolve("resolv.conf"), text + "\n");
+    }
+
     /** Gives the host a default route and a hosts file of its own, as most hosts have them. */
     public void makeOrdinary() {
         run("sh", "-ec", """

@@ -5,10 +5,12 @@ import io.meshd.identity.Prefix;
 import io.meshd.netio.PathMtuDiscovery;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -19,16 +21,8 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.DatagramPacket;
 import io.netty.channel.socket.SocketChannel;
-import io.netty.handler.codec.dns.DatagramDnsQuery;
-import io.netty.handler.codec.dns.DatagramDnsQueryDecoder;
-import io.netty.handler.codec.dns.DatagramDnsResponse;
-import io.netty.handler.codec.dns.DatagramDnsResponseEncoder;
-import io.netty.handler.codec.dns.DefaultDnsResponse;
-import io.netty.handler.codec.dns.DnsQuery;
-import io.netty.handler.codec.dns.DnsRecordDecoder;
-import io.netty.handler.codec.dns.TcpDnsQueryDecoder;
-import io.netty.handler.codec.dns.TcpDnsResponseEncoder;
-import io.netty.util.ReferenceCountUtil;
+import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
+import io.netty.handler.codec.LengthFieldPrepender;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
@@ -36,19 +30,17 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
 /**
- * Answers DNS queries for the names of the mesh at one address, by UDP and TCP. It answers only programs on this host,
- * because the names show whom the host trusts.
- *
- * <p>Datagrams that are no queries are dropped. At most sixteen connections are open, each for at most ten seconds.
- * Runs on an event loop that others use, too.
+ * Receives DNS queries at one address, by UDP and TCP. It answers only certain senders, since packets from other
+ * networks can reach the address too. Runs on an event loop that others use.
  */
 public final class DnsServer implements AutoCloseable {
     /** The port at which programs expect a name server. */
     public static final int PORT = 53;
+    /** The port at which an exit node answers its peers. Not 53, where it may have a name server of its own. */
+    public static final int EXIT_PORT = 21_853;
     /** The port that the daemon's server always has. */
     public static final int OWN_PORT = 21_854;
     /** The port to which queries to {@link #PORT} are redirected. */
@@ -57,21 +49,43 @@ public final class DnsServer implements AutoCloseable {
     /** The addresses that {@link #loopback} returns. */
     static final Prefix LOOPBACKS = Prefix.parse("127.53.0.0/16").orThrow();
 
-    private static final int CONNECTIONS_MAX = 16;
-    private static final Duration CONNECTION_MAX = Duration.ofSeconds(10);
-    /** A question has at most 255 bytes. The rest is for options. */
-    private static final int QUERY_BYTES_MAX = 1024;
+    /** Connections of one sender, so that it leaves some for the others. */
+    private static final int EACH_MAX = 16;
+    private static final int CONNECTIONS_MAX = 128;
+    private static final Duration CONNECTION_MAX = Duration.ofSeconds(30);
     private static final long CLOSE_MILLIS_MAX = 1000;
     private static final int LOOPBACK = 127;
 
     private final Channel datagrams;
     private final Channel connections;
-    private final ChannelGroup clients;
+    private final ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+    private final Answers answers;
 
-    private DnsServer(Channel datagrams, Channel connections, ChannelGroup clients) {
-        this.datagrams = datagrams;
-        this.connections = connections;
-        this.clients = clients;
+    /** Whom a server answers, and what. Called on the event loop, so it must not wait. */
+    public interface Answers {
+        boolean serves(IpAddress asker);
+
+        /**
+         * Answers a message, perhaps later and on another thread.
+         *
+         * @return false if there will be no answer
+         */
+        boolean answer(IpAddress asker, byte[] message, boolean overTcp, Consumer<byte[]> reply);
+    }
+
+    private DnsServer(InetSocketAddress listen, EventLoopGroup loop, Answers answers) throws IOException {
+        this.answers = answers;
+        this.datagrams = bound(new Bootstrap().group(loop)
+                .channelFactory(() -> PathMtuDiscovery.omittedBy(new EpollDatagramChannel()))
+                .option(EpollChannelOption.IP_FREEBIND, true).handler(new Datagrams()).bind(listen));
+        try {
+            this.connections = bound(new ServerBootstrap().group(loop).channel(EpollServerSocketChannel.class)
+                    .option(EpollChannelOption.IP_FREEBIND, true).childHandler(new Acceptor())
+                    .bind(datagrams.localAddress()));
+        } catch (IOException e) {
+            var _ = datagrams.close();
+            throw e;
+        }
     }
 
     /**
@@ -87,33 +101,13 @@ public final class DnsServer implements AutoCloseable {
     /**
      * Starts to listen, even if the host does not have the address yet.
      *
-     * @param zone returns the present zone; null to answer nothing
      * @throws IOException if the port cannot be bound; the message says why
      */
-    public static DnsServer start(InetSocketAddress listen, EventLoopGroup loop, Supplier<@Nullable MeshZone> zone)
-            throws IOException {
-        ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-        Channel datagrams = bound(new Bootstrap().group(loop)
-                .channelFactory(() -> PathMtuDiscovery.omittedBy(new EpollDatagramChannel()))
-                .option(EpollChannelOption.IP_FREEBIND, true).handler(new ChannelInitializer<>() {
-                    @Override
-                    protected void initChannel(Channel channel) {
-                        channel.pipeline().addLast(new OwnHostOnly(zone), new DatagramDnsQueryDecoder(),
-                                new DatagramDnsResponseEncoder(), new DatagramAnswers(zone));
-                    }
-                }).bind(listen));
-        try {
-            Channel connections = bound(new ServerBootstrap().group(loop).channel(EpollServerSocketChannel.class)
-                    .option(EpollChannelOption.IP_FREEBIND, true).childHandler(new Acceptor(zone, clients))
-                    .bind(datagrams.localAddress()));
-            return new DnsServer(datagrams, connections, clients);
-        } catch (IOException e) {
-            var _ = datagrams.close();
-            throw e;
-        }
+    public static DnsServer start(InetSocketAddress listen, EventLoopGroup loop, Answers answers) throws IOException {
+        return new DnsServer(listen, loop, answers);
     }
 
-    static Channel bound(ChannelFuture binding) throws IOException {
+    private static Channel bound(ChannelFuture binding) throws IOException {
         if (!binding.awaitUninterruptibly().isSuccess()) {
             // Netty puts its function and the error number before the kernel's message.
             throw new IOException(String.valueOf(binding.cause().getMessage()).replaceFirst("^.*\\(-?\\d+\\): ", ""),
@@ -135,70 +129,34 @@ public final class DnsServer implements AutoCloseable {
         clients.close().awaitUninterruptibly(CLOSE_MILLIS_MAX);
     }
 
-    /**
-     * A program on this host that sends a query to one of the host's addresses uses the same address as source, unless
-     * it chooses another.
-     */
-    private static boolean isOwn(@Nullable MeshZone zone, InetAddress sender) {
-        return sender.isLoopbackAddress() || (zone != null && zone.self().addresses().contains(IpAddress.of(sender)));
-    }
-
-    /** Drops packets of other hosts before they are decoded. */
-    private static final class OwnHostOnly extends ChannelInboundHandlerAdapter {
-        private final Supplier<@Nullable MeshZone> zone;
-
-        OwnHostOnly(Supplier<@Nullable MeshZone> zone) {
-            this.zone = zone;
-        }
-
+    private final class Datagrams extends SimpleChannelInboundHandler<DatagramPacket> {
         @Override
-        public void channelRead(ChannelHandlerContext context, Object message) {
-            if (message instanceof DatagramPacket packet && isOwn(zone.get(), packet.sender().getAddress())) {
-                context.fireChannelRead(message);
-            } else {
-                ReferenceCountUtil.release(message);
-            }
-        }
-    }
-
-    /** Answers queries in datagrams. */
-    private static final class DatagramAnswers extends SimpleChannelInboundHandler<DatagramDnsQuery> {
-        private final Supplier<@Nullable MeshZone> zone;
-
-        DatagramAnswers(Supplier<@Nullable MeshZone> zone) {
-            this.zone = zone;
-        }
-
-        @Override
-        protected void channelRead0(ChannelHandlerContext context, DatagramDnsQuery query) {
-            MeshZone now = zone.get();
-            if (now != null) {
-                InetSocketAddress here = query.recipient();
-                InetSocketAddress asker = query.sender();
-                var _ = context.writeAndFlush(ZoneAnswers.toDatagram(now, query,
-                        new DatagramDnsResponse(here, asker, query.id(), query.opCode())));
+        protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
+            IpAddress asker = IpAddress.of(packet.sender().getAddress());
+            if (packet.content().readableBytes() <= RawQuery.BYTES_MAX && answers.serves(asker)) {
+                InetSocketAddress sender = packet.sender();
+                boolean _ = answers.answer(asker, ByteBufUtil.getBytes(packet.content()), false, answer -> {
+                    var _ = context.writeAndFlush(new DatagramPacket(Unpooled.wrappedBuffer(answer), sender));
+                });
             }
         }
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            // The datagram was no query, so nobody waits for an answer.
+            // Such as the message that the asker's port is closed. Others still need this socket.
         }
     }
 
     /** Accepts connections. Runs on the event loop. */
-    private static final class Acceptor extends ChannelInitializer<SocketChannel> {
-        private final Supplier<@Nullable MeshZone> zone;
-        private final ChannelGroup clients;
-
-        Acceptor(Supplier<@Nullable MeshZone> zone, ChannelGroup clients) {
-            this.zone = zone;
-            this.clients = clients;
-        }
-
+    private final class Acceptor extends ChannelInitializer<SocketChannel> {
         @Override
         protected void initChannel(SocketChannel client) {
-            if (clients.size() >= CONNECTIONS_MAX || !isOwn(zone.get(), client.remoteAddress().getAddress())) {
+            InetAddress from = client.remoteAddress().getAddress();
+            IpAddress asker = IpAddress.of(from);
+            if (!answers.serves(asker) || clients.size() >= CONNECTIONS_MAX || clients.stream()
+                    .filter(other -> other.remoteAddress() instanceof InetSocketAddress at
+                            && from.equals(at.getAddress()))
+                    .count() >= EACH_MAX) {
                 var _ = client.close();
                 return;
             }
@@ -207,29 +165,28 @@ public final class DnsServer implements AutoCloseable {
                 var _ = client.close();
             }, CONNECTION_MAX.toMillis(), TimeUnit.MILLISECONDS);
             client.closeFuture().addListener(_ -> limit.cancel(false));
-            client.pipeline().addLast(new TcpDnsQueryDecoder(DnsRecordDecoder.DEFAULT, QUERY_BYTES_MAX),
-                    new TcpDnsResponseEncoder(), new ConnectionAnswers(zone));
+            client.pipeline().addLast(
+                    new LengthFieldBasedFrameDecoder(RawQuery.BYTES_MAX + Short.BYTES, 0, Short.BYTES, 0, Short.BYTES),
+                    new LengthFieldPrepender(Short.BYTES), new Connection(asker));
         }
     }
 
-    /** Answers queries on a connection. */
-    private static final class ConnectionAnswers extends SimpleChannelInboundHandler<DnsQuery> {
-        private final Supplier<@Nullable MeshZone> zone;
+    private final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
+        private final IpAddress asker;
 
-        ConnectionAnswers(Supplier<@Nullable MeshZone> zone) {
-            this.zone = zone;
+        Connection(IpAddress asker) {
+            this.asker = asker;
         }
 
         @Override
-        protected void channelRead0(ChannelHandlerContext context, DnsQuery query) {
-            MeshZone now = zone.get();
+        protected void channelRead0(ChannelHandlerContext context, ByteBuf query) {
             // Disconnects clients that keep sending queries without reading the answers.
-            if (now == null || !context.channel().isWritable()) {
+            if (!context.channel().isWritable()
+                    || !answers.answer(asker, ByteBufUtil.getBytes(query), true, answer -> {
+                        var _ = context.writeAndFlush(Unpooled.wrappedBuffer(answer));
+                    })) {
                 var _ = context.close();
-                return;
             }
-            var _ = context.writeAndFlush(
-                    ZoneAnswers.fill(now, query, new DefaultDnsResponse(query.id(), query.opCode())));
         }
 
         @Override

@@ -3,12 +3,14 @@ package io.meshd.netio.dns;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The names and addresses of the hosts in a mesh at one moment, with the names that this host uses. Immutable. */
@@ -21,6 +23,8 @@ public final class MeshZone {
     private final Set<String> ends = new HashSet<>();
     private final Map<IpAddress, String> names = new HashMap<>();
     private final List<Prefix> ranges;
+    private final Set<String> aliases = new HashSet<>();
+    private final ForwardedDomains forwarded;
 
     /**
      * A host of the mesh.
@@ -54,14 +58,31 @@ public final class MeshZone {
      * @param ranges the address ranges for which only this zone has names
      */
     public MeshZone(String domain, Host self, List<Host> peers, List<Prefix> ranges) {
+        this(domain, self, peers, ranges, List.of(), ForwardedDomains.NONE);
+    }
+
+    /** The same with further names for hosts or addresses, which come before those of hosts, and with other domains. */
+    public MeshZone(String domain, Host self, List<Host> peers, List<Prefix> ranges, List<Host> aliases,
+            ForwardedDomains forwarded) {
+        this.forwarded = forwarded;
         this.domain = domain;
         this.self = self;
         this.ranges = ranges.stream().filter(range -> !range.isDefaultRoute()).distinct().toList();
-        peers.forEach(this::add);
-        add(self);
+        aliases.forEach(alias -> {
+            this.aliases.add(alias.name());
+            add(alias, List.of());
+        });
+        Stream.concat(peers.stream(), Stream.of(self)).filter(host -> !isTaken(host.name()))
+                .forEach(host -> add(host, host.addresses()));
     }
 
-    private void add(Host host) {
+    /** Whether a name is an alias or below one. Hosts choose their names, and must not get the visitors of a service. */
+    private boolean isTaken(@Nullable String name) {
+        return name != null && (aliases.contains(name) || isTaken(parent(name)));
+    }
+
+    /** {@code own} are the addresses whose reverse lookups give this name. */
+    private void add(Host host, List<IpAddress> own) {
         // Names of nodes may contain adjacent dots or end with one, which DNS does not allow.
         boolean isName = !host.name().endsWith(".") && !host.name().contains("..");
         if (!isName || hosts.putIfAbsent(host.name(), host) != null) {
@@ -70,11 +91,11 @@ public final class MeshZone {
         for (String end = parent(host.name()); end != null; end = parent(end)) {
             ends.add(end);
         }
-        host.addresses().forEach(address -> names.putIfAbsent(address, host.name() + "." + domain));
+        own.forEach(address -> names.putIfAbsent(address, host.name() + "." + domain));
     }
 
     /** Returns the part after the first dot; null if there is none. */
-    private static @Nullable String parent(String name) {
+    static @Nullable String parent(String name) {
         int point = name.indexOf('.');
         return point < 0 ? null : name.substring(point + 1);
     }
@@ -84,9 +105,15 @@ public final class MeshZone {
         return domain;
     }
 
-    /** All hosts, by name. */
+    /** All hosts by name, and then the aliases, because the first line of a hosts file names an address. */
     public List<Host> hosts() {
-        return hosts.entrySet().stream().sorted(Map.Entry.comparingByKey()).map(Map.Entry::getValue).toList();
+        return hosts.values().stream()
+                .sorted(Comparator.comparing((Host host) -> aliases.contains(host.name())).thenComparing(Host::name))
+                .toList();
+    }
+
+    public ForwardedDomains forwarded() {
+        return forwarded;
     }
 
     /** This host. */
@@ -95,11 +122,12 @@ public final class MeshZone {
     }
 
     /**
-     * Returns the domains for which this zone answers: that of the mesh, and the reverse domains of its address ranges.
+     * Returns the domains that the daemon answers: that of the mesh, those of its address ranges, and forwarded ones.
      */
     public List<String> domains() {
         List<String> domains = new ArrayList<>(List.of(domain));
         ranges.stream().map(ReverseName::zone).filter(zone -> zone != null).forEach(domains::add);
+        domains.addAll(forwarded.servers().keySet());
         return domains;
     }
 

@@ -3,6 +3,7 @@ package io.meshd.netio.dns;
 import io.meshd.identity.IpAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.PortUnreachableException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +16,7 @@ public final class NameServerCheck {
     private static final int TRIES = 3;
     private static final Duration PATIENCE = Duration.ofSeconds(1);
     /** Name servers treat it like every other name (RFC 6761 section 6.5). */
-    private static final RawQuery QUERY = question("example.com");
+    private static final RawQuery QUERY = question("example.com", RawQuery.A);
 
     /** What a name server does with queries of this host. */
     public enum Result {
@@ -30,13 +31,13 @@ public final class NameServerCheck {
 
     private NameServerCheck() {}
 
-    private static RawQuery question(String name) {
+    static RawQuery question(String name, int type) {
         ByteBuffer query = ByteBuffer.allocate(name.length() + 18).putShort(2, (short) 0x100).putShort(4, (short) 1)
                 .position(12);
         for (String label : name.split("\\.", -1)) {
             query.put((byte) label.length()).put(label.getBytes(StandardCharsets.US_ASCII));
         }
-        query.put((byte) 0).putShort((short) 1).putShort((short) 1);
+        query.put((byte) 0).putShort((short) type).putShort((short) 1);
         return Objects.requireNonNull(RawQuery.parse(query.array()));
     }
 
@@ -49,6 +50,32 @@ public final class NameServerCheck {
     public static boolean isConfigured(IpAddress address) {
         return NameServers.ofThisHost().all().stream().anyMatch(server -> server.getAddress().equals(
                 address.toInetAddress()));
+    }
+
+    /** Whether queries of programs for a forwarded domain go to one of its servers, or to a daemon that asks those. */
+    public static boolean isForwarded(String domain, List<InetSocketAddress> servers) {
+        InetSocketAddress resolver = NameServers.ofThisHost().all().getFirst();
+        return servers.contains(configured().getFirst())
+                || (resolver.equals(NameServers.LOCAL) && servers.stream().anyMatch(NameServerCheck::isHere))
+                || forwards(resolver, domain);
+    }
+
+    private static boolean isHere(InetSocketAddress server) {
+        try {
+            return NetworkInterface.getByInetAddress(server.getAddress()) != null;
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
+    static boolean forwards(InetSocketAddress resolver, String domain) {
+        try {
+            byte[] answer = DnsExchange.ask(question(DomainForwarder.PROBE + domain, RawQuery.TXT), resolver, false,
+                    PATIENCE.multipliedBy(TRIES));
+            return new String(answer, StandardCharsets.ISO_8859_1).contains(DomainForwarder.PROOF);
+        } catch (IOException _) {
+            return false;
+        }
     }
 
     /** Asks a server, up to three times within three seconds. */

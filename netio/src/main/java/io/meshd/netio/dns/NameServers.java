@@ -1,5 +1,6 @@
 package io.meshd.netio.dns;
 
+import io.meshd.identity.IpAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The configured name servers of this host. They are read again for each lookup, because resolv.conf(5) changes with
@@ -20,6 +22,8 @@ import java.util.stream.Stream;
  */
 record NameServers(Path file, List<Path> upstreamFiles) {
     private static final int PORT = 53;
+    /** Where a name server of this host listens, if it has one. */
+    static final InetSocketAddress LOCAL = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), PORT);
     /** The C library reads as many (MAXNS). */
     private static final int SERVERS_MAX = 3;
     private static final int FILE_BYTES_MAX = 65_536;
@@ -32,7 +36,7 @@ record NameServers(Path file, List<Path> upstreamFiles) {
     /** Returns the servers in the file. If it has none, returns this host itself, as resolv.conf(5) says. */
     List<InetSocketAddress> all() {
         List<InetSocketAddress> servers = read(file);
-        return servers.isEmpty() ? List.of(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), PORT)) : servers;
+        return servers.isEmpty() ? List.of(LOCAL) : servers;
     }
 
     /**
@@ -51,6 +55,15 @@ record NameServers(Path file, List<Path> upstreamFiles) {
         }
         servers.addAll(stubs);
         return servers;
+    }
+
+    /** Returns the {@link #upstreamServers} without daemons of this program, which would refuse other names. */
+    List<InetSocketAddress> outside(@Nullable MeshZone zone) {
+        return upstreamServers().stream().filter(server -> {
+            IpAddress address = IpAddress.of(server.getAddress());
+            return !DnsServer.LOOPBACKS.contains(address)
+                    && (zone == null || !zone.self().addresses().contains(address));
+        }).toList();
     }
 
     private static List<InetSocketAddress> read(Path file) {

@@ -11,11 +11,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
- * Passes DNS queries of peers on to name servers, and the answers back.
+ * Passes DNS queries on to name servers, and the answers back.
  *
  * <p>The same question is asked only once at a time, whoever sends it. So a query also ends its way when two hosts are
  * each other's exit nodes. Thread-safe.
@@ -27,7 +27,7 @@ final class QueryForwarder {
     private static final Duration PATIENCE = Duration.ofMillis(4_500);
     private static final Duration PATIENCE_EACH = Duration.ofMillis(1_500);
 
-    private final Supplier<List<InetSocketAddress>> servers;
+    private final Function<String, List<InetSocketAddress>> servers;
     private final Predicate<String> isLocal;
     private final Map<Question, CompletableFuture<byte[]>> asked = new ConcurrentHashMap<>();
     private final Map<IpAddress, Integer> waiting = new ConcurrentHashMap<>();
@@ -39,10 +39,10 @@ final class QueryForwarder {
     /**
      * Creates a forwarder.
      *
-     * @param servers returns the name servers, the first one to ask first
+     * @param servers returns the name servers for a name, the first one to ask first
      * @param isLocal whether a name, in lower case, is nobody else's business; such names do not exist for peers
      */
-    QueryForwarder(Supplier<List<InetSocketAddress>> servers, Predicate<String> isLocal) {
+    QueryForwarder(Function<String, List<InetSocketAddress>> servers, Predicate<String> isLocal) {
         this.servers = servers;
         this.isLocal = isLocal;
     }
@@ -97,7 +97,7 @@ final class QueryForwarder {
     private byte[] ask(RawQuery query, boolean overTcp) {
         long endNanos = System.nanoTime() + PATIENCE.toNanos();
         byte[] refusal = query.failure(RawQuery.SERVFAIL);
-        List<InetSocketAddress> all = servers.get();
+        List<InetSocketAddress> all = servers.apply(query.name());
         for (int i = 0; i < 2 * all.size(); i++) {
             Duration left = Duration.ofNanos(endNanos - System.nanoTime());
             if (!left.isPositive()) {

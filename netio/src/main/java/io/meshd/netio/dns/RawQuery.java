@@ -20,6 +20,8 @@ record RawQuery(Bytes message, String name, int questionEnd) {
     static final int BYTES_MAX = 1024;
     static final int SERVFAIL = 2;
     static final int NXDOMAIN = 3;
+    static final int A = 1;
+    static final int TXT = 16;
 
     /** Answers of this size are not fragmented on any path, also in the mesh. */
     private static final int DATAGRAM_BYTES = ZoneAnswers.DATAGRAM_BYTES;
@@ -141,6 +143,15 @@ record RawQuery(Bytes message, String name, int questionEnd) {
             }
         }
         return true;
+    }
+
+    /** Returns an answer with one short text, which nobody may cache. */
+    byte[] text(String text) {
+        // The record points to the name of the question (RFC 1035 section 4.1.4).
+        return ByteBuffer.allocate(questionEnd + 13 + text.length()).put(failure(0)).putShort(6, (short) 1)
+                .putShort((short) (0xc000 | HEADER_BYTES)).putShort((short) TXT).putShort((short) 1).putInt(0)
+                .putShort((short) (text.length() + 1)).put((byte) text.length())
+                .put(text.getBytes(StandardCharsets.US_ASCII)).array();
     }
 
     /** Returns an answer without records. */

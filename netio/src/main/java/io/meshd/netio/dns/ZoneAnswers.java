@@ -2,8 +2,12 @@ package io.meshd.netio.dns;
 
 import io.meshd.identity.IpAddress;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.CodecException;
 import io.netty.handler.codec.dns.DefaultDnsRawRecord;
+import io.netty.handler.codec.dns.DefaultDnsResponse;
 import io.netty.handler.codec.dns.DnsOpCode;
 import io.netty.handler.codec.dns.DnsQuery;
 import io.netty.handler.codec.dns.DnsQuestion;
@@ -12,6 +16,8 @@ import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponse;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.netty.handler.codec.dns.DnsSection;
+import io.netty.handler.codec.dns.TcpDnsQueryDecoder;
+import io.netty.handler.codec.dns.TcpDnsResponseEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +47,23 @@ final class ZoneAnswers {
     private static final int AXFR = 252;
 
     private ZoneAnswers() {}
+
+    /** Returns the answer to a message; null if that is no query. */
+    static byte @Nullable [] answer(MeshZone zone, byte[] message, boolean overTcp) {
+        // Netty offers its codecs only as handlers. Those for TCP have the length before each message.
+        EmbeddedChannel codec = new EmbeddedChannel(new TcpDnsQueryDecoder(), new TcpDnsResponseEncoder());
+        try {
+            codec.writeInbound(Unpooled.buffer().writeShort(message.length).writeBytes(message));
+            DnsQuery query = (DnsQuery) codec.inboundMessages().element();
+            DnsResponse response = new DefaultDnsResponse(query.id(), query.opCode());
+            codec.writeOutbound(overTcp ? fill(zone, query, response) : toDatagram(zone, query, response));
+            return ByteBufUtil.getBytes(((ByteBuf) codec.outboundMessages().element()).skipBytes(Short.BYTES));
+        } catch (CodecException _) {
+            return null;
+        } finally {
+            codec.finishAndReleaseAll();
+        }
+    }
 
     /**
      * Fills in the answer to a query in a datagram. If it is too long, it is marked as truncated, and the client asks

@@ -35,7 +35,8 @@ final class DnsServerTest {
     private final DnsServer server;
 
     DnsServerTest() throws IOException {
-        server = DnsServer.start(ANY_PORT, loop, () -> MeshZoneTest.zone("mesh"));
+        server = DnsServer.start(ANY_PORT, loop,
+                new MeshAnswers(() -> MeshZoneTest.zone("mesh"), _ -> false, List::of));
     }
 
     @AfterEach
@@ -86,7 +87,9 @@ final class DnsServerTest {
 
     @Test
     void portThatIsTakenIsAFailureThatLeavesNothing() {
-        assertThatThrownBy(() -> DnsServer.start(server.address(), loop, () -> null)).isInstanceOf(IOException.class);
+        assertThatThrownBy(
+                () -> DnsServer.start(server.address(), loop, new MeshAnswers(() -> null, _ -> false, List::of)))
+                .isInstanceOf(IOException.class);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.meshd.node.forwarding;
 
+import io.meshd.identity.NameService;
 import io.meshd.identity.ServiceRules;
 import io.meshd.protocol.ip.IcmpPackets;
 import io.meshd.protocol.ip.IpPacket;
@@ -71,8 +72,9 @@ final class ServiceFilter {
         return switch (kind) {
             case CONTINUATION -> !isByPolicy;
             case CUT_SHORT -> rules == null && access == null;
-            case TCP_OPENING -> !isByPolicy && mayBegin(rules);
-            case UDP, ICMP_QUERY, OTHER -> flows.mayPass(nowNanos, flow, !isByPolicy && mayBegin(rules));
+            case TCP_OPENING -> !isByPolicy && mayBegin(rules, buffer, offset);
+            case UDP, ICMP_QUERY, OTHER ->
+                flows.mayPass(nowNanos, flow, !isByPolicy && mayBegin(rules, buffer, offset));
         };
     }
 
@@ -106,8 +108,11 @@ final class ServiceFilter {
         flow.read(buffer, offset, length);
     }
 
-    private boolean mayBegin(@Nullable ServiceRules rules) {
-        return rules == null || rules.allows(protocol(), flow.destinationPort());
+    private boolean mayBegin(@Nullable ServiceRules rules, byte[] buffer, int offset) {
+        return rules == null || rules.allows(protocol(), flow.destinationPort())
+                || (flow.destinationPort() == NameService.PORT
+                        && (flow.kind() == PacketFlow.Kind.UDP || flow.kind() == PacketFlow.Kind.TCP_OPENING)
+                        && rules.queries().has(IpPacket.source(buffer, offset), IpPacket.destination(buffer, offset)));
     }
 
     private ServiceRules.Protocol protocol() {

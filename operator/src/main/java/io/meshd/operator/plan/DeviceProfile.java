@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the configuration of a device said when it was printed last. It is the comment of the device's key, so that the
- * next one is alike, and the daemon can tell when it is out of date.
+ * next one is alike, and the daemon can tell when it is out of date, and whose DNS queries to answer.
  *
  * @param hasDns   whether the operator wants this host as its name server
  * @param isChosen whether the operator chose the {@code allowedIps}, which else follow the mesh

@@ -123,11 +123,11 @@ public final class PolicyEditor {
 
     /** Checks a domain that is to be forwarded. */
     public static Parsed<String> domain(String typed, String meshDomain) {
-        String domain = DomainName.parse(FileText.strip(typed).replaceFirst("^(\\*\\.|~)", "")).orNull();
+        String domain = DomainName.parseForwarded(FileText.strip(typed).replaceFirst("^(\\*\\.|~)", "")).orNull();
         if (domain == null) {
             return Parsed.invalid("\"" + typed + "\" is not a domain that can be forwarded, such as corp.example");
         }
-        return ("." + domain).endsWith("." + meshDomain) || meshDomain.endsWith("." + domain)
+        return DomainName.contains(meshDomain, domain) || DomainName.contains(domain, meshDomain)
                 ? Parsed.invalid(domain + " overlaps the domain of the mesh, " + meshDomain)
                 : Parsed.valid(domain);
     }
@@ -144,7 +144,7 @@ public final class PolicyEditor {
 
     /** Removes a name or a forwarded domain. */
     public Policy removeName(String typed) throws DecisionRefused {
-        String domain = DomainName.parse(FileText.strip(typed)).orNull();
+        String domain = DomainName.parseForwarded(FileText.strip(typed)).orNull();
         String name = words.plain(typed);
         requireUnused(new Subject.Name(name));
         Policy left = policy.without(one -> (one instanceof Statement.Name old && old.name().equals(name))

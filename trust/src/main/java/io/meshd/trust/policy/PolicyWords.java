@@ -123,7 +123,9 @@ public final class PolicyWords {
             return Parsed.invalid("\"" + typed + "\" must match " + NodeName.RULE + ", such as " + NodeName.fit(word));
         }
         String meaning = (isGroup ? groups : names).contains(word) ? null : switch (find(word)) {
-            case null -> null;
+            case null -> parties.members().stream().map(Party::name)
+                    .filter(name -> !isGroup && DomainName.contains(word, name)).findFirst()
+                    .map(name -> "the end of the name " + name).orElse(null);
             case Subject.Group _ -> "a group";
             case Subject.Name _ -> "a name";
             case Subject.Host _ -> "a host or device";

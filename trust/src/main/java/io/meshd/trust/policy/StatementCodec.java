@@ -125,7 +125,7 @@ public final class StatementCodec {
 
     private static String domain(WireReader in) {
         String domain = in.shortText();
-        return domain.equals(DomainName.parse(domain).orNull()) ? domain : invalid(in, domain);
+        return domain.equals(DomainName.parseForwarded(domain).orNull()) ? domain : invalid(in, domain);
     }
 
     private static IpAddress address(WireReader in) {

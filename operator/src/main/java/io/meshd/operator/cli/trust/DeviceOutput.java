@@ -100,8 +100,8 @@ final class DeviceOutput {
             throws CommandException, IOException {
         DevicePlan plan = DevicePlan.of(node, device, profile, endpoint(endpointOption));
         if (profile.hasDns() && plan.dns().isEmpty()) {
-            invocation.note(device.name() + " gets no name server. That needs names.enabled, port rules that allow "
-                    + "udp/53, and an address of this host in AllowedIPs");
+            invocation.note(device.name() + " gets no name server. That needs names.enabled, "
+                    + "and an address of this host in AllowedIPs");
         }
         PresharedKey secret = TrustStore.presharedKey(device);
         if (secret == null) {

@@ -6,14 +6,11 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PrefixMapping;
-import io.meshd.identity.ServiceRules;
 import io.meshd.identity.TrustedPeer;
-import io.meshd.netio.dns.DnsServer;
 import io.meshd.operator.plan.ComparedSetup;
 import io.meshd.operator.plan.DeviceProfile;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -70,9 +67,7 @@ public record DevicePlan(String device, String node, List<Prefix> addresses, Lis
                 .filter(address -> profile.sends(Prefix.host(address))
                         && device.prefixes().stream().anyMatch(own -> own.address().isV6() == address.isV6()))
                 .map(IpAddress::toString).toList();
-        boolean answers = config.names().enabled() && config.tun().enabled()
-                && Objects.requireNonNullElse(device.entry().traffic().accept(), config.policy().accept())
-                        .allows(ServiceRules.Protocol.UDP, DnsServer.PORT);
+        boolean answers = config.names().enabled() && config.tun().enabled();
         return servers.isEmpty() || !answers
                 ? List.of()
                 : Stream.concat(servers.stream(), Stream.of(config.names().domain())).toList();

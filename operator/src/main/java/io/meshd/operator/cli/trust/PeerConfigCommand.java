@@ -58,6 +58,15 @@ public final class PeerConfigCommand implements Command {
         TrustedPeer device = device(files, mesh, invocation.peer());
         DeviceOutput output = new DeviceOutput(invocation, files.side(), device);
         DeviceProfile profile = DeviceOutput.profile(invocation, files.side(), device.entry(), false);
+        DeviceProfile last = DeviceProfile.of(device.entry());
+        Path file = Path.of(device.source());
+        boolean isNewToDns = profile.hasDns() && (last == null || !last.hasDns());
+        if (isNewToDns && !Files.isWritable(file)) {
+            throw CommandException
+                    .failed("this host answers DNS queries of " + device.name() + " only if its trust file "
+                            + "says so, and " + file
+                            + " cannot be changed: run this as root, for a device from `meshd peer add`");
+        }
         String text = output.text(profile, ENDPOINT, privateKey(invocation, device));
         if (asJson) {
             Map<String, Object> document = new LinkedHashMap<>();
@@ -67,9 +76,7 @@ public final class PeerConfigCommand implements Command {
         } else {
             output.print(text);
         }
-        DeviceProfile last = DeviceProfile.of(device.entry());
-        Path file = Path.of(device.source());
-        if (last != null && !last.equals(profile) && Files.isWritable(file)) {
+        if ((last != null || isNewToDns) && !profile.equals(last) && Files.isWritable(file)) {
             files.rewrite(file, ((AuthorizedKey.Stock) device.entry()).withComment(profile.comment()));
         }
         if (Devices.isForwarded(device)) {

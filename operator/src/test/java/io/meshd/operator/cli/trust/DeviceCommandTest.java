@@ -119,13 +119,14 @@ final class DeviceCommandTest {
         assertThat(shell.run("peer", "config", "router").done().out()).contains("MTU = 1420").doesNotContain("DNS");
         assertThat(value(shell.run("peer", "config", "router", "--dns").done().out(), "DNS"))
                 .isEqualTo("10.42.1.1, mesh");
+        assertThat(shell.run("peer", "config", "router").done().out()).as("stored for the daemon").contains("DNS =");
     }
 
     @Test
     void nameServerIsLeftOutWhereItWouldNotAnswer() throws Exception {
         assertThat(add("one", "--no-dns")).doesNotContain("DNS =");
         assertThat(add("two", "--allowed-ips", "192.168.7.0/24")).doesNotContain("DNS =");
-        assertThat(add("three", "--accept", "tcp/22")).doesNotContain("DNS =");
+        assertThat(add("three", "--accept", "tcp/22")).as("queries need no port rule").contains("DNS =");
         configure("[names]\nenabled = false\n");
         assertThat(add("four")).doesNotContain("DNS =");
     }

@@ -23,11 +23,13 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-final class ForwardingServerTest {
+final class ExitAnswersTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     private static final IpAddress PEER = IpAddress.of(InetAddress.getLoopbackAddress());
     private static final Duration PATIENCE = Duration.ofSeconds(8);
@@ -36,11 +38,13 @@ final class ForwardingServerTest {
 
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
     private final NameServer upstream = new NameServer(Map.of("A bank.example", ADDRESS));
-    private final QueryForwarder forwarder = new QueryForwarder(() -> List.of(upstream.at()),
-            name -> LocalNames.contains(name, null));
-    private final ForwardingServer server = new ForwardingServer(ANY_PORT, loop, PEER::equals, forwarder);
+    private final DnsServer server = start(PEER::equals, () -> List.of(upstream.at()));
 
-    ForwardingServerTest() throws IOException {}
+    ExitAnswersTest() throws IOException {}
+
+    private DnsServer start(Predicate<IpAddress> isPeer, Supplier<List<InetSocketAddress>> servers) throws IOException {
+        return DnsServer.start(ANY_PORT, loop, new ExitAnswers(isPeer, isPeer, () -> null, servers));
+    }
 
     @AfterEach
     void end() {
@@ -100,7 +104,7 @@ final class ForwardingServerTest {
 
     @Test
     void strangersGetNoAnswer() throws IOException {
-        try (ForwardingServer closed = new ForwardingServer(ANY_PORT, loop, _ -> false, forwarder)) {
+        try (DnsServer closed = start(_ -> false, () -> List.of(upstream.at()))) {
             assertThatThrownBy(() -> DnsExchange.ask(parsed("bank.example"), closed.address(), false,
                     Duration.ofMillis(200))).isInstanceOf(IOException.class);
             assertThatThrownBy(() -> DnsExchange.ask(parsed("bank.example"), closed.address(), true, PATIENCE))
@@ -114,11 +118,11 @@ final class ForwardingServerTest {
     void queryThatComesBackIsNotPassedOnAgain() throws IOException {
         AtomicInteger passed = new AtomicInteger();
         AtomicReference<InetSocketAddress> next = new AtomicReference<>();
-        QueryForwarder round = new QueryForwarder(() -> {
+        Supplier<List<InetSocketAddress>> round = () -> {
             passed.incrementAndGet();
             return List.of(next.get());
-        }, _ -> false);
-        try (ForwardingServer itself = new ForwardingServer(ANY_PORT, loop, PEER::equals, round)) {
+        };
+        try (DnsServer itself = start(PEER::equals, round)) {
             next.set(itself.address());
             RawQuery query = parsed("bank.example");
 
@@ -131,7 +135,7 @@ final class ForwardingServerTest {
     @Test
     void eachPeerHasAFewQueriesAtATime() {
         CountDownLatch answer = new CountDownLatch(1);
-        QueryForwarder slow = new QueryForwarder(() -> {
+        QueryForwarder slow = new QueryForwarder(_ -> {
             try {
                 answer.await();
             } catch (InterruptedException e) {

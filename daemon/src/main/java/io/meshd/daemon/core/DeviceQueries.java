@@ -1,0 +1,30 @@
+package io.meshd.daemon.core;
+
+import io.meshd.config.Config;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.NameService;
+import io.meshd.identity.TrustedPeer;
+import io.meshd.operator.plan.DeviceProfile;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Finds the WireGuard devices whose name server this host is. Only its operator decides that, no administrator. */
+public final class DeviceQueries {
+    private DeviceQueries() {}
+
+    /** The service for those of the peers whose printed configuration names this host. */
+    public static NameService service(Config config, List<Overlay> own, Collection<TrustedPeer> peers) {
+        Set<IpAddress> devices = peers.stream().filter(DeviceQueries::asks)
+                .flatMap(peer -> config.addressesOf(peer).stream()).collect(Collectors.toSet());
+        return devices.isEmpty()
+                ? NameService.NONE
+                : new NameService(own.stream().map(Overlay::address).toList(), devices);
+    }
+
+    private static boolean asks(TrustedPeer peer) {
+        DeviceProfile profile = peer.isStock() ? DeviceProfile.of(peer.entry()) : null;
+        return profile != null && profile.hasDns();
+    }
+}
