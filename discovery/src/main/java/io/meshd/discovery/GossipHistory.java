@@ -68,4 +68,13 @@ final class GossipHistory {
     void forget(SignedStatement statement) {
         entries.remove(statement);
     }
+
+    /** Forgets peers that are no longer trusted, and the statements about them. */
+    void forget(Set<PublicKey> peers) {
+        entries.keySet().removeIf(statement -> peers.contains(statement.about()));
+        for (Spread entry : entries.values()) {
+            entry.holders.removeAll(peers);
+            entry.receivers.removeAll(peers);
+        }
+    }
 }

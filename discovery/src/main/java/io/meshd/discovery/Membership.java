@@ -11,7 +11,9 @@ import io.scalecube.cluster.Member;
 import io.scalecube.cluster.membership.MemberStatus;
 import io.scalecube.cluster.transport.api.Message;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -56,6 +58,7 @@ public final class Membership {
     private final LocalMember self;
     private final Timers timers;
     private final MemberTable memberTable;
+    private final GossipHistory history = new GossipHistory();
     private final MembershipSender sender;
     private final ProbeTargets targets;
     private final Probes probes;
@@ -100,7 +103,7 @@ public final class Membership {
         probes.setCluster(scalecubeCluster);
         this.sync = new TableSync(self, timers, memberTable, sender);
         this.suspicions = new Suspicions(self, timers, memberTable, targets, scalecubeCluster, probes, sync, random);
-        GossipHistory history = new GossipHistory();
+
         this.dissemination = new Dissemination(self, timers, memberTable, targets, sender, history, random);
         this.updates = new MembershipUpdates(self, timers, memberTable, sender, history, scalecubeCluster, suspicions);
         this.receiver = new MembershipReceiver(self, timers, memberTable, sender, scalecubeCluster, probes, suspicions,
@@ -254,12 +257,17 @@ public final class Membership {
     /** Replaces the keys that may be members. Peers that are no longer among them are removed at once. */
     public void trust(long nowNanos, SortedSet<PublicKey> trusted, Outbox outbox) {
         begin(nowNanos);
+        Set<PublicKey> removed = new HashSet<>();
         for (MemberEntry peer : memberTable.update(trusted)) {
+            removed.add(peer.key);
             if (peer.member != null) {
                 scalecubeCluster.remove(peer.member, peer.incarnation());
             }
             sender.forget(peer);
             sync.forget(peer);
+        }
+        if (!removed.isEmpty()) {
+            history.forget(removed);
         }
         finish(outbox);
     }

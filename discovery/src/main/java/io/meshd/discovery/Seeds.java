@@ -140,6 +140,7 @@ public final class Seeds {
         changed();
         trusted = new TreeSet<>(keys);
         sessions.keySet().retainAll(trusted);
+        lastSeen.keySet().retainAll(trusted);
         for (SeedEntry entry : all()) {
             entry.guesses.removeIf(key -> !trusted.contains(key));
             if (entry.answeringPeer != null && !trusted.contains(entry.answeringPeer)) {

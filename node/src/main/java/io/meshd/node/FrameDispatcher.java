@@ -17,6 +17,7 @@ import io.meshd.protocol.Frame;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
 import io.meshd.trust.LogExchange;
+import io.meshd.trust.ephemeral.TicketExchange;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.Tunnel;
 import java.util.List;
@@ -35,6 +36,7 @@ final class FrameDispatcher {
     private final Introductions introductions;
     private final DecisionExchange decisions;
     private final LogExchange logs;
+    private final TicketExchange tickets;
     private final KeyRenewals renewals;
     private final SlowPath slowPath;
     private final InputFaults faults;
@@ -44,7 +46,7 @@ final class FrameDispatcher {
     FrameDispatcher(Tunnel tunnel, Neighbours neighbours, Guests guests, FrameTransport frameTransport,
             PeerDiscovery discovery, RecordExchange records, NatTraversal traversal, Relaying relaying,
             Introductions introductions, DecisionExchange decisions, LogExchange logs, KeyRenewals renewals,
-            SlowPath slowPath,
+            TicketExchange tickets, SlowPath slowPath,
             InputFaults faults, NodeEnvironment environment, Counters counters, Contacts contacts) {
         this.tunnel = tunnel;
         this.neighbours = neighbours;
@@ -58,6 +60,7 @@ final class FrameDispatcher {
         this.introductions = introductions;
         this.decisions = decisions;
         this.logs = logs;
+        this.tickets = tickets;
         this.renewals = renewals;
         this.slowPath = slowPath;
         this.faults = faults;
@@ -106,6 +109,9 @@ final class FrameDispatcher {
                 if ((record.capabilities() & Capability.LOG) != 0) {
                     logs.handleHello(nowNanos, key, ofLogs, outbox);
                 }
+                if ((record.capabilities() & Capability.POLICY) != 0) {
+                    tickets.handleHello(key, outbox);
+                }
             }
             case Frame.Membership message -> {
                 Membership.acks(message, cid -> neighbour.pings.acked(arrivedNanos, cid));
@@ -144,6 +150,7 @@ final class FrameDispatcher {
                     counters.dropped(DropReason.UNAUTHORIZED_PEER);
                 }
             }
+            case Frame.OfTickets ofTickets -> tickets.handle(nowNanos, key, ofTickets, outbox);
             case Frame.KeyRenewed renewed -> renewals.handle(nowNanos, key, renewed, outbox);
             case Frame.KeyRenewalKnown answer -> renewals.handle(key, answer);
             case Frame.LossReport report -> {

@@ -23,6 +23,7 @@ import io.meshd.node.forwarding.Destinations;
 import io.meshd.node.forwarding.HostRoutes;
 import io.meshd.node.forwarding.OffloadPolicy;
 import io.meshd.node.guests.Contacts;
+import io.meshd.node.guests.FleetGuests;
 import io.meshd.node.guests.Guests;
 import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.Capability;
@@ -39,6 +40,7 @@ import io.meshd.protocol.time.Deadlines;
 import io.meshd.trust.LogExchange;
 import io.meshd.trust.earlier.DecisionStore;
 import io.meshd.trust.earlier.EarlierVersions;
+import io.meshd.trust.ephemeral.TicketExchange;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.Tai64n;
 import io.meshd.tunnel.Tunnel;
@@ -81,6 +83,7 @@ public final class MeshNode {
     private final KeyRenewals renewals;
     private final LogPeers logPeers;
     private final LogExchange logs;
+    private final TicketExchange tickets;
     // Paths to the peers.
     private final Paths paths;
     private final NatTraversal traversal;
@@ -121,7 +124,8 @@ public final class MeshNode {
         tunnelKey.destroy();
         this.paths = new Paths(identity.publicKey(), random);
         FrameTransport frameTransport = new FrameTransport(tunnel, counters);
-        this.guests = new Guests(tunnel, frameTransport, own, counters, environment, random);
+        this.guests = new Guests(tunnel, frameTransport, own, counters, environment, random,
+                new FleetGuests(identity, tunnel, frameTransport, this::isPresent, environment, counters, random));
         this.neighbours = new Neighbours(tunnel, paths, random, plan.settings().mtu(), guests);
         neighbours.grant(now, plan.grants(), outbox);
         this.contacts = new Contacts(identity, neighbours, guests, environment, counters);
@@ -137,6 +141,7 @@ public final class MeshNode {
                 new DecisionPeers.OfNode(neighbours), environment, counters, random);
         this.logPeers = new LogPeers(neighbours, environment, origin.epochOffsetNanos());
         this.logs = new LogExchange(identity.publicKey(), logPeers, random);
+        this.tickets = new TicketExchange(identity.publicKey(), logPeers, random);
         this.records = new RecordExchange(own, neighbours, paths, frameTransport, discovery, sessions, routes, counters,
                 origin.knownPeers(), peer -> new Frame.Hello(own.current(), decisions.digest(peer), logs.digest(peer)));
         this.introductions = new Introductions(neighbours, environment, counters);
@@ -148,7 +153,8 @@ public final class MeshNode {
                 random);
         this.faults = new InputFaults(tunnel, environment, outbox, this::perform);
         this.frames = new FrameDispatcher(tunnel, neighbours, guests, frameTransport, discovery, records, traversal,
-                relaying, introductions, decisions, logs, renewals, slowPath, faults, environment, counters, contacts);
+                relaying, introductions, decisions, logs, renewals, tickets, slowPath, faults, environment, counters,
+                contacts);
         this.events = new EventDispatcher(neighbours, sessions, records, routes, traversal, counters);
         this.inspection = new NodeInspection(faults, paths, discovery, guests, traversal, neighbours,
                 new PathDiagnosis(own, neighbours, traversal.reachability().endpoints(), traversal.signalling(),
@@ -375,11 +381,29 @@ public final class MeshNode {
         return contacts.forInvitation(own.current());
     }
 
+    /** The same for a reusable invitation, with the other administrators first. */
+    public List<Contact> contacts(Set<PublicKey> administrators) {
+        return contacts.forReusable(own.current(), administrators);
+    }
+
+    /** Sets the reusable invitations by their guests, and the tickets of ephemeral hosts. */
+    public void serveFleets(long nowNanos, Map<PublicKey, FleetGuests.Served> served, TicketExchange.Shared shared) {
+        act(nowNanos, () -> {
+            guests.fleets().serve(served);
+            tickets.share(now, shared, outbox);
+        });
+    }
+
+    private boolean isPresent(PublicKey peer) {
+        return neighbours.isPresent(peer);
+    }
+
     /** Sends a guest the answer to this request. */
     public void answer(long nowNanos, PublicKey guest, Frame.Join join, Frame answer) {
         act(nowNanos, () -> {
             guests.answer(now, guest, answer, outbox);
             contacts.answer(guest, join, answer, outbox);
+            guests.fleets().answer(now, guest, join, answer, outbox);
         });
     }
 
@@ -641,6 +665,7 @@ public final class MeshNode {
             introductions.handleTimeout(now, outbox);
             decisions.handleTimeout(now, outbox);
             logs.handleTimeout(now, outbox);
+            tickets.handleTimeout(now, outbox);
             renewals.handleTimeout(now, outbox);
             records.handleTimeout(now, outbox);
             sessions.handleTimeout(now, outbox);
@@ -657,7 +682,8 @@ public final class MeshNode {
                 introductions.nextDeadlineNanos(), decisions.nextDeadlineNanos(), logs.nextDeadlineNanos(),
                 renewals.nextDeadlineNanos(), records.nextDeadlineNanos(), discovery.nextDeadlineNanos(),
                 relaying.nextDeadlineNanos(), traversal.nextDeadlineNanos(), traffic.nextDeadlineNanos(),
-                routes.nextDeadlineNanos(), sessions.nextDeadlineNanos(), contacts.nextDeadlineNanos());
+                routes.nextDeadlineNanos(), sessions.nextDeadlineNanos(), contacts.nextDeadlineNanos(),
+                tickets.nextDeadlineNanos());
     }
 
     // Communication between the parts.

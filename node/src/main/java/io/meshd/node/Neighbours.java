@@ -110,6 +110,12 @@ public final class Neighbours {
         return byKey.get(key);
     }
 
+    /** Whether this is a neighbour that has neither failed nor stopped. */
+    public boolean isPresent(PublicKey key) {
+        Neighbour neighbour = of(key);
+        return neighbour != null && neighbour.isPresent();
+    }
+
     /** Returns the local name of a peer, or the beginning of its key if it is no longer a neighbour. */
     public String name(PublicKey key) {
         Neighbour neighbour = of(key);

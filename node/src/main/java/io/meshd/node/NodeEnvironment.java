@@ -101,7 +101,7 @@ public interface NodeEnvironment {
      */
     void introduced(PublicKey introducer, List<Introduction> introductions);
 
-    /** Reports that a log of {@link MeshNode#shareLogs} has new decisions. */
+    /** Reports that a log of {@link MeshNode#shareLogs} has new decisions, or that an ephemeral host came or went. */
     default void logChanged() {}
 
     /** Reports in which log a peer says that it decides as administrator; null if in none. */

@@ -82,6 +82,7 @@ final class RecordExchange {
     /** Saves what is known of all peers before trust changes, because a removed peer may be trusted again. */
     void remember() {
         remembered.keep(remembered.knownPeers());
+        remembered.forgetEphemeral();
     }
 
     /** Stops waiting for hellos of peers that are no longer neighbours. Must be called when trust has changed. */
@@ -176,6 +177,11 @@ final class RecordExchange {
                 Stream.concat(known.lastGood().stream(), announced).forEach(address -> sessions.connect(nowNanos,
                         known.node(), new Endpoint.Direct(address), CandidateKind.REMEMBERED, outbox));
             }
+        }
+
+        void forgetEphemeral() {
+            neighbours.all().stream().filter(one -> one.grant().isEphemeral()).map(Neighbour::key)
+                    .forEach(peers::remove);
         }
 
         /**

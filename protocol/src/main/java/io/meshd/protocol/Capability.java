@@ -26,7 +26,7 @@ public final class Capability {
     /** The node accepts a {@link Frame.HybridOffer} that is chained to the previous session's keys. */
     public static final long CHAINS_KEYS = 1 << 8;
 
-    /** The node enforces the policy of its mesh. */
+    /** The node enforces the policy of its mesh, and knows reusable invitations and ephemeral hosts. */
     public static final long POLICY = 1 << 9;
 
     private Capability() {}

@@ -30,13 +30,13 @@ public record Contact(PublicKey key, String name, List<Prefix> prefixes, boolean
         }
     }
 
-    void write(WireWriter writer) {
+    public void write(WireWriter writer) {
         writer.array(key.bytes()).shortText(name).u8(relay ? 1 : 0);
         NodeRecordCodec.writePrefixes(prefixes, writer);
         HostPortCodec.write(endpoints, writer);
     }
 
-    static @Nullable Contact read(WireReader reader) {
+    public static @Nullable Contact read(WireReader reader) {
         byte[] key = reader.array(PublicKey.BYTES);
         String name = reader.shortText();
         boolean relay = (reader.u8() & 1) != 0;

@@ -46,7 +46,12 @@ public final class ContactCodec {
 
     /** The answer in this frame; null unless the inviter has signed it for this request. */
     public static @Nullable Frame open(Frame.ForwardedAnswer answer, Frame.ForwardedJoin request) {
-        return request.inviter().verifies(message(ANSWER, request.signature().toArray(), answer.content()),
+        return open(answer, request, request.inviter());
+    }
+
+    /** The same for another administrator that serves a reusable invitation. */
+    public static @Nullable Frame open(Frame.ForwardedAnswer answer, Frame.ForwardedJoin request, PublicKey signer) {
+        return signer.verifies(message(ANSWER, request.signature().toArray(), answer.content()),
                 answer.signature()) ? decoded(answer.content()) : null;
     }
 

@@ -449,6 +449,28 @@ public sealed interface Frame {
         }
     }
 
+    /** Spreads the tickets of ephemeral hosts. */
+    sealed interface OfTickets extends Frame {}
+
+    /** A hash of the tickets that the sender passes on. A receiver with another one answers {@link TicketsHeld}. */
+    record TicketState(long digest) implements OfTickets {}
+
+    /**
+     * Asks for all tickets but these.
+     *
+     * @param isAnswer whether it answers the receiver's own list, which must not be sent again
+     */
+    record TicketsHeld(List<Long> ids, boolean isAnswer) implements OfTickets {
+        public static final int IDS_MAX = 1_024;
+
+        public TicketsHeld {
+            ids = List.copyOf(ids);
+        }
+    }
+
+    /** One ticket, with the seconds since the sender last knew its host to be alive, at most 255. */
+    record TicketTold(int ageSeconds, Bytes ticket) implements OfTickets {}
+
     /** A frame of a type that this version does not know, or that is reserved. It is ignored and counted. */
     record Unknown(int type) implements Frame {}
 }

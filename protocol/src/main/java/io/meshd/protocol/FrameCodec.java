@@ -72,6 +72,9 @@ public final class FrameCodec {
     private static final int LOG_TOLD = 35;
     private static final int CHAINED_OFFER = 40;
     private static final int CHAINED_ANSWER = 41;
+    private static final int TICKET_STATE = 42;
+    private static final int TICKETS_HELD = 43;
+    private static final int TICKET_TOLD = 44;
     private static final int HAS_FORMER = 0x80;
 
     private static final int PADDING = 0;
@@ -149,6 +152,9 @@ public final class FrameCodec {
             case Frame.LogState _ -> LOG_STATE;
             case Frame.LogAsked _ -> LOG_ASKED;
             case Frame.LogTold _ -> LOG_TOLD;
+            case Frame.TicketState _ -> TICKET_STATE;
+            case Frame.TicketsHeld _ -> TICKETS_HELD;
+            case Frame.TicketTold _ -> TICKET_TOLD;
             case Frame.Unknown unknown ->
                 throw new IllegalArgumentException("frames of type " + unknown.type() + " have no known content");
         };
@@ -261,6 +267,7 @@ public final class FrameCodec {
             case Frame.LogState state -> LogFrameCodec.write(state, writer);
             case Frame.LogAsked asked -> LogFrameCodec.write(asked, writer);
             case Frame.LogTold told -> LogFrameCodec.write(told, writer);
+            case Frame.OfTickets tickets -> LogFrameCodec.write(tickets, writer);
             case Frame.KeyRenewed(var renewal) -> renewal.write(writer);
             case Frame.KeyRenewalKnown(var former) -> writer.array(former.bytes());
             case Frame.LossReport(var session, var counters) -> {
@@ -360,6 +367,9 @@ public final class FrameCodec {
             case LOG_STATE -> LogFrameCodec.readState(body);
             case LOG_ASKED -> LogFrameCodec.readAsked(body);
             case LOG_TOLD -> LogFrameCodec.readTold(body);
+            case TICKET_STATE -> new Frame.TicketState(body.i64());
+            case TICKETS_HELD -> LogFrameCodec.readHeld(body);
+            case TICKET_TOLD -> new Frame.TicketTold(body.u8(), body.bytes(body.u16()));
             case LOSS_REPORT -> readLossReport(body);
             case GUESTS_EXPECTED -> ContactCodec.readExpected(body);
             case GUESTS_KNOWN -> new Frame.GuestsKnown(body.i32());

@@ -72,6 +72,12 @@ public record Invitation(PublicKey inviter, PublicKey guest, String networkId, S
         }
     }
 
+    /** The same invitation as if this other administrator had made it. */
+    public Invitation by(Contact other) {
+        return new Invitation(other.key(), guest, networkId, other.name(), other.prefixes(), other.relay(), ranges,
+                name, prefixes, relay, expiresSeconds, other.endpoints(), meeting);
+    }
+
     /** Whether it is no longer valid. */
     public boolean isExpired(long epochSeconds) {
         return epochSeconds >= expiresSeconds;

@@ -1,10 +1,12 @@
 package io.meshd.protocol;
 
+import io.meshd.identity.Bytes;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Reads and writes the frames with which nodes exchange logs of decisions. The decisions stay bytes here. */
+/** Reads and writes the frames with which nodes exchange decisions and tickets. Both stay bytes here. */
 final class LogFrameCodec {
     private LogFrameCodec() {}
 
@@ -38,6 +40,26 @@ final class LogFrameCodec {
     static Frame.LogTold readTold(WireReader body) {
         return new Frame.LogTold(body.i64(), body.i32(), body.i32(),
                 list(body, Frame.LogTold.DECISIONS_MAX, () -> body.bytes(body.u16())));
+    }
+
+    static void write(Frame.OfTickets frame, WireWriter writer) {
+        switch (frame) {
+            case Frame.TicketState(long digest) -> writer.i64(digest);
+            case Frame.TicketsHeld(List<Long> ids, boolean isAnswer) -> {
+                FrameCodec.require(ids.size() <= Frame.TicketsHeld.IDS_MAX, "too many tickets");
+                writer.u8(isAnswer ? 1 : 0).u16(ids.size());
+                ids.forEach(writer::i64);
+            }
+            case Frame.TicketTold(int age, Bytes ticket) -> writer.u8(age).u16(ticket.length()).bytes(ticket);
+        }
+    }
+
+    static @Nullable Frame readHeld(WireReader body) {
+        boolean isAnswer = (body.u8() & 1) != 0;
+        int count = body.u16();
+        return count > Frame.TicketsHeld.IDS_MAX
+                ? null
+                : new Frame.TicketsHeld(Stream.generate(body::i64).limit(count).toList(), isAnswer);
     }
 
     private static void count(List<?> list, int most, WireWriter writer) {

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 
 /** Random messages for tests. */
 public final class Samples {
-    private static final int KINDS = 37;
+    private static final int KINDS = 40;
 
     private Samples() {}
 
@@ -146,6 +146,9 @@ public final class Samples {
                     .toList(), random.nextBoolean(), bytes(random, 0, 300));
             case 34 -> new Frame.LogAsked(random.nextLong(), random.nextInt(), random.nextInt(65_536),
                     random.longs(random.nextInt(Frame.LogAsked.KNOWN_MAX + 1)).boxed().toList());
+            case 36 -> new Frame.TicketState(random.nextLong());
+            case 37 -> new Frame.TicketsHeld(random.longs(random.nextInt(100)).boxed().toList(), random.nextBoolean());
+            case 38 -> new Frame.TicketTold(random.nextInt(256), bytes(random, 0, 400));
             case 35 -> new Frame.LogTold(random.nextLong(), random.nextInt(), random.nextInt(),
                     IntStream.range(0, random.nextInt(Frame.LogTold.DECISIONS_MAX + 1))
                             .mapToObj(_ -> bytes(random, 0, 100)).toList());

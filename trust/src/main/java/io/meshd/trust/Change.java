@@ -69,6 +69,30 @@ public sealed interface Change {
     record Cancel(PublicKey guest) implements Change {}
 
     /**
+     * Makes a reusable invitation.
+     *
+     * @param uses         how many hosts it admits, of ephemeral ones at a time; {@link #ANY} for no limit
+     * @param trustSeconds for how long each is admitted; 0 for no end
+     * @param inviters     the administrators that its token names. The first one that is reached admits a host
+     */
+    record InviteMany(PublicKey guest, Instant expires, int uses, boolean isEphemeral, boolean relay, int trustSeconds,
+            List<String> groups, List<PublicKey> inviters) implements Change {
+        public static final int ANY = 0;
+
+        public InviteMany {
+            groups = List.copyOf(groups);
+            inviters = List.copyOf(inviters);
+        }
+    }
+
+    /**
+     * Cancels a reusable invitation.
+     *
+     * @param removesHosts whether it also ends its ephemeral hosts, and the admissions that the author did not know
+     */
+    record CancelMany(PublicKey guest, boolean removesHosts) implements Change {}
+
+    /**
      * A change of the administrators. Each part may be absent; a new key of an administrator has the first two.
      *
      * @param add      becomes an administrator

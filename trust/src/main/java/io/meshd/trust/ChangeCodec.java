@@ -12,6 +12,8 @@ import io.meshd.trust.policy.StatementCodec;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes a {@link Change}: kind 1, flags 1, fields. Readers ignore further flags and bytes. */
@@ -28,6 +30,8 @@ final class ChangeCodec {
     private static final int VOTE = 10;
     private static final int WITHDRAW = 11;
     private static final int AMEND = 12;
+    private static final int INVITE_MANY = 13;
+    private static final int CANCEL_MANY = 14;
 
     /** The only flag that all kinds have. */
     private static final int CRITICAL = 1;
@@ -38,6 +42,8 @@ final class ChangeCodec {
     private static final int ASKED = 1 << 2;
     private static final int NAMED = 1 << 1;
     private static final int CONTINUED = 1 << 1;
+    private static final int EPHEMERAL = 1 << 2;
+    private static final int REMOVES_HOSTS = 1 << 1;
 
     private static final long NEVER = -1;
     /** The end of the year 9999: RFC 3339 has no form for later times. */
@@ -69,6 +75,18 @@ final class ChangeCodec {
                 optional(proposal.recovery(), optional(proposal.end(), optional(proposal.add(), writer)));
                 yield hashes(kept == null ? List.of() : kept, writer).u8(proof.length()).bytes(proof);
             }
+            case Change.InviteMany invite -> {
+                writer.u8(INVITE_MANY)
+                        .u8(flag(invite.relay(), RELAY) | flag(invite.isEphemeral(), EPHEMERAL | CRITICAL))
+                        .key(invite.guest()).i64(millis(invite.expires())).i32(invite.uses()).i32(invite.trustSeconds())
+                        .u8(invite.groups().size());
+                invite.groups().forEach(writer::shortText);
+                writer.u8(invite.inviters().size());
+                invite.inviters().forEach(writer::key);
+                yield writer;
+            }
+            case Change.CancelMany(PublicKey guest, boolean removesHosts) ->
+                writer.u8(CANCEL_MANY).u8(flag(removesHosts, REMOVES_HOSTS)).key(guest);
             case Change.Withdraw _ -> writer.u8(WITHDRAW).u8(0);
             case Change.Amend(List<Statement> removed, List<Statement> added, boolean isContinued) ->
                 StatementCodec.write(added, StatementCodec.write(removed, writer.u8(AMEND)
@@ -100,6 +118,7 @@ final class ChangeCodec {
                 List<Bytes> kept = hashes(reader);
                 yield new Change.Vote(proposal, (flags & ASKED) == 0 ? null : kept, reader.bytes(reader.u8()));
             }
+            case INVITE_MANY, CANCEL_MANY -> ofMany(kind, flags, reader.array(reader.remaining()));
             case WITHDRAW -> new Change.Withdraw();
             case AMEND ->
                 new Change.Amend(StatementCodec.read(reader), StatementCodec.read(reader), (flags & CONTINUED) != 0);
@@ -115,6 +134,19 @@ final class ChangeCodec {
         return reader.isFaulty() || expires == null || !(name.isEmpty() || NodeName.isValid(name))
                 ? new Change.Invite(guest, "", null)
                 : new Change.Invite(guest, name, expires);
+    }
+
+    /** Earlier versions store these kinds unread, so invalid fields must not make the decision invalid either. */
+    private static Change ofMany(int kind, int flags, byte[] body) {
+        WireReader reader = new WireReader(body, 0, body.length);
+        Change change = kind == CANCEL_MANY
+                ? new Change.CancelMany(reader.key(), (flags & REMOVES_HOSTS) != 0)
+                : new Change.InviteMany(reader.key(), Objects.requireNonNullElse(time(reader), Instant.EPOCH),
+                        reader.i32() & Integer.MAX_VALUE, (flags & EPHEMERAL) != 0, (flags & RELAY) != 0,
+                        reader.i32() & Integer.MAX_VALUE,
+                        Stream.generate(() -> name(reader)).limit(reader.u8()).toList(),
+                        Stream.generate(reader::key).limit(reader.u8()).toList());
+        return reader.isFaulty() ? new Change.Unknown(kind, false, Bytes.copyOf(body)) : change;
     }
 
     private static Change renew(WireReader reader) {

@@ -54,6 +54,11 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
             case Change.Vote(Change.Proposal proposal, var _, Bytes proof) -> new DecisionSummary("vote",
                     proposal.end() != null ? proposal.end() : proposal.add(),
                     "voted to " + text(proposal, names) + (proof.length() > 0 ? ", with the recovery line" : ""));
+            case Change.InviteMany invite -> new DecisionSummary("invite", null, "made " + invitation(invite.guest())
+                    + " for " + TrustText.uses(invite.uses(), invite.isEphemeral())
+                    + (invite.groups().isEmpty() ? "" : " in " + String.join(", ", invite.groups())));
+            case Change.CancelMany(PublicKey guest, boolean removesHosts) -> new DecisionSummary("cancel", null,
+                    "cancelled " + invitation(guest) + (removesHosts ? ", and removed its hosts" : ""));
             case Change.Withdraw _ -> new DecisionSummary("withdraw", null, "withdrew its votes");
             case Change.Amend amend -> new DecisionSummary("policy", null, Stream
                     .of(text("added", amend.added(), names), text("removed", amend.removed(), names))

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -48,6 +49,7 @@ public final class HostCommands {
                 .concat(untrustedAdministrators(), meshes.all().stream().flatMap(one -> one.roster().hosts().stream()))
                 .toList();
         List<PublicKey> keys = Stream.of(local.members().keySet().stream(), Stream.of(local.host().key()),
+                keeper.ephemeral().keys(),
                 // Of removed hosts with one name, the last one is meant.
                 hosts.reversed().stream().sorted(Comparator.comparing(Roster.Host::state)).map(Roster.Host::key))
                 .flatMap(Function.identity()).distinct().toList();
@@ -60,7 +62,8 @@ public final class HostCommands {
 
     public String name(PublicKey key) {
         return untrustedAdministrators().filter(host -> host.key().equals(key) && local.file(key) == null)
-                .map(Roster.Host::name).findFirst().orElseGet(() -> TrustKeeper.name(key, local, meshes));
+                .map(Roster.Host::name).findFirst().or(() -> Optional.ofNullable(keeper.ephemeral().name(key)))
+                .orElseGet(() -> TrustKeeper.name(key, local, meshes));
     }
 
     /** The administrators of logs that this host no longer follows because the operator has untrusted them. */
@@ -73,6 +76,10 @@ public final class HostCommands {
 
     /** Removes a host for all. Returns false if this host is no administrator of it, or if it is one itself. */
     public boolean remove(PublicKey key) throws DecisionRefused {
+        if (keeper.ephemeral().name(key) != null && meshes.home() instanceof LoggedMesh home) {
+            new PolicyCommands(keeper, local).requireAdministrator();
+            return home.decide(new Change.Remove(key), local.now());
+        }
         return keeper.edits.remove(key, local.now());
     }
 

@@ -26,10 +26,12 @@ public final class PolicyCommands {
 
     private final Meshes meshes;
     private final LocalTrust local;
+    private final EphemeralHosts ephemeral;
 
     public PolicyCommands(TrustKeeper keeper, LocalTrust local) {
         this.meshes = keeper.meshes;
         this.local = local;
+        this.ephemeral = keeper.ephemeral();
     }
 
     /** The policy that applies on this host. */
@@ -39,7 +41,8 @@ public final class PolicyCommands {
                 .collect(Collectors.toSet());
         MeshPolicy decided = mesh == null
                 ? MeshPolicy.NONE
-                : mesh.replay().policy().at(local.now()).ending(lapsedDevices(mesh));
+                : mesh.replay().policy().at(local.now()).ending(lapsedDevices(mesh))
+                        .with(mesh.equals(meshes.home()) ? ephemeral.parties() : List.of());
         boolean isAwaited = !awaited.isEmpty() && !decided.policy().isClosed();
         if (!isAwaited && (mesh == null || !decided.policy().isClosed())) {
             return decided;
@@ -150,6 +153,17 @@ public final class PolicyCommands {
             mesh.decide(new Change.Amend(all.subList(first, border), all.subList(border, end), end < all.size()),
                     local.now());
             first = end;
+        }
+    }
+
+    /** Refuses statements about an ephemeral host, which would outlast it in the log. */
+    public void requireLasting(List<Statement> added) throws DecisionRefused {
+        Set<PublicKey> keys = ephemeral.keys().collect(Collectors.toSet());
+        PublicKey key = added.stream().flatMap(Statement::keys).filter(keys::contains).findFirst().orElse(null);
+        if (key != null) {
+            throw new DecisionRefused(
+                    ephemeral.name(key) + " is ephemeral, so the policy cannot name it: use a group of "
+                            + "its invitation");
         }
     }
 

@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +61,7 @@ public final class Replay {
     private final Map<PublicKey, LogEntry> invitations = new HashMap<>();
     private final Set<PublicKey> cancelled = new HashSet<>();
     private final Map<PublicKey, LogEntry> uses = new HashMap<>();
+    private final Map<PublicKey, Fleet> fleets = new LinkedHashMap<>();
     private final Set<LogEntry> overruled = new HashSet<>();
     private final Authority.Standing[] standings;
     private final boolean isPartial;
@@ -131,18 +133,52 @@ public final class Replay {
             }
             case Change.Invite invite -> invitations.putIfAbsent(invite.guest(), entry);
             case Change.Cancel(PublicKey guest) when standing(entry) != Authority.Standing.VOID -> cancelled.add(guest);
-            case Change.Admit(var _, var _, var _, PublicKey guest) when guest != null ->
-                uses.putIfAbsent(guest, entry);
+            // Anybody who was an administrator can name the same guest in a decision that seems to be earlier.
+            case Change.InviteMany invite -> fleets.merge(invite.guest(), new Fleet(entry, invite),
+                    (first, other) -> standing(other.made).compareTo(standing(first.made)) < 0 ? other : first);
+            case Change.CancelMany(PublicKey guest, boolean removesHosts) -> {
+                Fleet fleet = fleets.get(guest);
+                if (fleet != null && standing(entry) != Authority.Standing.VOID) {
+                    fleet.cancel(entry, removesHosts);
+                }
+            }
+            case Change.Admit(var _, var _, var _, PublicKey guest) when guest != null -> {
+                Fleet fleet = fleetOf(entry);
+                if (fleet == null) {
+                    uses.putIfAbsent(guest, entry);
+                } else if (standing(entry) != Authority.Standing.VOID) {
+                    fleet.admissions.add(entry);
+                }
+            }
             default -> {}
         }
+    }
+
+    /** The reusable invitation by which a host was admitted, or null. */
+    private @Nullable Fleet fleetOf(LogEntry entry) {
+        PublicKey guest = entry.change() instanceof Change.Admit admit ? admit.invitation() : null;
+        Fleet fleet = fleets.get(guest);
+        LogEntry single = invitations.get(guest);
+        return fleet != null && entry.knows(fleet.made) && (single == null || !single.author().equals(entry.author()))
+                ? fleet
+                : null;
     }
 
     Authority.Standing standing(LogEntry entry) {
         return standings[entry.index()];
     }
 
-    /** The same, but an admission is void if the same inviter, restored from a backup, has cancelled its invitation. */
+    /**
+     * The same, but an admission is void if the same inviter, restored from a backup, has cancelled its invitation. One
+     * by a reusable invitation is worth no more than that invitation, because a thief may have made it.
+     */
     private Authority.Standing ofAdmission(LogEntry entry) {
+        Fleet fleet = fleetOf(entry);
+        if (fleet != null) {
+            return fleet.voids(entry)
+                    ? Authority.Standing.VOID
+                    : Collections.max(List.of(standing(entry), standing(fleet.made)));
+        }
         return entry.change() instanceof Change.Admit admit && cancelled.contains(admit.invitation())
                 && entries.stream().anyMatch(other -> other.change() instanceof Change.Cancel(PublicKey guest)
                         && guest.equals(admit.invitation()) && other.author().equals(entry.author()))
@@ -184,7 +220,7 @@ public final class Replay {
                 ? Roster.State.IN
                 : valid.isEmpty()
                         ? Roster.State.REMOVED
-                        : standing(admission) == Authority.Standing.COUNTS ? Roster.State.IN : Roster.State.ON_HOLD;
+                        : ofAdmission(admission) == Authority.Standing.COUNTS ? Roster.State.IN : Roster.State.ON_HOLD;
         if (state == Roster.State.REMOVED && !removals.isEmpty()) {
             for (LogEntry entry : history.entries) {
                 if (!isRemoval(entry) && isConcurrent(entry, removals.getLast())) {
@@ -388,6 +424,11 @@ public final class Replay {
         return about(key).stream().filter(entry -> isRemoval(entry) && effect(entry) == Effect.COUNTS).toList();
     }
 
+    /** The reusable invitations by their guests, oldest first. */
+    Map<PublicKey, Fleet> fleets() {
+        return Collections.unmodifiableMap(fleets);
+    }
+
     boolean hasInvitation(PublicKey guest) {
         return invitations.containsKey(guest);
     }
@@ -404,7 +445,10 @@ public final class Replay {
     /** Whether this host is out by a decision that the author of an invitation did not know. */
     boolean isEndedAfter(PublicKey guest, PublicKey key, Instant now) {
         Roster.Host host = roster.host(key);
-        LogEntry invitation = invitations.get(guest);
+        Fleet fleet = fleets.get(guest);
+        LogEntry invitation = fleet != null && standing(fleet.made) == Authority.Standing.COUNTS
+                ? fleet.made
+                : invitations.get(guest);
         return host != null && (!host.isIn() || host.admitted().isExpired(now) || !host.key().equals(key))
                 && (invitation == null || !knowsAll(invitation, about(key)));
     }

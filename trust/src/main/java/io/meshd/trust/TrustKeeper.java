@@ -34,10 +34,11 @@ public final class TrustKeeper {
      * @param newName   the name that the administrators have just given this host, or null; see {@link #renamed}
      * @param news      what has changed, for the log
      * @param isWaiting whether {@link #settle} has more to do soon, although nothing changes
+     * @param fleets    the administrators that answer for each reusable invitation, by its guest
      */
     public record State(List<LogExchange.Shared> logs, List<Facts> held, Map<PublicKey, List<Prefix>> devices,
             @Nullable String newName, List<String> warnings, List<String> news, boolean isWaiting,
-            EarlierVersions.Offer earlier, MeshPolicy policy) {
+            EarlierVersions.Offer earlier, MeshPolicy policy, Map<PublicKey, List<PublicKey>> fleets) {
         public State {
             logs = List.copyOf(logs);
             held = List.copyOf(held);
@@ -53,6 +54,7 @@ public final class TrustKeeper {
     final EarlierVersions earlier;
     final Meshes meshes;
     final Edits edits;
+    private final EphemeralHosts ephemeral;
     private final List<String> news = new ArrayList<>();
     private @Nullable String unsaved;
 
@@ -65,11 +67,17 @@ public final class TrustKeeper {
         this.earlier = new EarlierVersions(identity, disk, text);
         this.meshes = new Meshes(identity.publicKey(), memory, earlier);
         this.edits = new Edits(memory, meshes);
+        this.ephemeral = new EphemeralHosts(identity);
     }
 
     /** Notes in which log a peer says that it decides; null if in none. */
     public void claimed(PublicKey peer, @Nullable Founders founders) {
         meshes.claimed(peer, founders);
+    }
+
+    /** The ephemeral hosts as of the last {@link #settle} or {@link #look}. */
+    public EphemeralHosts ephemeral() {
+        return ephemeral;
     }
 
     public EarlierVersions earlier() {
@@ -109,6 +117,7 @@ public final class TrustKeeper {
             news.add(String.valueOf(e.getMessage()));
         }
         local.devices = new DeviceCommands(this, local).all();
+        ephemeral.follow(meshes.home(), local);
         return local;
     }
 
@@ -230,9 +239,13 @@ public final class TrustKeeper {
         warnings.addAll(new TrustWarnings(meshes, local, memory).all());
         PolicyCommands policy = new PolicyCommands(this, local);
         warnings.addAll(policy.warnings());
+        FleetCommands fleets = new FleetCommands(this, local);
+        warnings.addAll(fleets.warnings());
+        warnings.addAll(ephemeral.warnings());
         Stream.of(problem, unsaved).filter(Objects::nonNull).forEach(warnings::add);
         State state = new State(shared(), output.held(), devices(), newName, warnings, news,
-                problem != null || unsaved != null || hasEndedVotes || edits.isWaiting(), offer, policy.present());
+                problem != null || unsaved != null || hasEndedVotes || edits.isWaiting(), offer, policy.present(),
+                fleets.served());
         news.clear();
         return state;
     }
@@ -288,8 +301,9 @@ public final class TrustKeeper {
     private List<LogExchange.Shared> shared() {
         Mesh first = meshes.inviting();
         return meshes.exchanged().stream().map(mesh -> new LogExchange.Shared(mesh.log(),
-                mesh.roster().hosts().stream().filter(host -> host.state() != Roster.State.REMOVED)
-                        .map(Roster.Host::key).collect(Collectors.toSet()),
+                Stream.concat(mesh.roster().hosts().stream().filter(host -> host.state() != Roster.State.REMOVED)
+                        .map(Roster.Host::key), mesh.equals(meshes.home()) ? ephemeral.keys() : Stream.empty())
+                        .collect(Collectors.toSet()),
                 mesh.equals(first))).toList();
     }
 

@@ -83,4 +83,12 @@ public final class TrustText {
             return Bytes.EMPTY;
         }
     }
+
+    /** Whom a reusable invitation admits, such as "20 hosts". */
+    public static String uses(int uses, boolean isEphemeral) {
+        String hosts = (isEphemeral ? " ephemeral" : "") + (uses == 1 ? " host" : " hosts");
+        return uses == Change.InviteMany.ANY
+                ? "any number of" + hosts
+                : uses + hosts + (isEphemeral ? " at a time" : "");
+    }
 }

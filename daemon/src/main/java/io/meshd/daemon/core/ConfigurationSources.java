@@ -39,6 +39,7 @@ import io.meshd.node.RelaySettings;
 import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.EphemeralHosts;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import java.io.IOException;
@@ -147,8 +148,10 @@ public final class ConfigurationSources implements AutoCloseable {
         config.warnings().forEach(warning -> warnings.add(warning.toString()));
         Set<PublicKey> ended = open ? ended(setup, reading.trust(), warnings) : null;
         MeshPolicy policy = decidedGrants.policy();
+        Trust lasting = ended == null ? reading.trust() : joined(setup, reading.trust(), ended, warnings);
         Trust trust = MemberDevices.applied(
-                ended == null ? reading.trust() : joined(setup, reading.trust(), ended, warnings), policy, warnings);
+                decidedGrants.withEphemeral(lasting, config.self(setup.identity().publicKey()), clock.instant()),
+                policy, warnings);
         List<Overlay> overlays = config.interfaceAddresses(setup.identity().publicKey()).stream()
                 .map(address -> new Overlay(address.address(), address.length())).toList();
         warnings.addAll(Setup.untrustedSeedWarnings(config, trust));
@@ -293,7 +296,7 @@ public final class ConfigurationSources implements AutoCloseable {
         try {
             return new PeerGrant(peer.name(), peer.key(), peer.tunnelKey(), prefixes,
                     traffic.accepting(accept.allowsEverything() ? null : accept.serving(queries)), peer.relay(),
-                    TrustStore.presharedKey(peer), endpoint, keepalive);
+                    TrustStore.presharedKey(peer), endpoint, keepalive, peer.source().equals(EphemeralHosts.SOURCE));
         } catch (IOException e) {
             warnings.add(peer.name() + " is ignored: " + FileException.line(e));
             return null;

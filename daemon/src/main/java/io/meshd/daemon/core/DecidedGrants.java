@@ -4,6 +4,7 @@ import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
+import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
 import io.meshd.node.PeerGrant;
@@ -11,25 +12,30 @@ import io.meshd.operator.plan.Devices;
 import io.meshd.trust.Facts;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Policy;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
  * What decisions grant apart from trust files: hosts on hold get a session and no prefixes, and administrators get the
- * addresses of their WireGuard devices, also where their file is the operator's own. The policy limits what
- * all of them reach. Thread-safe.
+ * addresses of their WireGuard devices, also where their file is the operator's own. Ephemeral hosts get their
+ * addresses. The policy limits what all of them reach. Thread-safe.
  */
 public final class DecidedGrants {
     private volatile Map<PublicKey, List<Prefix>> named = Map.of();
     private volatile List<Facts> held = List.of();
     private volatile MeshPolicy policy = MeshPolicy.NONE;
+    private volatile List<TrustEntry> ephemeral = List.of();
     private volatile Runnable changed = () -> {};
 
     /** Calls the listener when the grants change, and now if there are any. */
     public void listen(Runnable listener) {
         changed = listener;
-        if (!held.isEmpty() || matters(policy) || named.values().stream().anyMatch(prefixes -> !prefixes.isEmpty())) {
+        if (!held.isEmpty() || !ephemeral.isEmpty() || matters(policy)
+                || named.values().stream().anyMatch(prefixes -> !prefixes.isEmpty())) {
             listener.run();
         }
     }
@@ -55,6 +61,32 @@ public final class DecidedGrants {
     /** Without statements, a new member changes nothing but the trust files. */
     private static boolean matters(MeshPolicy one) {
         return one.isAwaited() || !one.policy().equals(Policy.NONE) || !one.removedDevices().isEmpty();
+    }
+
+    /** Takes the ephemeral peers. */
+    public void ephemeral(List<TrustEntry> entries) {
+        if (!entries.equals(ephemeral)) {
+            ephemeral = entries;
+            changed.run();
+        }
+    }
+
+    /** Whether something has expired whose end no trust file brings about. */
+    public boolean isOutdated(Instant now) {
+        return policy.isOutdated(now) || ephemeral.stream().anyMatch(entry -> entry.isExpired(now));
+    }
+
+    /** Adds the ephemeral peers to a trust, except those that contradict it. */
+    Trust withEphemeral(Trust trust, Trust.Self self, Instant now) {
+        List<TrustEntry> added = ephemeral;
+        if (added.isEmpty()) {
+            return trust;
+        }
+        List<TrustEntry> all = new ArrayList<>();
+        trust.peers().forEach(peer -> all.add(new TrustEntry(peer.entry(), peer.source())));
+        Set<TunnelKey> disputed = Trust.disputed(self, Stream.concat(all.stream(), added.stream()).toList(), now);
+        added.stream().filter(entry -> !disputed.contains(entry.key().tunnelKey())).forEach(all::add);
+        return Trust.build(self, all, now) instanceof Trust.Consistent(Trust whole, var _) ? whole : trust;
     }
 
     public MeshPolicy policy() {

@@ -70,7 +70,9 @@ public final class EventLog implements Part {
                         : Stream.empty())
                 .collect(Collectors.toSet());
         names(now.names(), now.tunnelNames());
-        removed.follow(now.names(), now.setup().store()::present);
+        Map<PublicKey, String> lasting = now.names();
+        lasting.keySet().removeIf(now::isEphemeral);
+        removed.follow(lasting, now.setup().store()::present);
     }
 
     /** The peers whose trust ended lately. */

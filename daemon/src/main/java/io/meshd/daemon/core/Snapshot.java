@@ -15,6 +15,7 @@ import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
 import io.meshd.node.NodePlan;
 import io.meshd.operator.plan.ComparedSetup;
+import io.meshd.trust.EphemeralHosts;
 import io.meshd.trust.TakenNames;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
@@ -63,7 +64,13 @@ public record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan 
      * it.
      */
     public boolean isNewcomer(PublicKey key) {
-        return isOpen() && reading.trust().peer(key) == null;
+        return isOpen() && reading.trust().peer(key) == null && !isEphemeral(key);
+    }
+
+    /** Whether this peer is trusted by a ticket. */
+    public boolean isEphemeral(PublicKey key) {
+        TrustedPeer peer = trust.peer(key);
+        return peer != null && peer.source().equals(EphemeralHosts.SOURCE);
     }
 
     public Config config() {

@@ -91,6 +91,10 @@ final class HistorySampler {
             PeerState state = state(view, isReached.test(view), byTcp, nowNanos);
             Figures figures = since(before, now, line).state(state, (double) seconds)
                     .left(view.state() == MemberState.LEFT);
+            if (view.grant().isEphemeral()) {
+                // It leaves no history, and its end says nothing about the line.
+                continue;
+            }
             sample.put(now.id, figures);
             if (view.pings().lastRttMillis() == null) {
                 view.candidates().stream().filter(PathView::chosen).map(PathView::rttMillis).filter(Objects::nonNull)

@@ -129,7 +129,8 @@ final class ControlHandler implements NodeControl {
             case DeviceRequest device -> DeviceHandler.answer(device, daemon.trust(), daemon.snapshot());
             case PolicyRequest policy -> new PolicyHandler(daemon.trust(), decisions, daemon::snapshot).answer(policy);
             case ControlRequest.DecisionLogs(var host) -> decisions.decisions(host);
-            case ControlRequest.CancelInvitation(String target) -> daemon.invitations().cancel(target);
+            case ControlRequest.CancelInvitation(String target, boolean removesHosts) ->
+                daemon.invitations().cancel(target, removesHosts);
             case PlanRequest plan -> daemon.plan(plan);
             case ControlRequest.Meet(var servers) -> meet(servers);
             case ControlRequest.Admit(String answer) -> admit(answer);
@@ -453,7 +454,9 @@ final class ControlHandler implements NodeControl {
         }
         List<HostPort> servers = request.stunServers();
         Meeting meeting = servers == null ? null : meeting(servers);
-        return daemon.invitations().invite(request, meeting, ownAddresses(), ask((node, _) -> node.contacts()));
+        Set<PublicKey> administrators = daemon.trust().administrators();
+        return daemon.invitations().invite(request, meeting, ownAddresses(),
+                ask((node, _) -> request.isReusable() ? node.contacts(administrators) : node.contacts()));
     }
 
     private List<InetSocketAddress> ownAddresses() throws ControlException, InterruptedException {

@@ -116,7 +116,7 @@ final class TrustUpdates implements Part {
                         grant.prefixes().stream().filter(prefix -> !trusted.contains(prefix))).distinct().toList(),
                 grant.traffic(),
                 grant.relayCapable() && now.relay(),
-                grant.presharedKey(), grant.endpoint(), grant.keepaliveSeconds());
+                grant.presharedKey(), grant.endpoint(), grant.keepaliveSeconds(), grant.isEphemeral());
     }
 
     /** Applies the present trust files and names soon. */

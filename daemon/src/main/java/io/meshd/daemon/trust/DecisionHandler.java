@@ -140,6 +140,9 @@ public final class DecisionHandler {
             trust.settle();
             return new DecideReport(List.of(), true, null, delivery());
         }
+        if (request.action() == DecideRequest.Action.LEAVE) {
+            return new DecideReport(List.of(), trust.command((keeper, _) -> keeper.ephemeral().leave()), null, null);
+        }
         RecoveryLine typed = recoveryLine(request.recovery());
         return trust.command((keeper, local) -> {
             HostCommands hosts = new HostCommands(keeper, local);

@@ -1,6 +1,5 @@
 package io.meshd.daemon.trust;
 
-import io.meshd.config.Config;
 import io.meshd.config.Invitations;
 import io.meshd.config.Invited;
 import io.meshd.config.files.AtomicFile;
@@ -14,9 +13,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Expiry;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
-import io.meshd.identity.IpAddress;
 import io.meshd.identity.KeyCheck;
-import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.AddressScope;
@@ -39,18 +36,22 @@ import io.meshd.protocol.invitation.MeetingAnswer;
 import io.meshd.trust.Admission;
 import io.meshd.trust.Change;
 import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.Fleet;
 import io.meshd.trust.Founders;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.LogEntry;
 import io.meshd.trust.Mesh;
+import io.meshd.trust.PolicyCommands;
 import io.meshd.trust.Replay;
 import io.meshd.trust.Roster;
 import io.meshd.trust.TakenNames;
 import io.meshd.trust.TrustFile;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.TrustLine;
+import io.meshd.trust.TrustText;
 import io.meshd.trust.earlier.Decisions;
+import io.meshd.trust.policy.Policy;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -58,13 +59,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -92,8 +94,8 @@ public final class InvitationHandler {
     /** The present warning about the newcomer of each invitation, by the guest's key. */
     private final Map<PublicKey, String> warned = new HashMap<>();
 
-    /** The subject of a guest's request. */
-    private record Request(PublicKey guest) {}
+    /** The subject of a guest's request. It has the newcomer only if the invitation is reusable. */
+    private record Request(PublicKey guest, @Nullable PublicKey newcomer) {}
 
     /** Reads the saved invitations. */
     public InvitationHandler(Home home, InstantSource clock, Inbox inbox, EventLog log, TrustService trust,
@@ -194,22 +196,35 @@ public final class InvitationHandler {
                     .filter(contact -> mesh != null && mesh.roster().administrators().contains(local.host().key())
                             && mesh.roster().is(contact.key(), Roster.State.IN))
                     .toList();
-            return invite(request, keeper, local,
-                    (guest, made) -> issue(snapshot.get(), request, meeting, ownAddresses, following, guest, made));
+            Snapshot now = snapshot.get();
+            Identity guest = Identity.generate(new SecureRandom());
+            try {
+                Invitation invitation = InvitationText.of(now, request, meeting, ownAddresses, guest.publicKey(),
+                        local.now());
+                // Only an existing directory is watched. With it, this node trusts a newcomer before the newcomer's
+                // daemon connects.
+                AtomicFile.makeDirectory(home.admittedTrust(), home.access());
+                if (request.isReusable()) {
+                    return InvitationText.report(
+                            new FleetHandler(keeper, local).invite(now, request, invitation, guest, following));
+                }
+                InvitationToken token = InvitationToken.issue(now.identity(), guest, invitation);
+                inviteOne(request, invitation, keeper, local);
+                return InvitationText.report(token.through(now.identity(), following));
+            } finally {
+                guest.destroy();
+            }
         });
     }
 
-    /** Makes the token for a guest. */
-    private interface Issuer {
-        InviteReport issue(Identity guest, Instant made) throws ControlException;
-    }
-
-    private InviteReport invite(InviteRequest request, TrustKeeper keeper, LocalTrust local, Issuer issuer)
+    private void inviteOne(InviteRequest request, Invitation invitation, TrustKeeper keeper, LocalTrust local)
             throws ControlException, DecisionRefused, IOException {
         Snapshot now = snapshot.get();
-        TakenNames names = names(local, request.name() == null ? "" : request.name());
+        PublicKey guest = invitation.guest();
+        TakenNames names = names(local, invitation.name());
         Admission admission = local.admission(names, trust.ended(local));
         Instant made = clock.instant();
+        Instant expires = Instant.ofEpochSecond(invitation.expiresSeconds());
         if (now.trust().peers().size() >= Decisions.NODES_MAX) {
             throw new ControlException(ControlException.Code.FAILED, "this host trusts " + Decisions.NODES_MAX
                     + " peers, the maximum: untrust those that are gone");
@@ -218,54 +233,14 @@ public final class InvitationHandler {
             throw new ControlException(ControlException.Code.FAILED, Invitations.OPEN_MAX
                     + " invitations are open, the maximum: cancel some of those in `meshd invite list`");
         }
-        Identity guest = Identity.generate(new SecureRandom());
+        requirePossibleName(names, request.name(), guest, now.config().node().name());
+        requireFree(admission, request, guest, made);
+        new HostCommands(keeper, local).invite(new Change.Invite(guest, invitation.name(), expires),
+                request.trustSeconds() > 0,
+                new PolicyChanges(keeper, local, now).groupsFor(guest, request.name(), request.groups()));
         try {
-            requirePossibleName(names, request.name(), guest.publicKey(), now.config().node().name());
-            requireFree(admission, request, guest.publicKey(), made);
-            Change.Invite invitation = new Change.Invite(guest.publicKey(),
-                    Objects.requireNonNullElse(request.name(), ""),
-                    made.truncatedTo(ChronoUnit.SECONDS).plusSeconds(request.expiresSeconds()));
-            new HostCommands(keeper, local).invite(invitation, request.trustSeconds() > 0,
-                    new PolicyChanges(keeper, local, now).groupsFor(guest.publicKey(), request.name(),
-                            request.groups()));
-            return issuer.issue(guest, made);
-        } finally {
-            guest.destroy();
-        }
-    }
-
-    private InviteReport issue(Snapshot now, InviteRequest request, @Nullable Meeting meeting,
-            List<InetSocketAddress> ownAddresses, List<Contact> contacts, Identity guest, Instant made)
-            throws ControlException {
-        Config config = now.config();
-        Instant expires = made.truncatedTo(ChronoUnit.SECONDS).plusSeconds(request.expiresSeconds());
-        OverlayAddresses ranges = config.tun().deriveFrom();
-        List<HostPort> own = ownAddresses.stream()
-                .map(at -> new HostPort(IpAddress.of(at.getAddress()).toString(), at.getPort())).toList();
-        // A newcomer whose network blocks UDP tries TCP at each endpoint that does not answer.
-        HostPort overTcp = now.node().settings().relay().streamPlace(ownAddresses);
-        List<HostPort> endpoints = Stream
-                .of(request.endpoints().stream(), Stream.ofNullable(overTcp), own.stream())
-                .flatMap(Function.identity()).distinct().limit(Invitation.ENDPOINTS_MAX).toList();
-        if (endpoints.isEmpty()) {
-            throw new ControlException(ControlException.Code.FAILED,
-                    "this host has no address where others can reach it: connect it to a network first");
-        }
-        Invitation invitation = new Invitation(now.identity().publicKey(), guest.publicKey(),
-                config.node().networkId(), config.node().name(), config.configuredPrefixes(), config.relay().serve(),
-                ranges.equals(OverlayAddresses.DEFAULT)
-                        ? List.of()
-                        : Stream.of(ranges.v4(), ranges.v6()).filter(Objects::nonNull).toList(),
-                request.name() == null ? "" : request.name(), request.prefixes(), request.relay(),
-                expires.getEpochSecond(), endpoints, meeting);
-        InvitationToken token = InvitationToken.issue(now.identity(), guest, invitation)
-                .through(now.identity(), contacts);
-        try {
-            // Only an existing directory is watched. With it, this node trusts a newcomer before the newcomer's daemon
-            // connects.
-            AtomicFile.makeDirectory(home.admittedTrust(), home.access());
-            invitations.add(new Invited(guest.publicKey(), invitation.name(), request.prefixes(), request.relay(), made,
-                    expires, null, null, request.trustSeconds()), made);
+            invitations.add(new Invited(guest, invitation.name(), request.prefixes(), request.relay(), made, expires,
+                    null, null, request.trustSeconds()), made);
         } catch (IOException e) {
             throw failed("cannot save the invitation", e);
         }
@@ -273,9 +248,6 @@ public final class InvitationHandler {
             log.resolved(unread);
         }
         open();
-        return new InviteReport(token.text(), guest.publicKey().peerId().substring(0, Invited.ID_CHARACTERS),
-                request.name(), request.prefixes().stream().map(Prefix::toString).toList(), request.relay(), expires,
-                endpoints.stream().map(HostPort::toString).toList());
     }
 
     /**
@@ -330,7 +302,11 @@ public final class InvitationHandler {
     public synchronized InvitationsReport invitations() throws ControlException {
         return trust.ask((keeper, local) -> {
             followLog(new HostCommands(keeper, local));
-            return InvitationsReport.of(invitations.all(), local.now());
+            Policy policy = new PolicyCommands(keeper, local).present().policy();
+            return new InvitationsReport(Stream.concat(
+                    invitations.all().stream().map(one -> InvitationsReport.Entry.of(one, policy, local.now())),
+                    new FleetHandler(keeper, local).entries().stream())
+                    .sorted(Comparator.comparing(InvitationsReport.Entry::created)).toList());
         });
     }
 
@@ -343,7 +319,19 @@ public final class InvitationHandler {
         }
     }
 
-    /** Cancels an invitation. */
+    /** Cancels an invitation of either kind. Only a reusable one can take its hosts with it. */
+    public synchronized InvitationsReport cancel(String target, boolean removesHosts) throws ControlException {
+        List<InvitationsReport.Entry> reusable = trust.command((keeper, local) -> {
+            FleetHandler fleets = new FleetHandler(keeper, local);
+            List<Fleet> meant = fleets.find(target);
+            return meant.size() == 1 && target.length() >= Invited.ID_CHARACTERS - 2
+                    ? List.of(fleets.cancel(meant.getFirst(), removesHosts))
+                    : List.of();
+        });
+        return reusable.isEmpty() ? cancel(target) : new InvitationsReport(reusable);
+    }
+
+    /** Cancels an invitation for one host. */
     public synchronized InvitationsReport cancel(String target) throws ControlException {
         Instant now = clock.instant();
         List<Invited> meant = invitations.all().stream().filter(one -> one.guest().peerId().startsWith(target)
@@ -386,7 +374,7 @@ public final class InvitationHandler {
      * handles the files.
      */
     public void joining(PublicKey guest, Frame.Join join) {
-        background.execute(new Request(guest), () -> {
+        background.execute(new Request(guest, trust.isReusable(guest) ? join.newcomer() : null), () -> {
             Frame answer = decide(guest, join);
             if (answer != null) {
                 boolean _ = inbox.offer((node, now) -> node.answer(now, guest, join, answer));
@@ -425,7 +413,7 @@ public final class InvitationHandler {
             case Frame.Welcome welcome -> new AdmitReport(welcome.name(), join.newcomer().peerId());
             case Frame.JoinRefused(JoinRefusal reason, String detail) ->
                 throw new ControlException(ControlException.Code.FAILED, "the new host " + join.name()
-                        + " is refused, because " + text(reason)
+                        + " is refused, because " + InvitationText.of(reason)
                         + (detail.isEmpty() ? "" : " (" + detail + ")")
                         + ": see `meshd invite list` and the log");
             case null, default -> throw new ControlException(ControlException.Code.NOT_FOUND,
@@ -442,7 +430,7 @@ public final class InvitationHandler {
     private synchronized @Nullable Frame decide(PublicKey guest, Frame.Join join, @Nullable HostPort place) {
         Invited known = invitations.of(guest);
         if (known == null) {
-            return null;
+            return place == null ? decideReusable(guest, join) : null;
         }
         try {
             return trust.command((keeper, local) -> {
@@ -454,6 +442,17 @@ public final class InvitationHandler {
             });
         } catch (ControlException e) {
             warn(known, "cannot admit " + join.name() + " with the invitation " + known.id() + ": " + e.getMessage());
+            return refused(JoinRefusal.FAILED, "");
+        }
+    }
+
+    private @Nullable Frame decideReusable(PublicKey guest, Frame.Join join) {
+        try {
+            return trust.command((keeper, local) -> Optional
+                    .ofNullable(new FleetHandler(keeper, local).admit(guest, join, names(local, "")))).orElse(null);
+        } catch (ControlException e) {
+            log.event("cannot admit a host with the invitation " + TrustText.shortName(guest) + ": " + e.getMessage(),
+                    Duration.ofMinutes(10));
             return refused(JoinRefusal.FAILED, "");
         }
     }
@@ -564,17 +563,4 @@ public final class InvitationHandler {
         log.replace(warned.remove(guest), null);
     }
 
-    /** Says why a newcomer is refused, on the inviter. */
-    private static String text(JoinRefusal reason) {
-        return switch (reason) {
-            case EXPIRED -> "the invitation has expired";
-            case USED -> "another host has used the invitation";
-            case CANCELLED -> "the invitation was cancelled";
-            case FOREIGN -> "the invitation is for another network, or the new host is this one";
-            case CONFLICT -> "it contradicts the trust here";
-            case ALTERED -> "its key is that of an invitation";
-            case REVOKED -> "its key was untrusted here";
-            case FAILED -> "it could not be saved";
-        };
-    }
 }

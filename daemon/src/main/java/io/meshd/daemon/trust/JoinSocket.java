@@ -123,7 +123,8 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
     private JoinAnswer answer() {
         Endpoint.Direct from = call.answeredFrom();
         return switch (call.answer()) {
-            case Frame.Welcome welcome when from != null -> new JoinAnswer.Welcome(welcome, place(from), contact);
+            case Frame.Welcome welcome when from != null ->
+                new JoinAnswer.Welcome(welcome, place(from), contact, call.inviter());
             case Frame.JoinRefused refusal -> new JoinAnswer.Refused(refusal);
             case null, default -> new JoinAnswer.Silence(call.isHeard(), streams.problem());
         };

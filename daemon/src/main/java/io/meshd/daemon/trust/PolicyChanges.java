@@ -17,6 +17,7 @@ import io.meshd.operator.control.PolicyReport;
 import io.meshd.operator.control.PolicyRequest;
 import io.meshd.operator.control.ReachReport;
 import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.FleetCommands;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.PolicyCommands;
 import io.meshd.trust.TrustKeeper;
@@ -55,11 +56,13 @@ public final class PolicyChanges {
     private final LocalTrust local;
     private final Policy policy;
     private final Parties parties;
+    private final List<Party> expected;
     private final String domain;
 
     public PolicyChanges(TrustKeeper keeper, LocalTrust local, Snapshot now) {
         this.commands = new PolicyCommands(keeper, local);
         this.local = local;
+        this.expected = new FleetCommands(keeper, local).expected();
         MeshPolicy mesh = commands.present();
         this.policy = mesh.policy();
         this.parties = MeshParties.of(mesh, now.config(), local.host().key(), now.trust(), now.node().grants());
@@ -134,6 +137,7 @@ public final class PolicyChanges {
     PolicyChangeReport change(PolicyRequest request) throws DecisionRefused {
         commands.requireAdministrator();
         Policy after = wanted(request);
+        commands.requireLasting(after.minus(policy));
         Reach was = new Reach(policy, parties);
         Reach will = new Reach(after, parties);
         List<String> added = after.minus(policy).stream().map(words(after)::text).toList();
@@ -197,7 +201,7 @@ public final class PolicyChanges {
     }
 
     private Map<Statement, String> failures(Policy of, Parties among) {
-        Reach reach = new Reach(of, among);
+        Reach reach = new Reach(of, among.with(expected));
         PolicyWords words = new PolicyWords(of, among, domain);
         Map<Statement, String> failures = new LinkedHashMap<>();
         for (Statement.Test test : of.all(Statement.Test.class)) {

@@ -17,6 +17,7 @@ import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.node.MeshNode;
+import io.meshd.node.guests.FleetGuests;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.Capability;
@@ -30,11 +31,13 @@ import io.meshd.trust.LocalTrust;
 import io.meshd.trust.LogEntry;
 import io.meshd.trust.LogExchange;
 import io.meshd.trust.LoggedMesh;
+import io.meshd.trust.Mesh;
 import io.meshd.trust.Roster;
 import io.meshd.trust.ThisHost;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.earlier.DecisionStore;
 import io.meshd.trust.earlier.EarlierVersions;
+import io.meshd.trust.ephemeral.TicketExchange;
 import io.meshd.trust.policy.MeshPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,6 +48,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -68,9 +72,11 @@ public final class TrustService implements Part {
     private final Outside outside;
     private final StoredTrust disk;
     private final TrustKeeper keeper;
+    private final TicketFile ticketFile;
 
     private final Map<PublicKey, Long> capabilities = new ConcurrentHashMap<>();
     private volatile List<Invited> invitations = List.of();
+    private volatile Map<PublicKey, FleetGuests.Served> fleets = Map.of();
     private volatile boolean isWaiting;
     private volatile boolean isInTrouble;
     private List<String> warnings = List.of();
@@ -109,6 +115,7 @@ public final class TrustService implements Part {
         this.outside = outside;
         this.disk = new StoredTrust(home, snapshot.get().setup().store(), clock);
         this.keeper = new TrustKeeper(snapshot.get().identity(), disk);
+        this.ticketFile = new TicketFile(home);
     }
 
     /** Must be called before the first node starts, so that it never speaks without its decisions. */
@@ -120,8 +127,15 @@ public final class TrustService implements Part {
             outside.grants.decided(keeper.hasRules() ? MeshPolicy.UNKNOWN : MeshPolicy.NONE);
         }
         settle();
+        if (restoreTickets()) {
+            settle();
+        }
         reportRemovals();
         reportUnfinishedRenewal();
+    }
+
+    private synchronized boolean restoreTickets() {
+        return ticketFile.restore(keeper.ephemeral().tickets());
     }
 
     /** The repeated command starts the daemon anew, which ends the warning. */
@@ -173,7 +187,7 @@ public final class TrustService implements Part {
 
     /** Must be called each second; {@code retries} is true now and then. */
     public void tick(boolean retries) {
-        if ((isWaiting || outside.grants.policy().isOutdated(clock.instant())) && (retries || !isInTrouble)) {
+        if ((isWaiting || outside.grants.isOutdated(clock.instant())) && (retries || !isInTrouble)) {
             settleSoon();
         }
     }
@@ -184,7 +198,14 @@ public final class TrustService implements Part {
 
     // From the node thread.
 
+    boolean isReusable(PublicKey guest) {
+        return fleets.containsKey(guest);
+    }
+
     public void learned(NodeRecord record) {
+        if (snapshot.get().isEphemeral(record.node())) {
+            return;
+        }
         long known = Capability.LOG | Capability.POLICY;
         long now = record.capabilities() & known;
         Long before = capabilities.put(record.node(), now);
@@ -245,6 +266,8 @@ public final class TrustService implements Part {
         tellNode(state);
         outside.grants.decided(state.policy());
         outside.grants.decided(state.devices(), state.held());
+        outside.grants.ephemeral(keeper.ephemeral().entries());
+        ticketFile.save(keeper.ephemeral().tickets());
         state.news().forEach(line -> LOG.log(System.Logger.Level.INFO, "{0}", line));
         warn(Stream.concat(state.warnings().stream(), disk.problems().stream()).toList());
         isInTrouble = disk.isInTrouble() && !state.isWaiting();
@@ -256,8 +279,17 @@ public final class TrustService implements Part {
         EarlierVersions.Offer offer = state.earlier().equals(offered) ? null : state.earlier();
         offered = state.earlier();
         List<LogExchange.Shared> logs = state.logs();
+        TicketExchange.Shared tickets = keeper.ephemeral().shared();
+        Map<PublicKey, FleetGuests.Served> served = new HashMap<>();
+        state.fleets().forEach((guest, inviters) -> {
+            FleetGuests.Served known = fleets.get(guest);
+            served.put(guest, new FleetGuests.Served(inviters,
+                    known == null ? FleetGuests.Served.sessionKeysOf(guest) : known.sessionKeys()));
+        });
+        fleets = served;
         inbox.change((node, now) -> {
             node.shareLogs(now, logs);
+            node.serveFleets(now, served, tickets);
             if (offer != null) {
                 node.offer(now, offer);
             }
@@ -338,5 +370,11 @@ public final class TrustService implements Part {
     /** Whether this host follows the decisions of this one. */
     synchronized boolean isAdministrator(PublicKey key) {
         return keeper.meshes().isAdministrator(key);
+    }
+
+    /** The administrators of this host's mesh. */
+    public synchronized Set<PublicKey> administrators() {
+        Mesh mesh = keeper.meshes().home();
+        return mesh != null ? mesh.roster().administrators() : Set.of();
     }
 }

@@ -50,8 +50,9 @@ public final class TrustOnDisk implements AutoCloseable {
     private final InstantSource clock;
     private final Inbox inbox = new Inbox();
     private final EventLog log = new EventLog();
-    private final TrustService trust;
-    private final InvitationHandler invitations;
+    private ConfigurationSources sources;
+    private TrustService trust;
+    private InvitationHandler invitations;
     private Snapshot snapshot;
 
     /** Creates the files of the host with this identity, which trusts no peer yet. */
@@ -67,13 +68,36 @@ public final class TrustOnDisk implements AutoCloseable {
             Files.writeString(home.config(), "[node]\nname = \"" + name + "\"\nnetwork_id = \"home-net\"\n"
                     + "[tun]\nenabled = false\n");
             AtomicFile.write(home.identity(), IdentityFile.write(identity), Access.SECRET);
-            this.snapshot = read();
-            this.trust = service(home, clock, inbox, log, () -> snapshot, _ -> List.of());
-            this.invitations = new InvitationHandler(home, clock, inbox, log, trust, () -> snapshot,
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        restart();
+    }
+
+    /** Forgets all that is not in the files. */
+    public void restart() {
+        try {
+            sources = new ConfigurationSources(home, new ConfigLoader(home, null, Overrides.NONE), clock);
+            snapshot = read();
+            trust = new TrustService(home, clock, inbox, log, () -> snapshot, (_, work) -> work.run(),
+                    new TrustService.Outside(_ -> List.of(), sources.decidedGrants(), _ -> false));
+            invitations = new InvitationHandler(home, clock, inbox, log, trust, () -> snapshot,
                     (_, work) -> work.run());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    public TrustService trustService() {
+        return trust;
+    }
+
+    public InvitationHandler invitationHandler() {
+        return invitations;
+    }
+
+    public Snapshot snapshot() {
+        return snapshot;
     }
 
     /** A service that does all its work in the caller's thread. */
@@ -97,7 +121,7 @@ public final class TrustOnDisk implements AutoCloseable {
 
     private Snapshot read() throws IOException {
         try {
-            return new ConfigurationSources(home, new ConfigLoader(home, null, Overrides.NONE), clock).load();
+            return sources.load();
         } catch (ConfigException e) {
             throw new AssertionError("what a host wrote itself keeps it from starting: " + e.getMessage(), e);
         }

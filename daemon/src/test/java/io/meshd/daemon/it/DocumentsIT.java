@@ -49,8 +49,8 @@ class DocumentsIT {
     private static final String KEYS = "Exchange keys";
     private static final String PACKAGE = "Debian and Ubuntu";
     private static final String NETWORKS = "Several networks on one host";
-    /** MultiHostIT and OfficeIT run these commands, in networks with several routers. */
-    private static final Set<String> ELSEWHERE = Set.of("docs/troubleshooting.md", "docs/office.md");
+    /** MultiHostIT, OfficeIT and FleetIT run these commands. */
+    private static final Set<String> ELSEWHERE = Set.of("docs/troubleshooting.md", "docs/office.md", "docs/fleets.md");
 
     /** Follows pages in a lab of its own. */
     private interface Reader {

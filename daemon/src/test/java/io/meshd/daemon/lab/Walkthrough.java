@@ -205,7 +205,7 @@ public final class Walkthrough {
                 exec ip netns exec %s unshare --uts bash -c 'hostname "$0"; exec bash -c "$1"' %s "$1"
                 """.formatted(bin, host.host().home(), here, host.host().namespace(), host.name()));
         write(bin.resolve("meshd"), "exec %s \"$@\"\n".formatted(host.command().getFirst()));
-        write(bin.resolve("sudo"), "exec \"$@\"\n");
+        write(bin.resolve("sudo"), "exec env \"$@\"\n");
         write(bin.resolve("ssh"), "host=$1; shift; exec %s/../$host/bin/on \"$*\"\n".formatted(desk));
         write(bin.resolve("scp"), """
                 for file; do

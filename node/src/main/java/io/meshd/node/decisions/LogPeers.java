@@ -7,13 +7,14 @@ import io.meshd.node.NodeEnvironment;
 import io.meshd.protocol.Capability;
 import io.meshd.trust.Founders;
 import io.meshd.trust.LogExchange;
+import io.meshd.trust.ephemeral.TicketExchange;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Connects the exchange of logs with a node's neighbours and its host. Node thread. */
-public final class LogPeers implements LogExchange.Surroundings {
+/** Connects the exchanges of logs and tickets with a node's neighbours and its host. Node thread. */
+public final class LogPeers implements LogExchange.Surroundings, TicketExchange.Surroundings {
     private final DecisionPeers peers;
     private final Neighbours neighbours;
     private final NodeEnvironment environment;
@@ -29,8 +30,17 @@ public final class LogPeers implements LogExchange.Surroundings {
 
     @Override
     public List<PublicKey> partners(long nowNanos) {
+        return partners(nowNanos, Capability.LOG);
+    }
+
+    @Override
+    public List<PublicKey> ticketPartners(long nowNanos) {
+        return partners(nowNanos, Capability.POLICY);
+    }
+
+    private List<PublicKey> partners(long nowNanos, long capability) {
         return neighbours.all().stream()
-                .filter(one -> one.hasCapability(Capability.LOG) && one.tunnel.hasSession(nowNanos))
+                .filter(one -> one.hasCapability(capability) && one.tunnel.hasSession(nowNanos))
                 .map(Neighbour::key).filter(Objects::nonNull).toList();
     }
 
@@ -52,5 +62,15 @@ public final class LogPeers implements LogExchange.Surroundings {
     @Override
     public void administers(PublicKey peer, @Nullable Founders founders) {
         environment.administers(peer, founders);
+    }
+
+    @Override
+    public boolean isAlive(PublicKey peer) {
+        return neighbours.isPresent(peer);
+    }
+
+    @Override
+    public void ticketsChanged() {
+        environment.logChanged();
     }
 }

@@ -32,6 +32,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -91,6 +93,20 @@ public final class Contacts {
                 : best().limit(Contact.CONTACTS_MAX).toList();
     }
 
+    /**
+     * The members for a reusable invitation: the administrators, also if they are off or have only local addresses, and
+     * then contacts, unless this node is the only administrator and needs none.
+     */
+    public List<Contact> forReusable(NodeRecord own, Set<PublicKey> administrators) {
+        return Stream.concat(
+                administrators.stream().sorted().map(key -> contact(neighbours.of(key), _ -> true))
+                        .filter(Objects::nonNull),
+                (administrators.size() > 1 ? best() : forInvitation(own).stream())
+                        .filter(one -> !administrators.contains(one.key())))
+                .filter(one -> Objects.requireNonNull(neighbours.of(one.key())).hasCapability(Capability.POLICY))
+                .toList();
+    }
+
     private Stream<Contact> best() {
         return neighbours.all().stream().map(Contacts::contact).filter(Objects::nonNull).sorted(PREFERENCE);
     }
@@ -100,8 +116,14 @@ public final class Contacts {
     }
 
     private static @Nullable Contact contact(@Nullable Neighbour peer) {
+        return peer != null && peer.isPresent() && peer.hasCapability(Capability.FORWARDS_GUESTS)
+                ? contact(peer, Contacts::isPublic)
+                : null;
+    }
+
+    private static @Nullable Contact contact(@Nullable Neighbour peer, Predicate<InetSocketAddress> isUseful) {
         NodeRecord record = peer == null ? null : peer.record();
-        if (peer == null || record == null || !peer.isPresent() || !peer.hasCapability(Capability.FORWARDS_GUESTS)) {
+        if (peer == null || record == null || peer.grant().isEphemeral()) {
             return null;
         }
         boolean relay = peer.grant().relayCapable() && peer.hasCapability(Capability.RELAY);
@@ -110,7 +132,7 @@ public final class Contacts {
                 ? direct.address()
                 : null;
         Stream<HostPort> byUdp = Stream.concat(Stream.ofNullable(used), record.endpoints().stream())
-                .filter(Contacts::isPublic)
+                .filter(isUseful).sorted(Comparator.comparing(at -> !isPublic(at)))
                 .map(at -> new HostPort(IpAddress.of(at.getAddress()).toString(), at.getPort()));
         List<HostPort> endpoints = Stream.concat(Stream.ofNullable(RecordExtension.streamPlace(record)), byUdp)
                 .distinct().limit(Contact.ENDPOINTS_MAX).toList();
@@ -152,6 +174,7 @@ public final class Contacts {
 
     /** Handles a neighbour's hello. The neighbour may have restarted and lost the list. */
     public void handleHello(long nowNanos, PublicKey from, Outbox outbox) {
+        guests.fleets().handleHello(from);
         if (members.containsKey(from)
                 || (!expected.isEmpty() && members.size() < MEMBERS_MAX && contact(neighbours.of(from)) != null)) {
             tell(nowNanos, from, TIMES_MAX, outbox);
@@ -160,6 +183,9 @@ public final class Contacts {
 
     /** Handles a peer's frame, in either role of this node. */
     public void handle(long nowNanos, Neighbour peer, PublicKey from, Frame.ForContacts frame, Outbox outbox) {
+        if (guests.fleets().handle(nowNanos, from, frame, outbox)) {
+            return;
+        }
         if (!peer.contactLimit.take(nowNanos)) {
             counters.dropped(DropReason.RATE_LIMITED);
             return;

@@ -47,6 +47,7 @@ public final class Guests implements UnknownInitiators {
     private final NodeEnvironment environment;
     private final Newcomers newcomers;
     private final GuestForwarder forwarder;
+    private final FleetGuests fleets;
     private final Map<TunnelKey, PublicKey> invited = new LinkedHashMap<>();
     private final UntrustedPeers<Guest> untrustedPeers;
 
@@ -63,7 +64,8 @@ public final class Guests implements UnknownInitiators {
     }
 
     public Guests(Tunnel tunnel, FrameTransport frameTransport, OwnRecord own, Counters counters,
-            NodeEnvironment environment, RandomGenerator random) {
+            NodeEnvironment environment, RandomGenerator random, FleetGuests fleets) {
+        this.fleets = fleets;
         this.frameTransport = frameTransport;
         this.own = own;
         this.counters = counters;
@@ -86,6 +88,11 @@ public final class Guests implements UnknownInitiators {
         return forwarder;
     }
 
+    /** Returns the part that admits the guests of reusable invitations. */
+    public FleetGuests fleets() {
+        return fleets;
+    }
+
     /** Sets whether the node is open, which lets unknown nodes prove their identity. */
     public void open(boolean isOpen) {
         newcomers.open(isOpen);
@@ -103,11 +110,15 @@ public final class Guests implements UnknownInitiators {
 
     @Override
     public boolean mayEnter(TunnelKey key) {
-        return invited.containsKey(key) || newcomers.mayEnter(key) || forwarder.isExpected(key);
+        return invited.containsKey(key) || newcomers.mayEnter(key) || forwarder.isExpected(key)
+                || fleets.isExpected(key);
     }
 
     @Override
     public boolean admit(long nowNanos, TunnelKey key) {
+        if (fleets.isExpected(key)) {
+            return fleets.admit(nowNanos, key);
+        }
         PublicKey guest = invited.get(key);
         if (guest == null) {
             // On an open node, a peer must not keep a newcomer out by calling it a guest.
@@ -124,7 +135,8 @@ public final class Guests implements UnknownInitiators {
     public void handle(long nowNanos, Peer from, Endpoint via, byte[] packet, Outbox outbox) {
         UntrustedPeers.UntrustedPeer<Guest> visitor = untrustedPeers.of(from);
         if (visitor == null) {
-            if (!forwarder.handle(nowNanos, from, via, packet, outbox)) {
+            if (!forwarder.handle(nowNanos, from, via, packet, outbox)
+                    && !fleets.handle(nowNanos, from, via, packet, outbox)) {
                 newcomers.handle(nowNanos, from, via, packet);
             }
             return;
@@ -176,6 +188,7 @@ public final class Guests implements UnknownInitiators {
     public @Nullable Peer adopt(TunnelKey key) {
         untrustedPeers.forget(key);
         forwarder.forget(key);
+        fleets.forget(key);
         return newcomers.adopt(key);
     }
 
@@ -183,6 +196,7 @@ public final class Guests implements UnknownInitiators {
     public void forget(TunnelKey key) {
         untrustedPeers.forget(key);
         forwarder.forget(key);
+        fleets.forget(key);
         newcomers.forget(key);
     }
 
@@ -197,11 +211,12 @@ public final class Guests implements UnknownInitiators {
     public void handleTimeout(long nowNanos) {
         newcomers.handleTimeout(nowNanos);
         forwarder.handleTimeout(nowNanos);
+        fleets.handleTimeout(nowNanos);
         untrustedPeers.handleTimeout(nowNanos);
     }
 
     public long nextDeadlineNanos() {
         return Deadlines.earliest(untrustedPeers.nextDeadlineNanos(), newcomers.nextDeadlineNanos(),
-                forwarder.nextDeadlineNanos());
+                forwarder.nextDeadlineNanos(), fleets.nextDeadlineNanos());
     }
 }

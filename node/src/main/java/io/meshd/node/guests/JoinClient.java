@@ -14,6 +14,7 @@ import io.meshd.protocol.Frame;
 import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.invitation.InvitationToken;
+import io.meshd.protocol.invitation.Reuse;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.DataPath;
 import io.meshd.tunnel.Peer;
@@ -38,13 +39,23 @@ public final class JoinClient {
     /** A question or its answer may be lost. The inviter answers the same key again. */
     private static final long ASK_AGAIN_NANOS = 500_000_000L;
 
+    /** Another newcomer may have chosen the same key of a reusable invitation, and have taken its session. */
+    private static final long NEXT_KEY_NANOS = 3_000_000_000L;
+
+    private final InvitationToken token;
+    private final PublicKey called;
     private final Frame question;
-    private final Tunnel tunnel;
-    private final Peer peer;
-    private final Neighbour frameState;
-    private final DataPath path;
-    private final FrameTransport frameTransport;
+    private final long wallClockOffsetNanos;
+    private final RandomGenerator random;
     private final Set<Endpoint> endpoints = new LinkedHashSet<>();
+    private Tunnel tunnel;
+    private Peer peer;
+    private Neighbour frameState;
+    private DataPath path;
+    private FrameTransport frameTransport;
+    private PublicKey inviter;
+    private boolean wasHeard;
+    private long nextKeyNanos = Deadlines.NEVER;
     private long askNanos = Deadlines.NEVER;
     private @Nullable Frame answer;
     private @Nullable Endpoint answeredFrom;
@@ -63,9 +74,21 @@ public final class JoinClient {
      */
     public JoinClient(InvitationToken token, PublicKey called, Frame.Join question, long nowNanos,
             long wallClockOffsetNanos, RandomGenerator random) {
-        PublicKey inviter = token.invitation().inviter();
-        this.question = called.equals(inviter) ? question : ContactCodec.request(token.guest(), inviter, question);
-        TunnelPrivateKey key = token.guest().tunnelPrivateKey();
+        this.token = token;
+        this.called = called;
+        this.wallClockOffsetNanos = wallClockOffsetNanos;
+        this.random = random;
+        this.inviter = token.invitation().inviter();
+        this.question = called.equals(inviter) && token.reuse() == null
+                ? question
+                : ContactCodec.request(token.guest(), inviter, question);
+        chooseKey(nowNanos);
+    }
+
+    private void chooseKey(long nowNanos) {
+        TunnelPrivateKey key = token.reuse() == null
+                ? token.guest().tunnelPrivateKey()
+                : Reuse.sessionKey(token.invitation().guest(), random.nextInt(Reuse.SESSION_KEYS));
         this.tunnel = new Tunnel(key, random, Tai64n.NONE, wallClockOffsetNanos);
         key.destroy();
         this.peer = tunnel.add(nowNanos, PeerSettings.meshd(called.tunnelKey()));
@@ -78,9 +101,16 @@ public final class JoinClient {
     /** Adds endpoints where the inviter may be. The client tries all endpoints at once. */
     public void tryAt(long nowNanos, List<Endpoint.Direct> more, Outlet outlet) {
         if (endpoints.addAll(more)) {
-            List<Endpoint> all = List.copyOf(endpoints);
-            peer.setPaths(peer.endpoint() == null ? all.getFirst() : peer.endpoint(), all);
-            tunnel.connect(nowNanos, peer, new Sink(nowNanos, outlet));
+            connect(nowNanos, outlet);
+        }
+    }
+
+    private void connect(long nowNanos, Outlet outlet) {
+        List<Endpoint> all = List.copyOf(endpoints);
+        peer.setPaths(peer.endpoint() == null ? all.getFirst() : peer.endpoint(), all);
+        tunnel.connect(nowNanos, peer, new Sink(nowNanos, outlet));
+        if (token.reuse() != null && answer == null) {
+            nextKeyNanos = nowNanos + random.nextLong(NEXT_KEY_NANOS, 2 * NEXT_KEY_NANOS);
         }
     }
 
@@ -106,25 +136,39 @@ public final class JoinClient {
             return;
         }
         for (Frame received : frameTransport.read(nowNanos, frameState, Arrays.copyOf(inner, length), _ -> {})) {
-            Frame frame = ofInviter(received);
-            if (answer == null && (frame instanceof Frame.Welcome || frame instanceof Frame.JoinRefused)) {
-                answer = frame;
-                answeredFrom = from;
-                askNanos = Deadlines.NEVER;
-            }
+            token.byInviter().forEach(one -> take(saidBy(one.inviter(), received), one.inviter(), from));
         }
     }
 
-    /** Returns what the inviter says by this frame. A contact's own word does not count. */
-    private @Nullable Frame ofInviter(Frame frame) {
+    private void take(@Nullable Frame frame, PublicKey signer, Endpoint from) {
+        if (answer == null && (frame instanceof Frame.Welcome || frame instanceof Frame.JoinRefused)) {
+            answer = frame;
+            inviter = signer;
+            answeredFrom = from;
+            askNanos = Deadlines.NEVER;
+            nextKeyNanos = Deadlines.NEVER;
+        }
+    }
+
+    /** Returns what an inviter says by this frame. A contact's own word does not count. */
+    private @Nullable Frame saidBy(PublicKey signer, Frame frame) {
         if (question instanceof Frame.ForwardedJoin request) {
-            return frame instanceof Frame.ForwardedAnswer forwarded ? ContactCodec.open(forwarded, request) : null;
+            return frame instanceof Frame.ForwardedAnswer forwarded
+                    ? ContactCodec.open(forwarded, request, signer)
+                    : null;
         }
         return frame;
     }
 
     /** Does everything whose deadline has passed. */
     public void handleTimeout(long nowNanos, Outlet outlet) {
+        if (Deadlines.isDue(nextKeyNanos, nowNanos)) {
+            wasHeard = isHeard();
+            askNanos = Deadlines.NEVER;
+            tunnel.shutdown();
+            chooseKey(nowNanos);
+            connect(nowNanos, outlet);
+        }
         Sink sink = new Sink(nowNanos, outlet);
         tunnel.handleTimeout(nowNanos, sink);
         if (Deadlines.isDue(askNanos, nowNanos)) {
@@ -134,7 +178,7 @@ public final class JoinClient {
 
     /** Returns when {@link #handleTimeout} must be called. */
     public long nextDeadlineNanos() {
-        return Deadlines.earlier(tunnel.nextDeadlineNanos(), askNanos);
+        return Deadlines.earliest(tunnel.nextDeadlineNanos(), askNanos, nextKeyNanos);
     }
 
     private void ask(long nowNanos, @Nullable Endpoint via, Outbox outbox) {
@@ -149,6 +193,11 @@ public final class JoinClient {
         return answer;
     }
 
+    /** Returns the administrator that has answered. */
+    public PublicKey inviter() {
+        return inviter;
+    }
+
     /** Returns the endpoint that the answer came from; null as long as there is none. */
     public Endpoint.@Nullable Direct answeredFrom() {
         return answeredFrom instanceof Endpoint.Direct direct ? direct : null;
@@ -156,7 +205,7 @@ public final class JoinClient {
 
     /** Returns whether the inviter has completed a handshake, which shows that it is reachable and knows the guest. */
     public boolean isHeard() {
-        return peer.lastHandshakeNanos() != Deadlines.NEVER;
+        return wasHeard || peer.lastHandshakeNanos() != Deadlines.NEVER;
     }
 
     /** Wipes all secrets. */

@@ -29,6 +29,7 @@ import io.meshd.trust.Change;
 import io.meshd.trust.Facts;
 import io.meshd.trust.Founders;
 import io.meshd.trust.SignedDecision;
+import io.meshd.trust.ephemeral.Ticket;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -54,7 +55,7 @@ final class HostileFrames {
     private static final int HEARD_MAX = 8;
     private static final int MESSAGE_BYTES_MAX = 1_300;
     private static final int STRANGERS = 3;
-    private static final int TYPE_UNKNOWN_FIRST = 42;
+    private static final int TYPE_UNKNOWN_FIRST = 45;
 
     private final SplittableRandom random;
     private final BoundaryValues any;
@@ -126,6 +127,13 @@ final class HostileFrames {
                 any.between(0, 0xffff),
                 IntStream.range(0, any.between(0, Frame.LogAsked.KNOWN_MAX)).mapToObj(_ -> any.number()).toList()));
         makers.put(Frame.LogTold.class, this::logTold);
+        makers.put(Frame.TicketState.class, () -> new Frame.TicketState(any.number()));
+        makers.put(Frame.TicketsHeld.class, () -> new Frame.TicketsHeld(
+                IntStream.range(0, any.between(0, Frame.TicketsHeld.IDS_MAX)).mapToObj(_ -> any.number()).toList(),
+                any.flag()));
+        makers.put(Frame.TicketTold.class, () -> new Frame.TicketTold(any.between(0, 255), any.flag()
+                ? any.bytes(any.between(0, Ticket.BYTES_MAX))
+                : Ticket.sign(signer(), key(), any.number(), Facts.unknown(key())).bytes()));
         makers.put(Frame.Unknown.class, () -> new Frame.Unknown(any.between(TYPE_UNKNOWN_FIRST, 255)));
     }
 

@@ -3,6 +3,7 @@ package io.meshd.node.sim;
 import static io.meshd.node.sim.SimulatedNetwork.MILLI;
 
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 
 /** Measures how much memory the nodes of a network hold after a test. */
 final class MemoryUse {
@@ -21,13 +22,18 @@ final class MemoryUse {
     static void require(SimulatedNetwork network) {
         long most = OTHER_BYTES_MAX + network.hosts().stream()
                 .mapToLong(host -> NODE_BYTES_MAX + host.grants().size() * PEER_BYTES_MAX).sum();
+        long bytes = held(network, SimulatedHost::crash);
+        network.note("nodes", "held " + bytes + " bytes");
+        Invariants.require(bytes <= most, "the nodes hold " + bytes + " bytes, more than " + most);
+    }
+
+    /** Returns how much memory becomes free when each host is ended in this way. */
+    static long held(SimulatedNetwork network, Consumer<SimulatedHost> end) {
         network.run(MILLI);
         network.forget();
         long with = settled();
-        network.hosts().forEach(SimulatedHost::crash);
-        long bytes = with - used();
-        network.note("nodes", "held " + bytes + " bytes");
-        Invariants.require(bytes <= most, "the nodes hold " + bytes + " bytes, more than " + most);
+        network.hosts().forEach(end);
+        return with - used();
     }
 
     /**

@@ -205,7 +205,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
         trusted.put(other.key, other);
         grants.put(other.key,
                 new PeerGrant(other.name, other.key, other.key.tunnelKey(), prefixes, traffic, false, null,
-                        null, 0));
+                        null, 0, false));
         grantsChanged("trusts " + other.name + " with " + prefixes);
     }
 

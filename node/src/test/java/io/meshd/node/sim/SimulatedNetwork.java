@@ -110,6 +110,18 @@ final class SimulatedNetwork {
         return add(name, segment, List.of(segment.v6(segment.nextNumber())));
     }
 
+    /** Creates a host at this address, which one that was {@link #remove}d may have had. */
+    SimulatedHost hostAt(String name, String address) {
+        return add(name, internet, List.of(address(address)));
+    }
+
+    /** Ends a host for good. */
+    void remove(SimulatedHost host) {
+        host.crash();
+        host.move(List.of());
+        hosts.remove(host);
+    }
+
     private SimulatedHost add(String name, Segment segment, List<InetSocketAddress> addresses) {
         SimulatedHost host = new SimulatedHost(this, name, segment, random.split());
         while (isTaken(host.overlay(false))) {

@@ -13,6 +13,7 @@ import io.meshd.operator.cli.join.IdentityCommand;
 import io.meshd.operator.cli.join.InviteCancelCommand;
 import io.meshd.operator.cli.join.InviteCommand;
 import io.meshd.operator.cli.join.InviteListCommand;
+import io.meshd.operator.cli.join.JoinAtStart;
 import io.meshd.operator.cli.join.JoinCommand;
 import io.meshd.operator.cli.join.LeaveCommand;
 import io.meshd.operator.cli.join.RenewCommand;
@@ -50,7 +51,7 @@ final class Commands {
 
     static CommandTable table(NodeRunner runner) {
         List<Command> commands = new ArrayList<>();
-        commands.add(new UpCommand(runner, UpCommand.Form.UP));
+        commands.add(new UpCommand(runner, new JoinAtStart(runner), UpCommand.Form.UP));
         commands.add(new DownCommand(runner));
         commands.add(new ReloadCommand());
         commands.add(new InviteCommand());
@@ -88,8 +89,8 @@ final class Commands {
         commands.add(new ConfigInitCommand());
         commands.add(new ConfigValidateCommand());
         commands.add(new ConfigShowCommand());
-        commands.add(new UpCommand(runner, UpCommand.Form.DAEMON_START));
-        commands.add(new UpCommand(runner, UpCommand.Form.DAEMON_RUN));
+        commands.add(new UpCommand(runner, new JoinAtStart(runner), UpCommand.Form.DAEMON_START));
+        commands.add(new UpCommand(runner, new JoinAtStart(runner), UpCommand.Form.DAEMON_RUN));
         commands.add(new DaemonStatusCommand());
         commands.add(new DemoCommand());
         commands.add(new CompletionCommand());

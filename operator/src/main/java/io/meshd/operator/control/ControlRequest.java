@@ -109,15 +109,20 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
     }
 
     /** Cancels an invitation, given by its id, the beginning of its id, or its name. */
-    record CancelInvitation(String target) implements ControlRequest {
+    record CancelInvitation(String target, boolean removesHosts) implements ControlRequest {
         @Override
         public String command() {
             return "cancel_invitation";
         }
 
         @Override
+        public Duration ownTime() {
+            return removesHosts ? Duration.ofMinutes(1) : Duration.ZERO;
+        }
+
+        @Override
         public Map<String, Object> arguments() {
-            return Map.of("target", target);
+            return removesHosts ? Map.of("target", target, "remove_hosts", true) : Map.of("target", target);
         }
     }
 
@@ -258,7 +263,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
             case "log" -> LogRequest.read(arguments);
             case "history" -> HistoryRequest.read(arguments);
             case "invite" -> InviteRequest.read(arguments);
-            case "cancel_invitation" -> new CancelInvitation(arguments.text("target"));
+            case "cancel_invitation" -> new CancelInvitation(arguments.text("target"), arguments.flag("remove_hosts"));
             case "plan" -> PlanRequest.read(arguments);
             case "meet" -> new Meet(arguments.places("stun_servers"));
             case "admit" -> new Admit(arguments.text("answer"));

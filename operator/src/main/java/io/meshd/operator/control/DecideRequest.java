@@ -32,6 +32,8 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
         ADMIT,
         /** Admits a host that is on hold; without {@code host}, all of them. */
         CONFIRM,
+        /** Tells the members that this host leaves, if it is ephemeral. */
+        LEAVE,
         /** Waits a moment for members to confirm that they have this host's decisions. */
         AWAIT
     }
@@ -41,7 +43,7 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
         if (switch (action) {
             case CHANGE, SHARE -> entry == null;
             case REMOVE, ADMIT -> entry == null && host == null;
-            case CONFIRM, AWAIT -> false;
+            case CONFIRM, LEAVE, AWAIT -> false;
         }) {
             throw new IllegalArgumentException("this action needs \"host\", or \"name\" and \"entry\"");
         }

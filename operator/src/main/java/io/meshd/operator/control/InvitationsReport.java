@@ -2,6 +2,8 @@ package io.meshd.operator.control;
 
 import io.meshd.config.Invited;
 import io.meshd.trust.TrustLine;
+import io.meshd.trust.policy.Party;
+import io.meshd.trust.policy.Policy;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -15,7 +17,7 @@ public record InvitationsReport(List<Entry> invitations) {
 
     /** Describes invitations, with their states at the given time. */
     public static InvitationsReport of(List<Invited> invitations, Instant now) {
-        return new InvitationsReport(invitations.stream().map(one -> Entry.of(one, now)).toList());
+        return new InvitationsReport(invitations.stream().map(one -> Entry.of(one, Policy.NONE, now)).toList());
     }
 
     /**
@@ -29,22 +31,37 @@ public record InvitationsReport(List<Entry> invitations) {
      * @param peerId       key of that host, or null
      * @param usedAt       when it was used, or null
      * @param trustLine    command for members that do not trust this node as introducer; null until it is used
+     * @param uses         how many hosts it admits, of ephemeral ones at a time; null for any number
+     * @param used         how many of these uses are taken
+     * @param hosts        the names of the hosts that it has admitted
      */
     public record Entry(String id, Invited.State state, @Nullable String name, List<String> prefixes,
             boolean relayCapable,
             Instant created, Instant expires, @Nullable String peer, @Nullable String peerId, @Nullable Instant usedAt,
-            @Nullable String trustLine) {
+            @Nullable String trustLine, @Nullable Integer uses, int used, List<String> hosts, List<String> groups,
+            boolean ephemeral) {
         public Entry {
             prefixes = List.copyOf(prefixes);
+            // A daemon of an earlier version has only invitations for one host.
+            uses = hosts == null ? Integer.valueOf(1) : uses;
+            hosts = hosts == null ? List.of() : List.copyOf(hosts);
+            groups = groups == null ? List.of() : List.copyOf(groups);
         }
 
-        private static Entry of(Invited one, Instant now) {
+        public boolean admitsSeveral() {
+            return uses == null || uses > 1 || ephemeral;
+        }
+
+        /** Describes an invitation for one host. While it is open, the policy has its groups. */
+        public static Entry of(Invited one, Policy policy, Instant now) {
             Invited.Use use = one.use();
             return new Entry(one.id(), one.state(now), one.name().isEmpty() ? null : one.name(),
                     Arguments.texts(one.prefixes()), one.relay(), one.created().truncatedTo(ChronoUnit.SECONDS),
                     one.expires(), use == null ? null : use.name(), use == null ? null : use.key().peerId(),
                     use == null ? null : use.at(),
-                    use == null ? null : TrustLine.of(use.key(), use.name(), one.prefixes(), one.relay()));
+                    use == null ? null : TrustLine.of(use.key(), use.name(), one.prefixes(), one.relay()), 1,
+                    use == null ? 0 : 1, use == null ? List.of() : List.of(use.name()),
+                    List.copyOf(policy.groupsOf(Party.of(Party.Kind.INVITED, one.name(), one.guest(), null))), false);
         }
     }
 }

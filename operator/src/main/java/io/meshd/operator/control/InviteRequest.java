@@ -22,10 +22,12 @@ import org.jspecify.annotations.Nullable;
  *                       node
  * @param trustSeconds   for how long the newcomer is admitted; 0 for no end
  * @param groups         of the newcomer
+ * @param uses           how many hosts it admits, of ephemeral ones at a time; 0 for any number
+ * @param isEphemeral    whether they vanish when they are no longer heard
  */
 public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolean relay, long expiresSeconds,
         List<HostPort> endpoints, @Nullable List<HostPort> stunServers, int trustSeconds,
-        List<String> groups) implements ControlRequest {
+        List<String> groups, int uses, boolean isEphemeral) implements ControlRequest {
     /** A shorter invitation would expire before it is typed. */
     public static final long EXPIRES_SECONDS_MIN = 10;
     /** An invitation that is unused for longer has probably been forgotten. */
@@ -61,12 +63,20 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
         require(prefixes.stream().noneMatch(Prefix::isDefaultRoute),
                 "an invitation cannot grant a default route: use `meshd trust`");
         require(endpoints.size() <= ENDPOINTS_MAX, "expected at most " + ENDPOINTS_MAX + " endpoints");
+        require(uses >= 0, "an invitation cannot have a negative number of uses");
+        require((uses == 1 && !isEphemeral) || (name == null && prefixes.isEmpty() && stunServers == null),
+                "an invitation for several hosts cannot have --name, --prefix or --meet");
+        require(!isEphemeral || !relay, "an ephemeral host cannot be a relay");
     }
 
     /** Creates a request for a newcomer that can reach this node. */
     public InviteRequest(@Nullable String name, List<Prefix> prefixes, boolean relay, long expiresSeconds,
             List<HostPort> endpoints) {
-        this(name, prefixes, relay, expiresSeconds, endpoints, null, 0, List.of());
+        this(name, prefixes, relay, expiresSeconds, endpoints, null, 0, List.of(), 1, false);
+    }
+
+    public boolean isReusable() {
+        return uses != 1 || isEphemeral;
     }
 
     static InviteRequest read(Arguments arguments) {
@@ -74,7 +84,8 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
                 arguments.flag("relay"), arguments.number("expires_seconds", (int) EXPIRES_SECONDS_DEFAULT),
                 arguments.places("endpoints"),
                 arguments.has("stun_servers") ? arguments.places("stun_servers") : null,
-                arguments.number("trust_seconds", 0), arguments.names("groups"));
+                arguments.number("trust_seconds", 0), arguments.names("groups"), arguments.number("uses", 1),
+                arguments.flag("ephemeral"));
     }
 
     @Override
@@ -97,6 +108,10 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
         }
         if (!groups.isEmpty()) {
             arguments.put("groups", groups);
+        }
+        if (isReusable()) {
+            arguments.put("uses", uses);
+            arguments.put("ephemeral", isEphemeral);
         }
         if (stunServers != null) {
             arguments.put("stun_servers", Arguments.texts(stunServers));

@@ -201,7 +201,7 @@ public final class FakeNode implements NodeControl {
                 yield Timeline.report(HistoryFile.Content.NONE, history.target(), SeriesId.LINE, history, THEN, true);
             }
             case InviteRequest invite -> invite(invite);
-            case ControlRequest.CancelInvitation(String target) -> cancelInvitation(target);
+            case ControlRequest.CancelInvitation(String target, var _) -> cancelInvitation(target);
             case PlanRequest plan -> plan(plan);
             case ControlRequest.Meet(var servers) -> meet(servers);
             case ControlRequest.Admit(String answer) -> admit(answer);
@@ -407,10 +407,10 @@ public final class FakeNode implements NodeControl {
         asked.add("invitations");
         return new InvitationsReport(List.of(
                 new InvitationsReport.Entry("abcdefgh", Invited.State.OPEN, null, List.of(), false, THEN,
-                        THEN,
-                        null, null, null, null),
+                        THEN, null, null, null, null, 1, 0, List.of(), List.of(), false),
                 new InvitationsReport.Entry("bcdefghi", Invited.State.USED, "beta", List.of("10.42.1.0/24"),
-                        true, THEN, THEN, "beta", "b".repeat(52), THEN, "meshd trust 'ssh-ed25519 AAAA beta'")));
+                        true, THEN, THEN, "beta", "b".repeat(52), THEN, "meshd trust 'ssh-ed25519 AAAA beta'", 1, 1,
+                        List.of("beta"), List.of(), false)));
     }
 
     private InvitationsReport cancelInvitation(String target) {

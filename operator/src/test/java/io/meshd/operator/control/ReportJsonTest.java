@@ -145,7 +145,8 @@ final class ReportJsonTest {
                 "figures":"via beta","helper":null,"times":1},{"at":"2026-11-21T01:02:03.456Z","from":"beta",\
                 "to":"beta","reason":"asked for hole punching","figures":"round 3","helper":"beta",\
                 "times":3}],"services":{"accept":"tcp/22","refused":[{"service":"tcp/80",\
-                "packets":2}],"refused_addresses":[{"address":"192.168.50.30","packets":3}]}}"""
+                "packets":2}],"refused_addresses":[{"address":"192.168.50.30","packets":3}],\
+                "refused_by_policy":[{"service":"udp/53","packets":1}]}}"""
                 .formatted("c".repeat(52)));
     }
 

@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>version u8, secret 32, inviter 32, expires u64, flags u8 (1: the newcomer is a relay, 2: the inviter is), network,
  * inviter's name, newcomer's name (length u8 and characters each), ranges, the inviter's prefixes, the newcomer's
  * prefixes (count u8; family u8, address, length u8), endpoints as in {@link HostPortCodec}, in versions 2
- * and 3 a {@link Meeting}, and the inviter's signature over {@value #SIGNATURE_DOMAIN} and all before it. The secret is
- * the seed of the guest's identity. A token has exactly one valid text, so every change to it is detected.
+ * and 3 a {@link Meeting}, in version 4 a {@link Reuse}, and the inviter's signature over {@value #SIGNATURE_DOMAIN} and
+ * all before it. The secret is the seed of the guest's identity. A token has exactly one valid text, so every change to
+ * it is detected.
  *
  * <p>A slash and base64url of the signed {@link Contact}s may follow. Earlier versions stop reading at the slash.
  */
@@ -51,6 +53,7 @@ public final class InvitationToken {
     private static final int MEETING_VERSION = 3;
     /** The version of tokens with a meeting whose inviter understands only answers without a proof. */
     private static final int UNPROVEN_MEETING_VERSION = 2;
+    private static final int REUSABLE_VERSION = 4;
     /** A higher first byte is damage, not a later version. */
     private static final int VERSION_MAX = 15;
     /** A token of any version has a secret, a key and a signature. */
@@ -68,8 +71,11 @@ public final class InvitationToken {
     private final String text;
     private final int version;
     private final List<Contact> contacts;
+    private final @Nullable Reuse reuse;
 
-    private InvitationToken(Invitation invitation, Identity guest, String text, int version, List<Contact> contacts) {
+    private InvitationToken(Invitation invitation, Identity guest, String text, int version, @Nullable Reuse reuse,
+            List<Contact> contacts) {
+        this.reuse = reuse;
         this.contacts = List.copyOf(contacts);
         this.invitation = invitation;
         this.guest = guest;
@@ -104,15 +110,24 @@ public final class InvitationToken {
      *         {@link #LENGTH_MAX}
      */
     public static InvitationToken issue(Identity inviter, Identity guest, Invitation invitation) {
+        return issue(inviter, guest, invitation, null);
+    }
+
+    /** The same; {@code reuse} is null for an invitation that admits one host. No other can have a meeting. */
+    public static InvitationToken issue(Identity inviter, Identity guest, Invitation invitation,
+            @Nullable Reuse reuse) {
         if (!inviter.publicKey().equals(invitation.inviter()) || !guest.publicKey().equals(invitation.guest())) {
             throw new IllegalArgumentException("an invitation of other keys");
         }
         byte[] secret = guest.copyOfSeed();
-        int version = invitation.meeting() == null ? VERSION : MEETING_VERSION;
+        int version = reuse != null ? REUSABLE_VERSION : invitation.meeting() == null ? VERSION : MEETING_VERSION;
         WireWriter writer = new WireWriter(TYPICAL_BYTES);
         writer.u8(version).array(secret);
         Arrays.fill(secret, (byte) 0);
         write(invitation, writer);
+        if (reuse != null) {
+            reuse.write(writer);
+        }
         byte[] body = writer.toArray();
         byte[] message = signedMessage(body, body.length);
         writer.bytes(inviter.sign(message));
@@ -124,7 +139,7 @@ public final class InvitationToken {
         if (text.length() > LENGTH_MAX) {
             throw new IllegalArgumentException("an invitation of " + text.length() + " characters: give it less");
         }
-        return new InvitationToken(invitation, guest, text, version, List.of());
+        return new InvitationToken(invitation, guest, text, version, reuse, List.of());
     }
 
     /** This new token with as many of these contacts as fit. One with a meeting needs none. Both share the secret. */
@@ -136,7 +151,7 @@ public final class InvitationToken {
                 .encodeToString(ContactCodec.signed(inviter, invitation.guest(), all));
         return longer.length() > LENGTH_MAX || all.size() > Contact.CONTACTS_MAX
                 ? through(inviter, all.subList(0, all.size() - 1))
-                : new InvitationToken(invitation, guest, longer, version, all);
+                : new InvitationToken(invitation, guest, longer, version, reuse, all);
     }
 
     private static void write(Invitation invitation, WireWriter writer) {
@@ -179,7 +194,7 @@ public final class InvitationToken {
     private static Reading read(MailedLine line) {
         byte[] bytes = line.bytes();
         try {
-            if (bytes.length > BYTES_MIN && bytes[0] > MEETING_VERSION && bytes[0] <= VERSION_MAX) {
+            if (bytes.length > BYTES_MIN && bytes[0] > REUSABLE_VERSION && bytes[0] <= VERSION_MAX) {
                 return new OfLaterVersion();
             }
             InvitationToken token = read(bytes, line);
@@ -202,7 +217,8 @@ public final class InvitationToken {
             List<Contact> read = signed == null ? null : ContactCodec.verified(signed, invitation);
             if (read != null) {
                 return new Genuine(
-                        new InvitationToken(invitation, guest, SCHEME + letters.substring(0, end), version, read));
+                        new InvitationToken(invitation, guest, SCHEME + letters.substring(0, end), version, reuse,
+                                read));
             }
         }
         if ((line.endsAt(slash) || line.endsAt(slash + 1)) && ends[0] - slash < CONTACTS_WORD_MIN) {
@@ -227,12 +243,14 @@ public final class InvitationToken {
         WireReader reader = new WireReader(whole, 0, whole.length);
         int version = reader.u8();
         byte[] secret = reader.array(Identity.SEED_BYTES);
-        if (version == 0 || version > MEETING_VERSION || reader.isFaulty()) {
+        if (version == 0 || version > REUSABLE_VERSION || reader.isFaulty()) {
             return null;
         }
         Identity guest = Identity.ofSeed(secret);
         Arrays.fill(secret, (byte) 0);
-        Invitation invitation = readInvitation(reader, guest.publicKey(), version != VERSION);
+        Invitation invitation = readInvitation(reader, guest.publicKey(),
+                version != VERSION && version != REUSABLE_VERSION);
+        Reuse reuse = version == REUSABLE_VERSION ? Reuse.read(reader) : null;
         int signed = whole.length - reader.remaining();
         Bytes signature = reader.bytes(Identity.SIGNATURE_BYTES);
         byte[] message = signedMessage(whole, signed);
@@ -246,7 +264,7 @@ public final class InvitationToken {
             guest.destroy();
             return null;
         }
-        return new InvitationToken(invitation, guest, SCHEME + text, version, List.of());
+        return new InvitationToken(invitation, guest, SCHEME + text, version, reuse, List.of());
     }
 
     private static @Nullable Invitation readInvitation(WireReader reader, PublicKey guest, boolean meets) {
@@ -280,7 +298,18 @@ public final class InvitationToken {
 
     /** The members through which the newcomer can reach the inviter too, best first. */
     public List<Contact> contacts() {
-        return contacts;
+        return Stream.concat(reuse == null ? Stream.empty() : reuse.others().stream(), contacts.stream()).toList();
+    }
+
+    /** Null if the invitation admits one host. */
+    public @Nullable Reuse reuse() {
+        return reuse;
+    }
+
+    /** The invitation as each host sees it whose answer counts, first as its author does. */
+    public List<Invitation> byInviter() {
+        return Stream.concat(Stream.of(invitation),
+                reuse == null ? Stream.empty() : reuse.others().stream().map(invitation::by)).toList();
     }
 
     /** The temporary identity with which the newcomer connects. The token owns it. */

@@ -86,7 +86,7 @@ class InvitationTokenTest {
         assertThat(InvitationToken.read(InvitationToken.SCHEME + "A".repeat(10_000)))
                 .isInstanceOf(InvitationToken.Altered.class);
         byte[] later = new byte[200];
-        later[0] = 4;
+        later[0] = 5;
         assertThat(InvitationToken.read(InvitationToken.SCHEME
                 + Base64.getUrlEncoder().withoutPadding().encodeToString(later)))
                 .isInstanceOf(InvitationToken.OfLaterVersion.class);

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The policy that applies on a host, with those whom it names.
@@ -35,6 +36,12 @@ public record MeshPolicy(Policy policy, List<Party> members, Set<PublicKey> remo
         devices.stream().filter(key -> members.stream().noneMatch(member -> key.equals(member.key())))
                 .forEach(removed::add);
         return new MeshPolicy(policy, members, removed, exempt, isAwaited);
+    }
+
+    /** The same with further members. */
+    public MeshPolicy with(List<Party> more) {
+        return new MeshPolicy(policy, Stream.concat(members.stream(), more.stream()).toList(), removedDevices, exempt,
+                isAwaited);
     }
 
     /** Whether a device or an invitation in it has expired since it was made. */

@@ -1,6 +1,7 @@
 package io.meshd.operator.cli.common;
 
 import io.meshd.identity.HostPort;
+import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
 import org.jspecify.annotations.Nullable;
@@ -11,12 +12,14 @@ public sealed interface JoinAnswer {
      * The inviter admitted the newcomer.
      *
      * @param at      the endpoint from which the answer came
-     * @param contact the member at that endpoint; null if it is the inviter
+     * @param contact the member at that endpoint; null if it is the author of the invitation
+     * @param by      the administrator that has admitted the newcomer; null for that author
      */
-    record Welcome(Frame.Welcome welcome, HostPort at, @Nullable Contact contact) implements JoinAnswer {
+    record Welcome(Frame.Welcome welcome, HostPort at, @Nullable Contact contact,
+            @Nullable PublicKey by) implements JoinAnswer {
         /** Creates an answer from the inviter itself. */
         public Welcome(Frame.Welcome welcome, HostPort at) {
-            this(welcome, at, null);
+            this(welcome, at, null, null);
         }
 
         /** The inviter's endpoint; null if it is not known. */

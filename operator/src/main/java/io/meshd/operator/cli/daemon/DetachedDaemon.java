@@ -77,7 +77,9 @@ public final class DetachedDaemon {
                     + ": `meshd reload` applies changes, and `meshd down` stops it");
         }
         try (AppendedFile log = openLog(invocation, home)) {
-            Process process = new ProcessBuilder(command(home, config, arguments))
+            ProcessBuilder builder = new ProcessBuilder(command(home, config, arguments));
+            builder.environment().remove(UpCommand.JOIN_VARIABLE);
+            Process process = builder
                     .redirectInput(new File("/dev/null"))
                     .redirectError(ProcessBuilder.Redirect.appendTo(log.forProcess()))
                     .directory(workingDirectory(home.state()))

@@ -3,6 +3,7 @@ package io.meshd.operator.cli.daemon;
 import io.meshd.config.BootstrapPeer;
 import io.meshd.config.ConfigException;
 import io.meshd.config.Overrides;
+import io.meshd.config.files.PidFile;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandLines;
@@ -14,10 +15,14 @@ import io.meshd.operator.control.ControlException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.apache.commons.cli.Option;
 
 /** Runs a node, in this process or in a new one. */
 public final class UpCommand implements Command {
+    static final String JOIN_VARIABLE = "MESHD_JOIN";
+
+    private static final String JOIN = "join";
     private static final String SEED = "seed";
     private static final String DETACH = "detach";
     private static final String NO_TUN = "no-tun";
@@ -25,11 +30,19 @@ public final class UpCommand implements Command {
     private static final String KERNEL = "kernel";
 
     private final NodeRunner runner;
+    private final Joiner joiner;
     private final Form form;
 
-    public UpCommand(NodeRunner runner, Form form) {
+    public UpCommand(NodeRunner runner, Joiner joiner, Form form) {
+        this.joiner = joiner;
         this.runner = runner;
         this.form = form;
+    }
+
+    /** Joins a mesh by a token or a file, unless the host is in one. */
+    public interface Joiner {
+        void join(Invocation invocation, String given)
+                throws CommandException, ConfigException, IOException, InterruptedException;
     }
 
     /** The commands that start a node. */
@@ -50,6 +63,9 @@ public final class UpCommand implements Command {
                             "When ready, it prints one line with the interface, addresses and port. The first start",
                             "creates a key. The daemon needs CAP_NET_ADMIN, but not root; with --no-tun it needs neither.",
                             "All further networks start too. With --network, the running daemon starts that one.",
+                            "",
+                            "With --join, or the same value in the variable MESHD_JOIN, a host that is in no mesh first",
+                            "joins by that invitation. Later starts change nothing.",
                             "",
                             "With --open, any host that reaches the UDP port and knows this host's key can join. It gets",
                             "a free name and its derived addresses. The daemon stores names and keys in",
@@ -77,6 +93,7 @@ public final class UpCommand implements Command {
         List<Option> options = new ArrayList<>();
         options.add(CommandSpec.values(SEED, "[PEER@]HOST:PORT",
                 "address of another host to contact first, or txt:DOMAIN"));
+        options.add(CommandSpec.value(JOIN, "FILE|TOKEN", "join by this invitation, unless in a mesh already"));
         if (withDetach) {
             options.add(CommandSpec.flag(DETACH, "run in the background, return when ready"));
         }
@@ -91,6 +108,9 @@ public final class UpCommand implements Command {
             throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
         Overrides overrides = overrides(invocation);
         if (invocation.home().network() != null) {
+            if (invocation.has(JOIN)) {
+                throw invocation.usage("with --network, use `meshd join`");
+            }
             if (!overrides.equals(Overrides.NONE) || invocation.configFile() != null) {
                 throw invocation.usage("with --network, set options in the configuration of that network");
             }
@@ -98,6 +118,12 @@ public final class UpCommand implements Command {
             return ExitStatus.DONE;
         }
         removeRemains(invocation);
+        String invitation = Objects.requireNonNullElse(invocation.value(JOIN),
+                invocation.environment().variables().getOrDefault(JOIN_VARIABLE, "")).strip();
+        // Beside a running daemon the start fails, and must not use the invitation up.
+        if (!invitation.isEmpty() && PidFile.runningPid(invocation.home()).isEmpty()) {
+            joiner.join(invocation, invitation);
+        }
         if (form == Form.DAEMON_START || invocation.has(DETACH)) {
             return DetachedDaemon.start(invocation, overrides, arguments(invocation));
         }

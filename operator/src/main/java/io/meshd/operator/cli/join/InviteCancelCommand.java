@@ -5,8 +5,10 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.InvitationsReport;
 import io.meshd.protocol.invitation.InvitationToken;
 import java.io.IOException;
@@ -15,13 +17,17 @@ import java.util.Objects;
 
 /** Cancels an invitation. */
 public final class InviteCancelCommand implements Command {
+    private static final String REMOVE_HOSTS = "remove-hosts";
+
     @Override
     public CommandSpec spec() {
         return CommandSpec.of("invite cancel", "Withdraw an invitation, so that nobody can use it.")
                 .taking("ID", 1, 1)
                 .saying("ID is the one that `meshd invite list` shows, the name that the invitation grants, or the",
-                        "token. If the invitation was used, end the trust in the new host with `meshd untrust NAME`.")
+                        "token. If the invitation was used, end the trust in the new host with `meshd untrust NAME`.",
+                        "Any administrator can cancel an invitation with --uses, also one that has ended.")
                 .reporting()
+                .with(CommandSpec.flag(REMOVE_HOSTS, "also remove all hosts of an invitation with --uses"))
                 .example("sudo meshd invite cancel k3vqmzpa", "by ID")
                 .example("sudo meshd invite cancel beta", "by name");
     }
@@ -41,11 +47,23 @@ public final class InviteCancelCommand implements Command {
             throw invocation.usage("the ID is empty: use one that `meshd invite list` shows");
         }
         InvitationsReport report = invocation.daemon().ask(
-                new ControlRequest.CancelInvitation(target(text, invocation.peer())), InvitationsReport.class);
+                new ControlRequest.CancelInvitation(target(text, invocation.peer()), invocation.has(REMOVE_HOSTS)),
+                InvitationsReport.class);
         if (asJson) {
             invocation.json(report);
         } else {
             report.invitations().forEach(one -> invocation.line("cancelled the invitation " + one.id()));
+        }
+        for (InvitationsReport.Entry one : report.invitations()) {
+            if (!one.hosts().isEmpty()) {
+                invocation.note(invocation.has(REMOVE_HOSTS)
+                        ? "removed from the mesh: " + MeshDecisions.names(one.hosts())
+                        : "still in the mesh: " + MeshDecisions.names(one.hosts())
+                                + ". To remove them, add --remove-hosts");
+            }
+            if (one.admitsSeveral()) {
+                Delivery _ = new MeshDecisions(invocation).await();
+            }
         }
         return ExitStatus.DONE;
     }

@@ -15,11 +15,15 @@ import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.ExpiryOption;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.trust.AdminCommand;
+import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.cli.trust.TrustFiles;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.InviteReport;
 import io.meshd.operator.control.InviteRequest;
+import io.meshd.trust.Change;
+import io.meshd.trust.TrustText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,12 +32,14 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Creates an invitation: one line that lets one host join. */
+/** Creates an invitation: one line that lets hosts join. */
 public final class InviteCommand implements Command {
     private static final String NAME = "name";
     private static final String EXPIRES = "expires";
     private static final String FOR = "for";
     private static final String GROUP = "group";
+    private static final String USES = "uses";
+    private static final String EPHEMERAL = "ephemeral";
     private static final String PREFIX = "prefix";
     private static final String RELAY = "relay";
     private static final String ENDPOINT = "endpoint";
@@ -43,9 +49,9 @@ public final class InviteCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return CommandSpec.of("invite", "Create an invitation: one line that lets one host join.")
+        return CommandSpec.of("invite", "Create an invitation: one line that lets a host join.")
                 .saying("Run `meshd join TOKEN` on the other host with the line that this command prints. Keep the",
-                        "line secret: whoever has it can join, once.",
+                        "line secret: whoever has it can join, once or as often as --uses says.",
                         "",
                         "On an administrator, all hosts of the mesh then trust the new one. On another host, only",
                         "that host does.",
@@ -57,6 +63,8 @@ public final class InviteCommand implements Command {
                         CommandSpec.value(EXPIRES, "24h", "how long it is valid: 90s, 30m, 24h, 7d, or until a DATE"),
                         CommandSpec.value(FOR, "7d", "admit the host only for this time after it has joined"),
                         CommandSpec.values(GROUP, "GROUP", "group of the new host, for the rules of `meshd allow`"),
+                        CommandSpec.value(USES, "N|any", "admit so many hosts; of ephemeral ones, at a time"),
+                        CommandSpec.flag(EPHEMERAL, "with --uses: a host vanishes when it is silent for 5 minutes"),
                         CommandSpec.values(PREFIX, "CIDR",
                                 "prefix of the new host, whose first address it gets"),
                         CommandSpec.flag(RELAY, "use the new host as a relay"),
@@ -70,6 +78,7 @@ public final class InviteCommand implements Command {
                 .example("sudo meshd invite --name beta --prefix 10.42.1.0/24 --expires 1h --out beta.token",
                         "valid for an hour, with name and prefix, in a file")
                 .example("sudo meshd invite --name carl --for 7d", "all hosts drop carl a week after it has joined")
+                .example("sudo meshd invite --uses 20 --group servers", "for twenty machines from one template")
                 .example("sudo meshd invite --meet --stun stun.example.org:3478", "for a host behind another NAT");
     }
 
@@ -80,6 +89,11 @@ public final class InviteCommand implements Command {
         InviteRequest request = request(invocation);
         Path out = invocation.outputFile(OUT);
         InviteReport report = invocation.daemon().ask(request, InviteReport.class);
+        List<String> inviters = LocalInvitation.inviters(report.token());
+        if (request.isReusable() && inviters.isEmpty()) {
+            throw CommandException.failed("the running daemon is of an earlier version, and has made an invitation for "
+                    + "one host: restart it, and run: meshd invite cancel " + report.id());
+        }
         if (out != null) {
             AtomicFile.write(out, report.token() + "\n", Access.SECRET);
             invocation.note("written to " + out);
@@ -89,9 +103,11 @@ public final class InviteCommand implements Command {
         } else if (out == null) {
             invocation.line(report.token());
         }
-        invocation.note("valid once, until " + report.expires() + "; " + (out == null
-                ? "on the other host run: sudo meshd join TOKEN"
-                : "copy the file to the other host, and run there: sudo meshd join FILE"));
+        invocation.note("valid "
+                + (request.isReusable() ? "for " + TrustText.uses(request.uses(), request.isEphemeral()) : "once")
+                + ", until " + report.expires() + "; " + (out == null
+                        ? "on the other host run: sudo meshd join TOKEN"
+                        : "copy the file to the other host, and run there: sudo meshd join FILE"));
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
         if (administrators != null && !administrators.administrators().isEmpty()
                 && !administrators.includesThisHost()) {
@@ -110,7 +126,10 @@ public final class InviteCommand implements Command {
                     + "HOST:PORT, or add --meet");
         }
         String contacts = LocalInvitation.contacts(report.token());
-        if (contacts != null) {
+        if (request.isReusable()) {
+            invocation.note("hosts can join while " + String.join(" or ", inviters) + " is online");
+            Delivery _ = new MeshDecisions(invocation).await();
+        } else if (contacts != null) {
             invocation.note("keep this host online until the other host has joined: its request comes here through "
                     + contacts);
         }
@@ -137,10 +156,27 @@ public final class InviteCommand implements Command {
         }
         try {
             return new InviteRequest(name, prefixes, invocation.has(RELAY), seconds(invocation), endpoints,
-                    invocation.has(MEET) ? servers : null, trustSeconds(invocation), invocation.words(GROUP));
+                    invocation.has(MEET) ? servers : null, trustSeconds(invocation), invocation.words(GROUP),
+                    uses(invocation), invocation.has(EPHEMERAL));
         } catch (IllegalArgumentException e) {
             throw invocation.usage(String.valueOf(e.getMessage()));
         }
+    }
+
+    private static int uses(Invocation invocation) throws CommandException {
+        String text = invocation.value(USES);
+        if (text == null) {
+            if (invocation.has(EPHEMERAL)) {
+                throw invocation
+                        .usage("option --ephemeral needs --uses, because a host that has vanished gives its use "
+                                + "back: add --uses any, or how many may be there at a time");
+            }
+            return 1;
+        }
+        if (!text.matches("(?i)any|[1-9][0-9]{0,5}")) {
+            throw invocation.malformed(USES, text, "a number from 1 to 999999, or any");
+        }
+        return text.equalsIgnoreCase("any") ? Change.InviteMany.ANY : Integer.parseInt(text);
     }
 
     private static long seconds(Invocation invocation) throws CommandException {

@@ -8,10 +8,13 @@ import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.TextTable;
 import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.InvitationsReport;
 import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
 
 /** Lists the invitations, their states and who used them. */
 public final class InviteListCommand implements Command {
@@ -19,7 +22,8 @@ public final class InviteListCommand implements Command {
     public CommandSpec spec() {
         return CommandSpec.of("invite list", "Show the invitations of this host, and who used them.")
                 .saying("For used invitations it also prints the `meshd trust` line for hosts that do not follow",
-                        "this host as administrator. The output contains no secrets.")
+                        "this host as administrator. The output contains no secrets. Invitations with --uses are",
+                        "listed on all hosts.")
                 .reporting()
                 .example("meshd invite list", "open, used, expired and cancelled ones")
                 .example("meshd invite list --json", "the same as JSON");
@@ -41,10 +45,29 @@ public final class InviteListCommand implements Command {
     }
 
     public static String text(InvitationsReport report, int columns) {
+        List<InvitationsReport.Entry> many = report.invitations().stream()
+                .filter(InvitationsReport.Entry::admitsSeveral).toList();
+        List<InvitationsReport.Entry> single = report.invitations().stream().filter(one -> !one.admitsSeveral())
+                .toList();
+        return many.isEmpty()
+                ? single(single, columns)
+                : reusable(many, columns) + (single.isEmpty() ? "" : "\n" + single(single, columns));
+    }
+
+    private static String reusable(List<InvitationsReport.Entry> many, int columns) {
+        TextTable table = new TextTable().row("ID", "STATE", "USES", "GROUPS", "EXPIRES", "HOSTS")
+                .wrapping("USES", "GROUPS", "HOSTS").below("HOSTS");
+        many.forEach(one -> table.row(one.id(), Texts.constant(one.state()),
+                one.used() + " of " + Objects.toString(one.uses(), "any") + (one.ephemeral() ? ", ephemeral" : ""),
+                Texts.list(one.groups()), one.expires().toString(), MeshDecisions.names(one.hosts())));
+        return table.text(columns);
+    }
+
+    private static String single(List<InvitationsReport.Entry> single, int columns) {
         TextTable table = new TextTable().row("ID", "STATE", "NAME", "PREFIXES", "RELAY", "EXPIRES", "USED BY")
                 .leavingOut("RELAY", "PREFIXES").wrapping("PREFIXES", "USED BY").below("USED BY");
         StringBuilder lines = new StringBuilder();
-        for (InvitationsReport.Entry one : report.invitations()) {
+        for (InvitationsReport.Entry one : single) {
             table.row(one.id(), Texts.constant(one.state()), Texts.orDash(one.name()), Texts.list(one.prefixes()),
                     one.relayCapable() ? "yes" : "no", one.expires().toString(), one.peer() == null
                             ? "-"

@@ -1,6 +1,8 @@
 package io.meshd.operator.cli.join;
 
 import io.meshd.config.ConfigException;
+import io.meshd.config.PresentMesh;
+import io.meshd.config.files.Home;
 import io.meshd.identity.NodeName;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
@@ -10,6 +12,7 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.JoinAnswer;
 import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.control.ControlException;
+import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.JoinRefusal;
@@ -23,6 +26,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +45,8 @@ public final class JoinCommand implements Command {
      * The part of {@link #TIME_MAX} for contacting the inviter. The rest is for the daemon to start and get an answer.
      */
     private static final Duration CONTACT_MAX = Duration.ofSeconds(12);
+    /** Many hosts may come at once, and an administrator that has failed is passed over only after some seconds. */
+    private static final Duration REUSABLE_CONTACT_MAX = Duration.ofSeconds(45);
     /**
      * The least time for the inviter's answer after the daemon has started. The time of the start is added, because a
      * host that starts slowly is also slow in its first handshakes.
@@ -102,22 +108,15 @@ public final class JoinCommand implements Command {
         InvitationToken token = input.token();
         Invitation invitation = token.invitation();
         try {
-            Instant now = invocation.environment().clock().instant();
-            if (invitation.isExpired(now.getEpochSecond())) {
-                throw CommandException.failed("this invitation expired at "
-                        + Instant.ofEpochSecond(invitation.expiresSeconds()) + askAgain(invitation));
-            }
-            Joining joining = Joining.prepare(invocation, invitation,
-                    new Joining.JoinOptions(name, invocation.has(FORCE), invocation.has(MERGE),
-                            !invocation.has(NO_INTRODUCER)),
-                    runner);
+            Joining joining = prepare(invocation, token, new Joining.JoinOptions(name, invocation.has(FORCE),
+                    invocation.has(MERGE), !invocation.has(NO_INTRODUCER)));
             try {
                 Meeting meeting = invitation.meeting();
                 Frame.Join question = joining.question(token);
                 JoinAnswer.Welcome welcome = meeting != null
                         ? MeetingCommands.welcome(invitation, meeting.places().getFirst(), joining.name())
-                        : welcome(token, runner.call(token, question, joining.proxy(), CONTACT_MAX));
-                joining.writeGrants(welcome);
+                        : ask(token, joining);
+                joining = writeGrants(token, joining, welcome);
                 JoinedDaemon daemon = new JoinedDaemon(invocation);
                 long begunNanos = System.nanoTime();
                 String started = daemon.bringUp();
@@ -127,8 +126,10 @@ public final class JoinCommand implements Command {
                     new MeetingCommands(invocation).answer(joining, token, question, meeting);
                     endNanos = System.nanoTime() + MeetingCommands.TIME_MAX.toNanos();
                 }
-                JoinReport report = new JoinReport(joining, welcome.welcome(), daemon.awaitAnswer(invitation.inviter(),
-                        joining.inviterName(), "this host has joined", endNanos), started);
+                JoinReport report = new JoinReport(joining, welcome.welcome(),
+                        daemon.awaitAnswer(joining.invitation().inviter(),
+                                joining.inviterName(), "this host has joined", endNanos),
+                        started);
                 joining.tellNewName(welcome.welcome().name());
                 if (asJson) {
                     invocation.json(report.document());
@@ -144,6 +145,41 @@ public final class JoinCommand implements Command {
         return ExitStatus.DONE;
     }
 
+    /** Checks that this host can accept an invitation. The caller must destroy the identity of the result. */
+    Joining prepare(Invocation invocation, InvitationToken token, Joining.JoinOptions options)
+            throws CommandException, ConfigException, IOException {
+        Invitation invitation = token.invitation();
+        // A host of a reusable invitation may ask again for as long as it is in the mesh.
+        if (token.reuse() == null
+                && invitation.isExpired(invocation.environment().clock().instant().getEpochSecond())) {
+            throw CommandException.failed("this invitation expired at "
+                    + Instant.ofEpochSecond(invitation.expiresSeconds()) + askAgain(invitation));
+        }
+        Home home = invocation.home();
+        return Joining.prepare(invocation, token.byInviter().stream()
+                .filter(one -> PresentMesh.isWritten(home, one.inviter())).findFirst().orElse(invitation), options,
+                runner);
+    }
+
+    JoinAnswer.Welcome ask(InvitationToken token, Joining joining)
+            throws CommandException, IOException, InterruptedException {
+        return welcome(token, runner.call(token, joining.question(token), joining.proxy(),
+                token.reuse() == null ? CONTACT_MAX : REUSABLE_CONTACT_MAX));
+    }
+
+    /** Writes configuration and trust. The administrator that has answered is the inviter of the result. */
+    static Joining writeGrants(InvitationToken token, Joining asking, JoinAnswer.Welcome answer)
+            throws CommandException, ConfigException, IOException {
+        Invitation made = token.invitation();
+        Joining joining = asking.by(
+                token.byInviter().stream().filter(one -> one.inviter().equals(answer.by())).findFirst().orElse(made));
+        Contact called = Objects.requireNonNullElseGet(answer.contact(), () -> new Contact(made.inviter(),
+                made.inviterName(), made.inviterPrefixes(), made.inviterRelays(), List.of(answer.at())));
+        joining.writeGrants(new JoinAnswer.Welcome(answer.welcome(), answer.at(),
+                called.key().equals(joining.invitation().inviter()) ? null : called, answer.by()));
+        return joining;
+    }
+
     private static String askAgain(Invitation invitation) {
         return ": create another with `meshd invite` on " + invitation.inviterName();
     }
@@ -154,6 +190,9 @@ public final class JoinCommand implements Command {
         String inviter = invitation.inviterName();
         return switch (answer) {
             case JoinAnswer.Welcome welcome -> welcome;
+            case JoinAnswer.Refused(var refusal) when token.reuse() != null && refusal.reason() == JoinRefusal.USED ->
+                throw CommandException
+                        .failed("all uses of this invitation are taken: see `meshd invite list` on " + inviter);
             case JoinAnswer.Refused(Frame.JoinRefused(JoinRefusal reason, String detail)) ->
                 throw CommandException.failed(inviter + " refused this invitation, because " + text(reason, invitation)
                         + (detail.isEmpty() ? "" : " (" + detail + ")"));

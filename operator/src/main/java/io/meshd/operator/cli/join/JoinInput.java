@@ -69,7 +69,10 @@ final class JoinInput {
     }
 
     static JoinInput read(Invocation invocation) throws CommandException, IOException {
-        String given = Objects.requireNonNull(invocation.argument(0));
+        return read(invocation, Objects.requireNonNull(invocation.argument(0)));
+    }
+
+    static JoinInput read(Invocation invocation, String given) throws CommandException, IOException {
         if (given.equals("-")) {
             return new JoinInput(invocation, "standard input", decoded(
                     ArgumentFile.read(invocation.environment().in(), InvitationToken.TEXT_MAX, "standard input")));

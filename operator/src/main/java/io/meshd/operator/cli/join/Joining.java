@@ -330,6 +330,12 @@ final class Joining {
         return invocation.environment().clock().instant();
     }
 
+    /** The same, as if the administrator that has answered had made the invitation. */
+    Joining by(Invitation answered) {
+        return new Joining(invocation, home, answered, config, identity, trusted, mesh, name,
+                new JoinOptions(isNameChosen ? name : null, force, true, introducer), limits.hostNetworks());
+    }
+
     /** Writes configuration and trust after the inviter has admitted this host. */
     void writeGrants(JoinAnswer.Welcome answer) throws CommandException, ConfigException, IOException {
         Frame.Welcome welcome = answer.welcome();

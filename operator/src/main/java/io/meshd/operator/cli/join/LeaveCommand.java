@@ -73,7 +73,8 @@ public final class LeaveCommand implements Command {
                         "again if there are any. With --network NAME, the command leaves only that network, and removes",
                         "its configuration and devices.",
                         "",
-                        "Other hosts trust this host until you run `meshd untrust` on an administrator.")
+                        "Other hosts trust this host until you run `meshd untrust` on an administrator. An ephemeral",
+                        "host vanishes at once.")
                 .reporting()
                 .with(CommandSpec.flag(Prompt.YES, "do not ask"),
                         CommandSpec.flag(FORGET_KEY, "delete the key of this host, too"))

@@ -32,6 +32,8 @@ import io.meshd.operator.cli.daemon.UpCommand;
 import io.meshd.operator.cli.trust.DeviceFiles;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.DecideReport;
+import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.history.HistoryFile;
 import java.io.IOException;
@@ -63,7 +65,7 @@ final class Leaving {
     /** What the daemon remembers of a mesh. */
     private static final List<String> MEMORIES = List.of("known_peers.json", "known_peers", "invitations.json",
             "introduced", "last_trusted", "recovery", "renewed_keys", InternetAccess.BOOT_FILE,
-            "exit_dns", HistoryFile.NAME);
+            "exit_dns", "tickets", HistoryFile.NAME);
     /** What the daemon remembers of its key. */
     private static final List<String> OF_KEY = List.of("epoch", "timestamp");
     /** The daemon reads trust files again within 4 s. */
@@ -165,6 +167,9 @@ final class Leaving {
         List<String> options = pid.isPresent() && home.network() == null && unit.isEmpty()
                 ? supervisor.options(home, pid.getAsLong())
                 : List.of();
+        if (pid.isPresent()) {
+            endTicket();
+        }
         Set<PublicKey> keys = marked();
         trustFiles.forEach(file -> keys.addAll(WrittenKeys.in(file)));
         AtomicFile.write(mark, keys.stream().map(key -> key.peerId() + "\n").collect(Collectors.joining()),
@@ -201,6 +206,15 @@ final class Leaving {
     private Set<PublicKey> marked() throws IOException {
         return StateFileReader.lines(mark, MARK_BYTES_MAX).stream().map(PublicKey::ofPeerId).filter(Objects::nonNull)
                 .collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    private void endTicket() throws CommandException {
+        try {
+            DecideReport _ = invocation.daemon().ask(DecideRequest.of(DecideRequest.Action.LEAVE, (String) null),
+                    DecideReport.class);
+        } catch (IOException | ControlException _) {
+            // If this host is ephemeral, it vanishes some minutes later.
+        }
     }
 
     private void removeTrust() throws IOException {

@@ -6,6 +6,8 @@ import io.meshd.protocol.Contact;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.trust.GrantLimits;
+import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +32,14 @@ final class LocalInvitation {
                 : token.contacts().stream().map(Contact::name).collect(Collectors.joining(" or "));
     }
 
-    private static @Nullable String read(String text, Function<InvitationToken, @Nullable String> part) {
+    /** Returns the names of the administrators in a token; none unless it is reusable. */
+    static List<String> inviters(String text) {
+        return Objects.requireNonNullElse(LocalInvitation.<List<String>>read(text, token -> token.reuse() == null
+                ? null
+                : token.byInviter().stream().map(Invitation::inviterName).toList()), List.of());
+    }
+
+    private static <T> @Nullable T read(String text, Function<InvitationToken, @Nullable T> part) {
         if (!(InvitationToken.read(text) instanceof InvitationToken.Genuine(InvitationToken token))) {
             return null;
         }

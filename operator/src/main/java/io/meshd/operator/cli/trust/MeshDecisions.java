@@ -60,8 +60,7 @@ public final class MeshDecisions {
     }
 
     /** Waits a moment for the members, and says who has this host's decisions. Null if the daemon does not say. */
-    @Nullable
-    Delivery await() throws CommandException, IOException {
+    public @Nullable Delivery await() throws CommandException, IOException {
         DecideReport report = ask(DecideRequest.of(DecideRequest.Action.AWAIT, (String) null));
         Delivery delivery = report == null ? null : report.delivery();
         tell(delivery);

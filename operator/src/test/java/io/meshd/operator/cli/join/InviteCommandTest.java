@@ -129,7 +129,7 @@ final class InviteCommandTest {
     void hostIsAdmittedForADuration() throws Exception {
         daemon.serve();
         shell.run("invite", "--for", "7d").done();
-        assertThat(daemon.node.asked().take()).contains("expiresSeconds=86400,", "trustSeconds=604800]");
+        assertThat(daemon.node.asked().take()).contains("expiresSeconds=86400,", "trustSeconds=604800,");
         shell.run("invite").done();
         assertThat(daemon.node.asked().take()).contains("trustSeconds=0]");
 

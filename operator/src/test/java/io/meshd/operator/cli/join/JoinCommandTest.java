@@ -132,7 +132,7 @@ final class JoinCommandTest {
 
     private void welcomesThroughRelay() {
         inviter.answer = new JoinAnswer.Welcome(new Frame.Welcome("beta", List.of(GRANTED), false), PLACE,
-                new Contact(Identity.generate(random).publicKey(), "relay", List.of(), true, List.of(PLACE)));
+                new Contact(Identity.generate(random).publicKey(), "relay", List.of(), true, List.of(PLACE)), null);
     }
 
     @Test

@@ -206,7 +206,7 @@ final class NarrowTerminalTest {
             boolean isUsed = i % 2 == 0;
             entries.add(new InvitationsReport.Entry("q3l4zzy" + i, isUsed ? Invited.State.USED : Invited.State.OPEN,
                     NAMES.get(i), i == 3 ? prefixes(i) : List.of(), false, NOW, NOW, isUsed ? NAMES.get(i) : null, null,
-                    isUsed ? NOW : null, null));
+                    isUsed ? NOW : null, null, 1, isUsed ? 1 : 0, List.of(), List.of(), false));
         }
 
         assertThat(fits(InviteListCommand.text(new InvitationsReport(entries), COLUMNS))).contains("EXPIRES",

@@ -1,0 +1,102 @@
+package io.meshd.daemon.it;
+
+import static io.meshd.daemon.it.LabMesh.LIMIT;
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.Walkthrough;
+import io.meshd.operator.demo.SystemCommands;
+import io.meshd.operator.docs.Page;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Hosts join by reusable invitations. {@code -Dmeshd.fleet.hosts=20} lets twenty of them come at once. */
+@NeedsLab
+class FleetIT {
+    private static final int USES = Integer.getInteger("meshd.fleet.hosts", 3);
+
+    @AutoClose
+    private final LabMesh mesh = new LabMesh();
+
+    private static List<String> peers(MeshdHost host) {
+        return host.json("peers").get("peers").valueStream().map(peer -> peer.get("name").asText()).toList();
+    }
+
+    @Test
+    void theManualWorksAndAnEphemeralHostLeavesNoTrace() {
+        Walkthrough typed = new Walkthrough(mesh.lab());
+        MeshdHost web = typed.host("web");
+        typed.type("alpha", "meshd up --detach");
+        List<Page.Command> commands = Page.of("docs/fleets.md").commands();
+        commands.subList(0, commands.size() - 1).forEach(command -> typed.type(command.host(), command.line()));
+        MeshdHost alpha = typed.host("alpha");
+
+        MeshdHost job = typed.host("job");
+        Stream.of(alpha, web, job).forEach(mesh::add);
+        JsonNode decisions = alpha.json("decisions");
+        mesh.awaitReach("after both have joined", job, web);
+        assertThat(typed.type("web", "meshd invite list").out()).containsPattern("1 of 20 +servers .* web")
+                .containsPattern("1 of any, ephemeral +ci .* job");
+        assertThat(alpha.meshd("allow", "job", "web", "all", "--yes").err()).contains("job is ephemeral");
+        typed.assertNoWarnings();
+
+        typed.type("web", "meshd down && meshd up --detach --join servers.token && meshd down && rm servers.token");
+        typed.type("web", "meshd up --detach --join servers.token");
+        mesh.awaitReach("after repeated starts", job, web);
+
+        typed.type("job", commands.getLast().line());
+        for (MeshdHost member : List.of(alpha, web)) {
+            await(LIMIT, () -> assertThat(peers(member)).hasSize(1));
+            assertThat(member.json("status").toString()).doesNotContain("job");
+            assertThat(member.host().home().resolve("state/tickets")).doesNotExist();
+            assertThat(mesh.trustFiles(member)).hasSize(1);
+        }
+        assertThat(alpha.json("decisions")).isEqualTo(decisions);
+
+        typed.type("job", "meshd leave --yes --forget-key && meshd join meshd://…");
+        await(LIMIT, () -> assertThat(peers(web)).containsOnly("alpha", "job"));
+        assertThat(typed.type("alpha", "meshd untrust job").err()).contains("job is removed from the mesh");
+        await(LIMIT, () -> assertThat(peers(web)).containsOnly("alpha"));
+    }
+
+    @Test
+    void hostsJoinAtOnceAtTwoAdministratorsAndOneTooManyIsRefused() {
+        MeshdHost alpha = mesh.found("alpha");
+        MeshdHost beta = mesh.join(alpha, "beta");
+        mesh.addSecondAdministrator(alpha, beta);
+        JsonNode invitation = alpha.json("invite", "--uses", String.valueOf(USES), "--group", "servers");
+        String later = alpha.json("invite", "--uses", "any").get("token").asText();
+        Map<MeshdHost, List<String>> lines = new LinkedHashMap<>();
+        for (int i = 0; i <= USES; i++) {
+            MeshdHost host = new MeshdHost(mesh.lab().host("h" + i), "");
+            LabHost hidden = (i % 2 == 0 ? alpha : beta).host();
+            host.host().run("ip", "route", "add", "blackhole", hidden.address()).orThrow();
+            host.host().run("ip", "route", "add", "blackhole", hidden.address6()).orThrow();
+            lines.put(host, host.command("up", "--detach", "--join", invitation.get("token").asText()));
+        }
+        Map<MeshdHost, CompletableFuture<SystemCommands.Result>> starts = new LinkedHashMap<>();
+        lines.forEach((host, line) -> starts.put(host, CompletableFuture.supplyAsync(
+                () -> host.host().run(Duration.ofMinutes(3), line.toArray(String[]::new)),
+                Thread::startVirtualThread)));
+        assertThat(starts.values().stream().map(CompletableFuture::join)).filteredOn(result -> result.status() != 0)
+                .singleElement().extracting(SystemCommands.Result::err).asString().contains("all uses");
+        await(LIMIT, () -> assertThat(peers(beta)).hasSize(USES + 1));
+
+        starts.keySet().stream().filter(MeshdHost::isRunning).forEach(MeshdHost::kill9);
+        alpha.kill9();
+        MeshdHost last = new MeshdHost(mesh.lab().host("last"), "");
+        assertThat(last.meshd("join", later).orThrow().out()).contains("beta has answered");
+        beta.meshd("invite", "cancel", invitation.get("id").asText(), "--remove-hosts").orThrow();
+        alpha.up();
+        mesh.awaitMembers("after the invitation was cancelled with its hosts", alpha, beta, mesh.add(last));
+    }
+}

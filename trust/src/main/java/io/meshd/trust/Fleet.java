@@ -1,0 +1,54 @@
+package io.meshd.trust;
+
+import io.meshd.identity.PublicKey;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A reusable invitation, with what a log says has become of it. Immutable once its {@link Replay} is made. */
+public final class Fleet {
+    final LogEntry made;
+    final List<LogEntry> admissions = new ArrayList<>();
+    private final Change.InviteMany terms;
+    private @Nullable LogEntry removal;
+    private boolean isCancelled;
+
+    Fleet(LogEntry made, Change.InviteMany terms) {
+        this.made = made;
+        this.terms = terms;
+    }
+
+    void cancel(LogEntry entry, boolean removesHosts) {
+        isCancelled = true;
+        if (removesHosts && removal == null) {
+            removal = entry;
+        }
+    }
+
+    public Change.InviteMany terms() {
+        return terms;
+    }
+
+    public Instant created() {
+        return made.decision().time();
+    }
+
+    boolean isCancelled() {
+        return isCancelled;
+    }
+
+    boolean hasRemovedHosts() {
+        return removal != null;
+    }
+
+    /** Whether the hosts were removed by somebody who did not know this admission, and so could not name its host. */
+    boolean voids(LogEntry admission) {
+        return removal != null && !removal.knows(admission);
+    }
+
+    /** The keys that have used it, without ephemeral hosts. A removal gives no use back. */
+    List<PublicKey> users() {
+        return admissions.stream().map(entry -> ((Change.Admit) entry.change()).host()).distinct().toList();
+    }
+}
