@@ -198,10 +198,11 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
      * @param addresses  the configured addresses; a family without any gets the derived one
      * @param deriveFrom the ranges of derived addresses, one for each family
      * @param mtu        in bytes
-     * @param enabled    if false, the node does only discovery and relaying
+     * @param enabled    whether the host has the interface
+     * @param userspace  whether TCP and UDP end in the process instead; with neither, the node only helps others
      */
     public record Tun(String name, List<InterfaceAddress> addresses, OverlayAddresses deriveFrom, int mtu,
-            boolean enabled) {
+            boolean enabled, boolean userspace) {
         public Tun {
             addresses = List.copyOf(addresses);
         }
@@ -222,8 +223,9 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
             }
             OverlayAddresses deriveFrom = ranges(section);
             int mtu = section.read(KeySpecs.MTU);
-            boolean enabled = section.read(KeySpecs.ENABLED);
-            if (enabled && !overrides.noTun()) {
+            boolean userspace = section.read(KeySpecs.IN_USERSPACE);
+            boolean enabled = section.read(KeySpecs.ENABLED) && !overrides.noTun();
+            if (enabled) {
                 requireAddress(draft, false, owned, addresses, deriveFrom.v4());
                 requireAddress(draft, true, owned, addresses, deriveFrom.v6());
             }
@@ -231,7 +233,7 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
             if (overrides.noTun()) {
                 draft.setting(new Setting("tun.enabled", false, new Origin.Option("--no-tun")));
             }
-            return new Tun(name, addresses, deriveFrom, mtu, enabled && !overrides.noTun());
+            return new Tun(name, addresses, deriveFrom, mtu, enabled && !userspace, enabled && userspace);
         }
 
         /** Warns if the prefixes of a node leave the node itself without an address. */

@@ -112,6 +112,9 @@ public final class KeySpecs {
             .restarting("the derived addresses of all hosts change");
     static final KeySpec.One<Integer> MTU = one("tun.mtu", ValueType.number(MTU_MIN, MTU_MAX), 1420,
             "Largest packet on the interface, in bytes.");
+    static final KeySpec.One<Boolean> IN_USERSPACE = one("tun.userspace", ValueType.flag(), false,
+            "true: without interface and root; programs use a proxy and forwarded ports. --userspace sets it.")
+            .restarting("the interface is created at the start");
     static final KeySpec.One<Boolean> ENABLED = one("tun.enabled", ValueType.flag(), true,
             "false: without interface, only for discovery and as a relay, as with --no-tun.")
             .restarting("the interface is created at the start");
@@ -265,7 +268,8 @@ public final class KeySpecs {
     /** All keys, in the order of the template and the reference. */
     public static final List<KeySpec> ALL = List.of(NAME, NETWORK_ID, IDENTITY_PATH, FINGERPRINT_KEY, LISTEN_PORT,
             PREFIXES, FORWARD, MASQUERADE, EXIT,
-            INTERFACE, ADDRESS, PREFIX_LEN, ADDRESSES, DERIVE_FROM, MTU, ENABLED, SEED_PEER, SEED_ADDRESS, ALLOWED_NAME,
+            INTERFACE, ADDRESS, PREFIX_LEN, ADDRESSES, DERIVE_FROM, MTU, IN_USERSPACE, ENABLED,
+            SEED_PEER, SEED_ADDRESS, ALLOWED_NAME,
             ALLOWED_PEER_ID, ALLOWED_PREFIX, ALLOWED_PREFIXES, ALLOWED_AS, ALLOWED_METRIC,
             ALLOWED_ACCEPT, ALLOWED_RELAY, ALLOWED_EXPIRES, ALLOWED_SEED, STRICT,
             ALLOW_RELAY, ALLOW_SIGNALING, ACCEPT, SERVE, MAX_PEERS, MAX_RATE, LISTEN_TCP, TCP_ADDRESS,

@@ -10,6 +10,8 @@ public final class GlobalOptions {
     public static final String HOME = "home";
     public static final String NETWORK = "network";
     public static final String CONFIG = "config";
+    /** Only the commands that start a daemon have it, but it selects the home as {@link #HOME} does. */
+    public static final String USERSPACE = "userspace";
     static final String FORMAT = "format";
     static final String JSON = "json";
     public static final String COLOR = "color";

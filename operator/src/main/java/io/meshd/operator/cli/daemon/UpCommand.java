@@ -9,6 +9,7 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandLines;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
+import io.meshd.operator.cli.common.GlobalOptions;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.control.ControlException;
@@ -61,7 +62,7 @@ public final class UpCommand implements Command {
             case UP -> CommandSpec.of("up", "Start meshd on this host; with --detach, in the background.")
                     .saying("The daemon runs until SIGTERM, SIGINT or `meshd down`.",
                             "When ready, it prints one line with the interface, addresses and port. The first start",
-                            "creates a key. The daemon needs CAP_NET_ADMIN, but not root; with --no-tun it needs neither.",
+                            "creates a key. The daemon needs CAP_NET_ADMIN, except with --userspace or --no-tun.",
                             "All further networks start too. With --network, the running daemon starts that one.",
                             "",
                             "With --join, or the same value in the variable MESHD_JOIN, a host that is in no mesh first",
@@ -97,6 +98,7 @@ public final class UpCommand implements Command {
         if (withDetach) {
             options.add(CommandSpec.flag(DETACH, "run in the background, return when ready"));
         }
+        options.add(UserspaceOption.option());
         options.add(CommandSpec.flag(NO_TUN, "create no interface, and only help others: discovery and relay"));
         options.add(CommandSpec.flag(KERNEL, "let the kernel's WireGuard carry packets where possible"));
         options.add(CommandSpec.flag(OPEN, "open the mesh: admit any host, even if its key is not trusted"));
@@ -107,6 +109,10 @@ public final class UpCommand implements Command {
     public int run(Invocation invocation)
             throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
         Overrides overrides = overrides(invocation);
+        if (invocation.has(GlobalOptions.USERSPACE) && (overrides.noTun() || overrides.kernel())) {
+            throw invocation.usage("--userspace cannot be used with --no-tun or --kernel");
+        }
+        UserspaceOption.save(invocation);
         if (invocation.home().network() != null) {
             if (invocation.has(JOIN)) {
                 throw invocation.usage("with --network, use `meshd join`");

@@ -11,6 +11,7 @@ import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.JoinAnswer;
 import io.meshd.operator.cli.common.NodeRunner;
+import io.meshd.operator.cli.daemon.UserspaceOption;
 import io.meshd.operator.control.ControlException;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
@@ -80,6 +81,7 @@ public final class JoinCommand implements Command {
                 .reporting()
                 .with(CommandSpec.value(NAME, "N",
                         "name of this host; default: node.name, or its hostname"),
+                        UserspaceOption.option(),
                         CommandSpec.flag(FORCE, "leave the configured network, or give up the configured address"),
                         CommandSpec.flag(MERGE, "merge the present mesh of this host with that of the inviter"),
                         CommandSpec.flag(NO_INTRODUCER, "trust only the inviter, and follow no administrator"))
@@ -108,6 +110,7 @@ public final class JoinCommand implements Command {
         InvitationToken token = input.token();
         Invitation invitation = token.invitation();
         try {
+            UserspaceOption.save(invocation);
             Joining joining = prepare(invocation, token, new Joining.JoinOptions(name, invocation.has(FORCE),
                     invocation.has(MERGE), !invocation.has(NO_INTRODUCER)));
             try {
