@@ -24,6 +24,7 @@
     <module>nat</module>
     <module>discovery</module>
     <module>trust</module>
+    <module>stack</module>
     <module>netio</module>
     <module>config</module>
     <module>operator</module>
@@ -129,6 +130,11 @@
       <dependency>
         <groupId>io.meshd</groupId>
         <artifactId>meshd-discovery</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.meshd</groupId>
+        <artifactId>meshd-stack</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

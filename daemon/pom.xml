@@ -31,6 +31,10 @@
   <dependencies>
     <dependency>
       <groupId>io.meshd</groupId>
+      <artifactId>meshd-stack</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.meshd</groupId>
       <artifactId>meshd-tunnel</artifactId>
     </dependency>
     <dependency>

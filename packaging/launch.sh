@@ -29,7 +29,7 @@ packet_classes="io.meshd.daemon.packets.ReaderThreads* io.meshd.daemon.packets.I
     io.meshd.netio.tun.TunDevice io.meshd.netio.tun.TunWriter io.meshd.netio.UdpSocket io.meshd.netio.UdpSender
     io.meshd.netio.Datagram* io.meshd.netio.DescriptorPoll io.meshd.netio.PacketIo io.meshd.netio.tun.Packet*
     io.meshd.netio.BootClock io.meshd.netio.NativeCipher io.meshd.netio.OpenSsl* io.meshd.netio.tun.Segmenter
-    io.meshd.netio.tun.Coalescer org.bouncycastle.crypto.digests.Blake2sDigest"
+    io.meshd.netio.tun.Coalescer org.bouncycastle.crypto.digests.Blake2sDigest io.meshd.stack.*"
 # Their methods that run once for a session, a socket or a thread, and those for the node's own messages. C2 takes them
 # after some dozen joins, and would need up to 12 MB. A pattern that ends in a star also matches the classes of lambdas.
 # The last two are for packets that a transfer has few of, so that C2 would take them at any time.

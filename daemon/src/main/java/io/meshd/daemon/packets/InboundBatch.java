@@ -69,10 +69,11 @@ final class InboundBatch implements InboundSink {
      * @param batch  the datagrams that the thread receives
      * @param sender that thread's own, for cookie replies; it does not wait, so that no flood holds the reader up
      * @param onward that thread's own as well, for datagrams that this host forwards as a relay
-     * @param tun    the interface that packets go to, or null when there is none
+     * @param tun    the interface of the mesh, or null when there is none
      */
     InboundBatch(DatagramBatch batch, PacketForwarder forwarder, StickySources sources, Inbox inbox, HostIo hostIo,
-            PortSender sender, OutboundBatch onward, @Nullable MeshInterface tun, BootClock clock, Faults faults) {
+            PortSender sender, OutboundBatch onward, @Nullable MeshInterface tun, InterfaceWriter writer,
+            BootClock clock, Faults faults) {
         this.batch = batch;
         this.forwarder = forwarder;
         this.sources = sources;
@@ -83,7 +84,7 @@ final class InboundBatch implements InboundSink {
         this.tun = tun;
         this.clock = clock;
         this.faults = faults;
-        this.writer = tun == null ? InterfaceWriter.NOWHERE : tun.newWriter();
+        this.writer = writer;
         packets.borrow(arena);
     }
 

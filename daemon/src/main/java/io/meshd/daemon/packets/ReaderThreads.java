@@ -4,6 +4,7 @@ import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Faults;
 import io.meshd.daemon.core.Inbox;
 import io.meshd.daemon.core.RestartingLoop;
+import io.meshd.daemon.sockets.SharedStack;
 import io.meshd.netio.BootClock;
 import io.meshd.netio.DatagramBatch;
 import io.meshd.netio.PromptThreads;
@@ -25,7 +26,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the threads that move packets: one for the TUN, one for each socket.
+ * Runs the threads that move packets: one for the TUN or the stack in its place, one for each socket.
  *
  * <p>Each does its own cryptography, and passes to the node thread only what that must see.
  */
@@ -49,6 +50,7 @@ public final class ReaderThreads {
     private final ExtraSockets extras;
     private final DatagramStreams streams;
     private final @Nullable MeshInterface tun;
+    private final @Nullable SharedStack stack;
     private final InterfaceListener listener;
     private final EventLog log;
     private final Faults faults;
@@ -60,11 +62,17 @@ public final class ReaderThreads {
         void interfaceGone(TunDevice device) throws IOException;
     }
 
+    /** Where the packets of this host come from. */
+    private interface PacketSource {
+        /** Waits for packets, and returns false at the end. {@code flush} must run before any wait. */
+        boolean read(PacketBatch batch, Runnable flush) throws IOException;
+    }
+
     /** {@code plane} returns the data plane of the present node, which changes when a node that failed is replaced. */
     public ReaderThreads(PromptThreads prompt, Supplier<DataPlane> plane, Inbox inbox, BootClock clock,
             StickySources sources, HostIo hostIo,
             SharedPort port, boolean ownsPort, ExtraSockets extras, DatagramStreams streams,
-            @Nullable MeshInterface tun, InterfaceListener listener,
+            @Nullable MeshInterface tun, @Nullable SharedStack stack, InterfaceListener listener,
             EventLog log, Faults faults) {
         this.prompt = prompt;
         this.plane = plane;
@@ -77,6 +85,7 @@ public final class ReaderThreads {
         this.extras = extras;
         this.streams = streams;
         this.tun = tun;
+        this.stack = stack;
         this.listener = listener;
         this.log = log;
         this.faults = faults;
@@ -84,7 +93,7 @@ public final class ReaderThreads {
 
     public void start() {
         streams.begin(plane, of -> new StreamInbound(of.newForwarder(), inbox, streams, newOnward(),
-                tun == null ? InterfaceWriter.NOWHERE : tun.newWriter(), clock, faults));
+                InterfaceWriter.of(tun, stack), clock, faults));
         if (ownsPort) {
             port.udp().readBy(this::read);
         } else {
@@ -92,7 +101,13 @@ public final class ReaderThreads {
         }
         if (tun != null) {
             MeshInterface device = tun;
-            run("meshd-tun", () -> readInterface(device));
+            run("meshd-tun", () -> readInterface(MeshInterface.newBatch(), new TunSource(device)));
+        } else if (stack != null) {
+            SharedStack own = stack;
+            run("meshd-stack", () -> readInterface(SharedStack.newView(), (batch, flush) -> {
+                flush.run();
+                return own.read(batch);
+            }));
         }
     }
 
@@ -172,8 +187,7 @@ public final class ReaderThreads {
 
         private InboundBatch newBatch(DataPlane of) {
             return new InboundBatch(batch, of.newForwarder(), sources, inbox, hostIo, port.udp().newSender(0),
-                    newOnward(), tun, clock,
-                    faults);
+                    newOnward(), tun, InterfaceWriter.of(tun, stack), clock, faults);
         }
 
         /**
@@ -224,19 +238,15 @@ public final class ReaderThreads {
     }
 
     @SuppressWarnings("ReferenceEquality")
-    private void readInterface(MeshInterface device) throws IOException {
-        InterfaceWriter writer = device.newWriter();
+    private void readInterface(PacketBatch batch, PacketSource source) throws IOException {
+        InterfaceWriter writer = InterfaceWriter.of(tun, stack);
         PacketBatch answers = new PacketBatch(64, ANSWERS_ARENA_BYTES);
         OutboundBatch sealed = new OutboundBatch(port.udp().newSender(SEND_PATIENCE_MILLIS), sources, streams, inbox,
                 packet -> answers.copy(packet, 0, packet.length));
-        PacketBatch batch = MeshInterface.newBatch();
         DataPlane current = plane.get();
         PacketForwarder forwarder = current.newForwarder();
         Runnable flush = sealed::flush;
-        while (!device.isClosed()) {
-            if (!read(device, batch, flush)) {
-                continue;
-            }
+        while (source.read(batch, flush)) {
             DataPlane now = plane.get();
             if (now != current) {
                 current = now;
@@ -255,25 +265,34 @@ public final class ReaderThreads {
         }
     }
 
-    /**
-     * Waits for packets. Returns false when there are none, because the device was replaced or the interface closed.
-     */
-    private boolean read(MeshInterface device, PacketBatch batch, Runnable beforeWait) throws IOException {
-        TunDevice current = device.device();
-        boolean isGone;
-        try {
-            if (current.read(batch, beforeWait) >= 0) {
-                return true;
+    /** Reads the interface, and replaces its device if that is removed. */
+    private final class TunSource implements PacketSource {
+        private final MeshInterface device;
+
+        TunSource(MeshInterface device) {
+            this.device = device;
+        }
+
+        @Override
+        public boolean read(PacketBatch batch, Runnable flush) throws IOException {
+            while (!device.isClosed()) {
+                TunDevice current = device.device();
+                boolean isGone;
+                try {
+                    if (current.read(batch, flush) >= 0) {
+                        return true;
+                    }
+                    // The device is closed but the interface is not: the last attempt to replace the device failed.
+                    isGone = current.isClosed();
+                } catch (TunException _) {
+                    isGone = true;
+                }
+                if (isGone && !device.isClosed()) {
+                    listener.interfaceGone(current);
+                }
             }
-            // The device is closed but the interface is not: the last attempt to replace the device failed.
-            isGone = current.isClosed();
-        } catch (TunException _) {
-            isGone = true;
+            return false;
         }
-        if (isGone && !device.isClosed()) {
-            listener.interfaceGone(current);
-        }
-        return false;
     }
 
     /**

@@ -34,6 +34,8 @@ import io.meshd.daemon.report.HistoryKeeper;
 import io.meshd.daemon.report.MetricsPort;
 import io.meshd.daemon.report.Netcheck;
 import io.meshd.daemon.report.ReportBuilder;
+import io.meshd.daemon.sockets.MeshSockets;
+import io.meshd.daemon.sockets.SharedStack;
 import io.meshd.daemon.trust.InvitationHandler;
 import io.meshd.daemon.trust.KeyRenewalHandler;
 import io.meshd.daemon.trust.NewcomerPolicy;
@@ -97,6 +99,8 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private final SharedPort port;
     private final HostSetup host;
     private final @Nullable MeshInterface device;
+    private final @Nullable SharedStack stack;
+    private final @Nullable MeshSockets sockets;
     private final Pings pings = new Pings();
     private final ExtraSockets extras = new ExtraSockets();
     private final StickySources stickySources;
@@ -140,6 +144,8 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         this.port = port;
         this.host = host;
         this.device = host.device();
+        this.stack = first.config().tun().userspace() ? new SharedStack() : null;
+        this.sockets = stack == null ? null : new MeshSockets(stack);
         BootClock bootClock = context.bootClock();
         CleanupStack cleanup = context.cleanup();
         EventLog log = context.log();
@@ -173,7 +179,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         HostResolver resolver = new HostResolver();
         this.stickySources = new StickySources(extras, returnPath, new Nat64(resolver::addresses));
         this.hostIo = new HostIo(ciphers.ciphers(), port.udp().newSender(0), stickySources, bootClock,
-                device == null ? InterfaceWriter.NOWHERE : device.newWriter(), memory, pings, log, faults, this::routes,
+                InterfaceWriter.of(device, stack), memory, pings, log, faults, this::routes,
                 new EphemeralPortSender(group, mark()), extras, streams, port.mapper(), lan,
                 updates::met, invitations, trust,
                 renewal -> updates.submit(renewal, () -> renewals.judge(renewal)), offload::wake);
@@ -202,6 +208,9 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
             configured.addFirst(now -> context.logging().configure(now.config().log()));
             configured.add(port.mapper());
         }
+        if (stack != null) {
+            configured.add(stack);
+        }
         configured.add(context.sources()::adopt);
         configured.stream().map(Part::ofConfiguration).forEach(all::add);
         return List.copyOf(all);
@@ -227,7 +236,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         renewals.begin();
         watch.later(() -> host.apply(firstRoutes));
         ReaderThreads readers = new ReaderThreads(prompt, thread::dataPlane, context.inbox(), context.bootClock(),
-                stickySources, hostIo, port, isFirst(), extras, streams, device, this, context.log(),
+                stickySources, hostIo, port, isFirst(), extras, streams, device, stack, this, context.log(),
                 context.faults());
         cleanup.add(readers::close);
         cleanup.add(extras::close);
@@ -251,6 +260,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     }
 
     private void closeQuietly() {
+        closeStack();
         if (isFirst()) {
             port.udp().close();
         }
@@ -335,6 +345,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
     /** Tells the peers that this node leaves, and waits until that is done or has taken too long. */
     void leave() throws InterruptedException {
+        closeStack();
         BootClock clock = context.bootClock();
         try {
             thread.ask((node, now) -> {
@@ -350,6 +361,12 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
             }
         } catch (TimeoutException _) {
             LOG.log(System.Logger.Level.WARNING, "could not tell the peers in time that this host stops");
+        }
+    }
+
+    private void closeStack() {
+        if (stack != null) {
+            stack.close();
         }
     }
 
@@ -386,6 +403,12 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     void follow(Snapshot newer) {
         snapshot = newer;
         parts.forEach(part -> part.follow(newer));
+    }
+
+    /** The sockets on the mesh; null unless the daemon runs in user space. */
+    @Nullable
+    MeshSockets sockets() {
+        return sockets;
     }
 
     SharedPort port() {

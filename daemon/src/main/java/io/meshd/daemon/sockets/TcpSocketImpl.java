@@ -1,0 +1,322 @@
+package io.meshd.daemon.sockets;
+
+import io.meshd.identity.IpAddress;
+import io.meshd.protocol.time.Deadlines;
+import io.meshd.stack.SocketFailure;
+import io.meshd.stack.TcpConnection;
+import io.meshd.stack.TcpLayer;
+import io.meshd.stack.TcpListener;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.BindException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.net.SocketAddress;
+import java.net.SocketException;
+import java.net.SocketImpl;
+import java.net.SocketOption;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/** A connection or a listener of the stack, behind a {@link Socket} or a {@link ServerSocket}. Thread-safe. */
+final class TcpSocketImpl extends SocketImpl {
+    /** How long an address is tried while its name has further ones. A first handshake with a peer needs less. */
+    private static final int NEXT_ADDRESS_MILLIS = 8_000;
+
+    private final SharedStack shared;
+    private final MeshSockets.Resolver resolver;
+    private final Condition changed;
+    private final StoredOptions options = new StoredOptions();
+    /** Keeps the bytes of one write together while it waits for room. */
+    private final ReentrantLock writing = new ReentrantLock();
+    private @Nullable TcpConnection connection;
+    private @Nullable TcpListener listener;
+    private boolean isInputShut;
+    private boolean isOutputShut;
+    private boolean isClosed;
+
+    TcpSocketImpl(SharedStack shared, MeshSockets.Resolver resolver) {
+        this.shared = shared;
+        this.resolver = resolver;
+        this.changed = shared.newCondition();
+    }
+
+    @Override
+    protected void create(boolean stream) {}
+
+    @Override
+    protected void connect(String host, int to) throws IOException {
+        connect(InetSocketAddress.createUnresolved(host, to), 0);
+    }
+
+    @Override
+    protected void connect(InetAddress host, int to) throws IOException {
+        connect(new InetSocketAddress(host, to), 0);
+    }
+
+    @Override
+    protected void connect(SocketAddress target, int timeoutMillis) throws IOException {
+        if (localport != 0) {
+            throw new BindException("A connection in the mesh cannot choose its own port");
+        }
+        long endNanos = SharedStack.deadline(timeoutMillis);
+        InetSocketAddress to = (InetSocketAddress) target;
+        List<InetAddress> hosts = to.isUnresolved() ? resolver.resolve(to.getHostString()) : List.of(to.getAddress());
+        IOException first = null;
+        for (int i = 0; i < hosts.size(); i++) {
+            try {
+                open(hosts.get(i), to.getPort(),
+                        Deadlines.earlier(endNanos,
+                                SharedStack.deadline(i + 1 < hosts.size() ? NEXT_ADDRESS_MILLIS : 0)));
+                return;
+            } catch (SocketException | SocketTimeoutException e) {
+                first = first == null || first instanceof NoRouteToHostException ? e : first;
+            }
+        }
+        throw first == null ? new UnknownHostException(to.getHostString()) : first;
+    }
+
+    private void open(InetAddress host, int to, long endNanos) throws IOException {
+        try (var _ = shared.locked()) {
+            requireOpen();
+            IpAddress remote = IpAddress.of(host);
+            TcpConnection made = shared.stack.tcp().connect(System.nanoTime(), shared.sourceFor(remote), remote, to);
+            if (made == null) {
+                throw new SocketException("This host has " + TcpLayer.CONNECTIONS_MAX + " connections, the maximum");
+            }
+            attach(made, host);
+            try {
+                while (made.isConnecting()) {
+                    shared.await(changed, endNanos, "Connect");
+                }
+                // A server may answer and reset before this thread wakes up.
+                if (made.failure() != SocketFailure.RESET) {
+                    requireSound(connected());
+                }
+            } catch (IOException e) {
+                made.abort();
+                throw e;
+            }
+        }
+    }
+
+    private void attach(TcpConnection made, InetAddress host) {
+        connection = made;
+        made.onChange(changed::signalAll);
+        address = host;
+        port = made.tuple().remotePort();
+        localport = made.tuple().localPort();
+        options.set(SO_BINDADDR, made.tuple().local().toInetAddress());
+    }
+
+    @Override
+    protected void bind(InetAddress host, int own) {
+        address = host;
+        localport = own;
+    }
+
+    @Override
+    protected void listen(int backlog) throws IOException {
+        try (var _ = shared.locked()) {
+            shared.requireOpen();
+            listener = shared.stack.tcp().listen(localport);
+            if (listener == null) {
+                throw new BindException("TCP port " + localport + " of this host is already in use in the mesh");
+            }
+            listener.onChange(changed::signalAll);
+            localport = listener.port();
+        }
+    }
+
+    @Override
+    protected void accept(SocketImpl accepted) throws IOException {
+        long endNanos = options.deadline();
+        try (var _ = shared.locked()) {
+            while (true) {
+                requireOpen();
+                TcpConnection next = Objects.requireNonNull(listener).accept();
+                if (next != null) {
+                    ((TcpSocketImpl) accepted).attach(next, next.tuple().remote().toInetAddress());
+                    return;
+                }
+                shared.await(changed, endNanos, "Accept");
+            }
+        }
+    }
+
+    private void requireOpen() throws SocketException {
+        shared.requireOpen();
+        if (isClosed) {
+            throw new SocketException("Socket closed");
+        }
+    }
+
+    private TcpConnection connected() throws SocketException {
+        requireOpen();
+        return Objects.requireNonNull(connection);
+    }
+
+    private static void requireSound(TcpConnection open) throws SocketException {
+        SocketFailure failure = open.failure();
+        if (failure != null) {
+            throw switch (failure) {
+                case REFUSED -> new ConnectException("Connection refused");
+                case PROHIBITED -> new ConnectException("Connection refused by a rule");
+                case UNREACHABLE -> new NoRouteToHostException("No route to " + open.tuple().remote() + " in the mesh");
+                case RESET -> new SocketException("Connection reset");
+                case TIMED_OUT -> new SocketException("Connection timed out");
+                case ABORTED -> new SocketException("Connection aborted");
+            };
+        }
+    }
+
+    private int receive(byte[] to, int at, int length) throws IOException {
+        Objects.checkFromIndexSize(at, length, to.length);
+        long endNanos = options.deadline();
+        try (var _ = shared.locked()) {
+            while (true) {
+                TcpConnection open = connected();
+                int count = length == 0 ? 0 : isInputShut ? -1 : open.read(to, at, length);
+                if (count != 0 || length == 0) {
+                    return count;
+                }
+                requireSound(open);
+                shared.await(changed, endNanos, "Read");
+            }
+        }
+    }
+
+    private void send(byte[] from, int at, int length) throws IOException {
+        Objects.checkFromIndexSize(at, length, from.length);
+        writing.lock();
+        try (var _ = shared.locked()) {
+            for (int done = 0; done < length;) {
+                TcpConnection open = connected();
+                requireSound(open);
+                if (isOutputShut) {
+                    throw new SocketException("Socket output is shutdown");
+                }
+                done += open.write(from, at + done, length - done);
+                if (done < length) {
+                    shared.await(changed, Deadlines.NEVER, "Write");
+                }
+            }
+        } finally {
+            writing.unlock();
+        }
+    }
+
+    @Override
+    protected InputStream getInputStream() {
+        return new InputStream() {
+            @Override
+            public int read() throws IOException {
+                byte[] one = new byte[1];
+                return receive(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+            }
+
+            @Override
+            public int read(byte[] to, int at, int length) throws IOException {
+                return receive(to, at, length);
+            }
+
+            @Override
+            public int available() throws IOException {
+                return TcpSocketImpl.this.available();
+            }
+        };
+    }
+
+    @Override
+    protected OutputStream getOutputStream() {
+        return new OutputStream() {
+            @Override
+            public void write(int one) throws IOException {
+                send(new byte[]{(byte) one}, 0, 1);
+            }
+
+            @Override
+            public void write(byte[] from, int at, int length) throws IOException {
+                send(from, at, length);
+            }
+        };
+    }
+
+    @Override
+    protected int available() throws IOException {
+        try (var _ = shared.locked()) {
+            return isInputShut ? 0 : connected().available();
+        }
+    }
+
+    @Override
+    protected void shutdownInput() {
+        try (var _ = shared.locked()) {
+            isInputShut = true;
+            changed.signalAll();
+        }
+    }
+
+    @Override
+    protected void shutdownOutput() throws IOException {
+        try (var _ = shared.locked()) {
+            connected().shutdownOutput();
+            isOutputShut = true;
+            changed.signalAll();
+        }
+    }
+
+    @Override
+    protected void close() {
+        try (var _ = shared.locked()) {
+            isClosed = true;
+            if (listener != null) {
+                listener.close();
+            } else if (connection != null && options.get(SO_LINGER).equals(0)) {
+                connection.abort();
+            } else if (connection != null) {
+                connection.close(System.nanoTime());
+            }
+            changed.signalAll();
+        }
+    }
+
+    @Override
+    protected void sendUrgentData(int data) throws SocketException {
+        throw new SocketException("The mesh's TCP sends no urgent data (RFC 6093)");
+    }
+
+    @Override
+    public void setOption(int id, Object value) {
+        options.set(id, value);
+    }
+
+    @Override
+    protected <T> void setOption(SocketOption<T> option, T value) {
+        options.set(StoredOptions.id(option), value);
+    }
+
+    @Override
+    public Object getOption(int id) {
+        return options.get(id);
+    }
+
+    @Override
+    protected <T> T getOption(SocketOption<T> option) {
+        return option.type().cast(options.get(StoredOptions.id(option)));
+    }
+
+    @Override
+    protected Set<SocketOption<?>> supportedOptions() {
+        return StoredOptions.supported();
+    }
+}

@@ -1,0 +1,25 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.meshd</groupId>
+    <artifactId>meshd</artifactId>
+    <version>0.2.0</version>
+  </parent>
+  <artifactId>meshd-stack</artifactId>
+  <name>meshd: stack</name>
+  <description>TCP, UDP and ICMP for a host without an interface.</description>
+  <dependencies>
+    <dependency>
+      <groupId>io.meshd</groupId>
+      <artifactId>meshd-protocol</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.code-intelligence</groupId>
+      <artifactId>jazzer-junit</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>

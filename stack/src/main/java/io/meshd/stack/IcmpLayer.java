@@ -1,0 +1,76 @@
+package io.meshd.stack;
+
+import io.meshd.protocol.ip.InternetChecksum;
+import io.meshd.protocol.ip.IpPacket;
+
+/** Answers echo requests, and passes errors to the socket whose packet they quote (RFC 792, RFC 4443). */
+final class IcmpLayer {
+    private static final int HEADER_BYTES = 8;
+    /** Every error quotes so much after the IP header: the ports, and a sequence number. */
+    private static final int QUOTED_BYTES_MIN = 8;
+
+    private static final int V4_ECHO_REPLY = 0;
+    private static final int V4_UNREACHABLE = 3;
+    private static final int V4_ECHO = 8;
+    private static final int V4_PORT = 3;
+    private static final int V4_NEEDS_FRAGMENTS = 4;
+    private static final int V4_PROHIBITED = 13;
+
+    private static final int V6_UNREACHABLE = 1;
+    private static final int V6_TOO_BIG = 2;
+    private static final int V6_ECHO = 128;
+    private static final int V6_ECHO_REPLY = 129;
+    private static final int V6_PROHIBITED = 1;
+    private static final int V6_PORT = 4;
+
+    private final IpStack stack;
+
+    IcmpLayer(IpStack stack) {
+        this.stack = stack;
+    }
+
+    void receive(byte[] packet, int offset, int at, int end) {
+        boolean isV6 = IpPacket.isV6(packet, offset);
+        int protocol = isV6 ? IpPacket.ICMPV6 : IpPacket.ICMP;
+        if (end - at < HEADER_BYTES || IpPacket.protocol(packet, offset) != protocol
+                || !InternetChecksum.isValid(IpHeader.sum(packet, offset, protocol, at, end))) {
+            return;
+        }
+        int type = packet[at] & 0xff;
+        if (type == (isV6 ? V6_ECHO : V4_ECHO)) {
+            byte[] reply = stack.newPacket(IpPacket.destination(packet, offset), IpPacket.source(packet, offset),
+                    protocol,
+                    end - at);
+            int replyAt = reply.length - (end - at);
+            System.arraycopy(packet, at, reply, replyAt, end - at);
+            IpHeader.i32(reply, replyAt, (isV6 ? V6_ECHO_REPLY : V4_ECHO_REPLY) << 24);
+            InternetChecksum.store(reply, replyAt + 2, IpHeader.sum(reply, 0, protocol, replyAt, reply.length));
+            stack.enqueue(reply);
+        } else if (isV6 ? type == V6_UNREACHABLE || type == V6_TOO_BIG : type == V4_UNREACHABLE) {
+            receiveError(isV6, packet, at, end);
+        }
+    }
+
+    private void receiveError(boolean isV6, byte[] packet, int at, int end) {
+        int quote = at + HEADER_BYTES;
+        if (end - quote < IpPacket.V4_HEADER_BYTES_MIN
+                || end - quote < IpPacket.headerLength(packet, quote) + QUOTED_BYTES_MIN) {
+            return;
+        }
+        int portsAt = quote + IpPacket.headerLength(packet, quote);
+        FourTuple tuple = FourTuple.of(packet, quote, portsAt).reversed();
+        int code = packet[at + 1];
+        boolean isTooBig = isV6 ? packet[at] == V6_TOO_BIG : code == V4_NEEDS_FRAGMENTS;
+        SocketFailure why = code == (isV6 ? V6_PORT : V4_PORT)
+                ? SocketFailure.REFUSED
+                : code == (isV6 ? V6_PROHIBITED : V4_PROHIBITED) ? SocketFailure.PROHIBITED : SocketFailure.UNREACHABLE;
+        if (IpPacket.protocol(packet, quote) == IpPacket.TCP) {
+            int sequence = IpHeader.i32(packet, portsAt + 4);
+            stack.tcp().update(tuple, isTooBig
+                    ? connection -> connection.tooBig(sequence, IpHeader.u16(packet, at + 6))
+                    : connection -> connection.unreachable(sequence, why));
+        } else if (IpPacket.protocol(packet, quote) == IpPacket.UDP && !isTooBig) {
+            stack.udpUnreachable(tuple, why);
+        }
+    }
+}

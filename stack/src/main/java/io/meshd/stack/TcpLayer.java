@@ -1,0 +1,210 @@
+package io.meshd.stack;
+
+import io.meshd.identity.IpAddress;
+import io.meshd.protocol.ip.DeferredChecksum;
+import io.meshd.protocol.ip.InternetChecksum;
+import io.meshd.protocol.ip.IpPacket;
+import io.meshd.protocol.time.DeadlineHeap;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** All TCP connections of a stack: finds the one for a segment, and lets them send by turns. */
+public final class TcpLayer {
+    public static final int CONNECTIONS_MAX = 8_192;
+    /** Peers cannot take the last connections from the programs of this host. */
+    private static final int ACCEPTED_BELOW = CONNECTIONS_MAX - 1_024;
+    /** Connections in TIME-WAIT do not count against the limit. The oldest ends early. */
+    private static final int WAITING_MAX = 2_048;
+    /** About what one system call sends. */
+    private static final int TURN_SEGMENTS = 44;
+
+    final ChunkPool pool = new ChunkPool();
+
+    private final IpStack stack;
+    private final RandomGenerator random;
+    private final int timestampOffset;
+    private final Map<FourTuple, TcpConnection> connections = new HashMap<>();
+    private final Map<Integer, TcpListener> listeners = new HashMap<>();
+    private final SequencedSet<TcpConnection> waiting = new LinkedHashSet<>();
+    private final ArrayDeque<TcpConnection> ready = new ArrayDeque<>();
+    private final DeadlineHeap<TcpConnection> timers = new DeadlineHeap<>();
+    private final TcpHeader incoming = new TcpHeader();
+    private final TcpHeader outgoing = new TcpHeader();
+
+    TcpLayer(IpStack stack, RandomGenerator random) {
+        this.stack = stack;
+        this.random = random;
+        this.timestampOffset = random.nextInt();
+    }
+
+    /** Begins a connection from an address of this host. Null if there are too many. */
+    public @Nullable TcpConnection connect(long nowNanos, IpAddress from, IpAddress to, int port) {
+        int own = stack.freePort(one -> one != port && !listeners.containsKey(one)
+                && !connections.containsKey(new FourTuple(from, one, to, port)));
+        return own == 0 || size() >= CONNECTIONS_MAX ? null : add(nowNanos, new FourTuple(from, own, to, port), null);
+    }
+
+    /** Opens a port, or any for 0. Null if it is taken. */
+    public @Nullable TcpListener listen(int port) {
+        int own = port == 0 ? stack.freePort(one -> !listeners.containsKey(one)) : port;
+        return own == 0 || listeners.containsKey(own)
+                ? null
+                : listeners.computeIfAbsent(own, _ -> new TcpListener(this, own));
+    }
+
+    /** Whether a connection that its program has closed still has something to deliver. */
+    public boolean isLingering() {
+        return connections.values().stream().anyMatch(TcpConnection::isLingering);
+    }
+
+    /** The number of connections, with the half-open ones. */
+    int size() {
+        return connections.size() - waiting.size();
+    }
+
+    private TcpConnection add(long nowNanos, FourTuple tuple, @Nullable TcpListener listener) {
+        TcpConnection connection = new TcpConnection(nowNanos, this, tuple, random.nextInt(), listener);
+        connections.put(tuple, connection);
+        schedule(connection);
+        return connection;
+    }
+
+    void receive(long nowNanos, byte[] packet, int offset, int at, int end) {
+        if (end - at < TcpHeader.BYTES_MIN || !incoming.read(packet, at, end)
+                || !(DeferredChecksum.isDeferred(packet, at)
+                        || InternetChecksum.isValid(IpHeader.sum(packet, offset, IpPacket.TCP, at, end)))) {
+            return;
+        }
+        FourTuple tuple = FourTuple.of(packet, offset, at);
+        TcpConnection connection = connections.get(tuple);
+        if (connection != null && connection.isReplacedBy(incoming)) {
+            connection.end(null);
+            connection = null;
+        }
+        if (connection == null) {
+            connection = open(nowNanos, tuple);
+        }
+        if (connection != null) {
+            connection.receive(nowNanos, incoming, packet);
+            schedule(connection);
+        }
+    }
+
+    private @Nullable TcpConnection open(long nowNanos, FourTuple tuple) {
+        TcpListener listener = listeners.get(tuple.localPort());
+        if (listener == null || incoming.has(TcpHeader.ACK | TcpHeader.RST) || size() >= ACCEPTED_BELOW) {
+            refuse(tuple, incoming);
+            return null;
+        }
+        if (!incoming.has(TcpHeader.SYN) || !listener.hasRoom(tuple.remote())) {
+            return null;
+        }
+        TcpConnection connection = add(nowNanos, tuple, listener);
+        listener.begin(connection);
+        return connection;
+    }
+
+    /** Answers a segment that belongs to no connection (RFC 9293 section 3.10.7.1). */
+    void refuse(FourTuple tuple, TcpHeader segment) {
+        if (segment.has(TcpHeader.RST)) {
+            return;
+        }
+        if (segment.has(TcpHeader.ACK)) {
+            sendReset(tuple, TcpHeader.RST, segment.acknowledged, 0);
+        } else {
+            sendReset(tuple, TcpHeader.RST | TcpHeader.ACK, 0, segment.sequence + segment.span());
+        }
+    }
+
+    void sendReset(FourTuple tuple, int flags, int sequence, int acknowledged) {
+        byte[] packet = new byte[outgoing.reset(flags, sequence, acknowledged).packetBytes(tuple)];
+        outgoing.write(tuple, packet, 0);
+        stack.enqueue(packet);
+    }
+
+    /** Changes the connection with this tuple, if there is one. */
+    void update(FourTuple tuple, Consumer<TcpConnection> change) {
+        TcpConnection connection = connections.get(tuple);
+        if (connection != null) {
+            change.accept(connection);
+            schedule(connection);
+        }
+    }
+
+    void updateAll(Consumer<TcpConnection> change) {
+        List.copyOf(connections.keySet()).forEach(tuple -> update(tuple, change));
+    }
+
+    /** Must be called after each change of a connection. */
+    void schedule(TcpConnection connection) {
+        timers.update(connection);
+        if (!connection.isQueued && connection.hasOutput()) {
+            connection.isQueued = true;
+            ready.add(connection);
+        }
+    }
+
+    void waits(TcpConnection connection) {
+        waiting.add(connection);
+        if (waiting.size() > WAITING_MAX) {
+            waiting.getFirst().end(null);
+        }
+    }
+
+    void remove(TcpConnection connection) {
+        connections.remove(connection.tuple());
+        waiting.remove(connection);
+        timers.update(connection);
+        if (connection.isQueued) {
+            ready.remove(connection);
+        }
+        if (connection.listener != null) {
+            connection.listener.forget(connection);
+        }
+    }
+
+    void remove(TcpListener listener) {
+        listeners.remove(listener.port(), listener);
+    }
+
+    int mtu() {
+        return stack.mtu();
+    }
+
+    int timestamp(long nowNanos) {
+        return timestampOffset + (int) (nowNanos / 1_000_000);
+    }
+
+    boolean hasOutput() {
+        return !ready.isEmpty();
+    }
+
+    void poll(long nowNanos, PacketOutput output) {
+        while (hasOutput() && output.fits(mtu())) {
+            TcpConnection connection = ready.remove();
+            for (int i = 0; i < TURN_SEGMENTS && connection.hasOutput() && output.fits(mtu()); i++) {
+                connection.send(nowNanos, outgoing, output);
+            }
+            connection.isQueued = false;
+            schedule(connection);
+        }
+    }
+
+    void handleTimeout(long nowNanos) {
+        for (TcpConnection due = timers.firstDue(nowNanos); due != null; due = timers.firstDue(nowNanos)) {
+            due.handleTimeout(nowNanos);
+            schedule(due);
+        }
+    }
+
+    long nextDeadlineNanos() {
+        return timers.nextNanos();
+    }
+}
