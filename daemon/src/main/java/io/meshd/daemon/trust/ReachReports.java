@@ -92,7 +92,7 @@ final class ReachReports {
                 .filter(one -> text.isEmpty() ? ruled.contains(one) || isUsual(one, isSource) : matches(one, text))
                 .sorted(Comparator.comparing(one -> !ruled.contains(one)))).distinct().toList();
         Comparator<Subject> order = Comparator
-                .comparing((Subject one) -> one.equals(exact) ? -1 : KINDS.indexOf(kind(one)))
+                .comparingInt((Subject one) -> one.equals(exact) ? -1 : KINDS.indexOf(kind(one)))
                 .thenComparing(words::word);
         return new Chosen(found.stream().limit(HEADINGS_MAX).sorted(order).toList(),
                 Math.max(0, found.size() - HEADINGS_MAX));

@@ -143,7 +143,8 @@ class WebIT {
 
         page.click("nav a", "Members").awaitText("#hosts", "need an administrator")
                 .awaitText("#hosts", office.overlay(false))
-                .click("nav a", "Access").awaitText("#reach", "so it is open").look("open");
+                .click("nav a", "Access").awaitText("#reach", "so it is open");
+        assertThat(page.text(".grid")).as("a table without members").isEmpty();
     }
 
     @Test

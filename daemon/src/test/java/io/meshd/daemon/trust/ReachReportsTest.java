@@ -13,6 +13,7 @@ import io.meshd.trust.policy.PolicyEditor;
 import io.meshd.trust.policy.PolicyWords;
 import io.meshd.trust.policy.Ports;
 import io.meshd.trust.policy.Reach;
+import io.meshd.trust.policy.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,6 +104,24 @@ class ReachReportsTest {
                         false));
         assertThat(table("h1", "192.168.50.0/24").rules()).extracting(rule -> rule.to() + " " + rule.implied())
                 .containsExactly("192.168.50.0/24 false", "printer false", "192.168.50.1 true");
+    }
+
+    @Test
+    void fiveHundredRulesGiveAReportOfLimitedSize() throws DecisionRefused {
+        hosts(1_000);
+        for (int i = 0; i < 38; i++) {
+            policy = editor().addToGroup("g" + i, random.ints(50, 0, 1_000).mapToObj(host -> "h" + host).toList());
+        }
+        policy = policy
+                .with(IntStream.range(0, 500).mapToObj(i -> new Statement.Allow(words().subject("g" + i % 38).orThrow(),
+                        words().subject("h" + i).orThrow(), Ports.parse("tcp/" + (1 + 2 * i)).orThrow())).toList());
+        policy = editor().allow("all", "all", "icmp");
+
+        assertThat(table("", "").cells()).hasSize(ReachReports.HEADINGS_MAX)
+                .allSatisfy(row -> assertThat(row).hasSize(ReachReports.HEADINGS_MAX));
+        assertThat(cell("all", "all").ports()).containsExactly("icmp");
+        assertThat(cell("all", "all").rules()).hasSize(12);
+        assertThat(cell("all", "all").omitted()).isEqualTo(501 - 12);
     }
 
     @Test

@@ -1,7 +1,7 @@
 // Shows the table of who reaches whom, and the rules. The daemon computes the table; the page evaluates no rule.
 
 import { get } from './api.js';
-import { addRule, allow, disallow } from './changes.js';
+import { addRule, allow, disallow, unprotected } from './changes.js';
 import { field, tell } from './dialog.js';
 import { element, update } from './dom.js';
 import { count, several } from './format.js';
@@ -26,7 +26,10 @@ function sentence({ from, to, ports, partly, self }) {
   if (self) {
     return `${from} to ${to}: one and the same, which needs no rule.`;
   }
-  const parts = [ports.length > 0 && portsText(ports), partly.length > 0 && `for some of them ${portsText(partly)}`];
+  const parts = [
+    ports.length > 0 && portsText(ports),
+    partly.length > 0 && `for some of them ${partly[0] === 'all' ? 'all ports' : several(partly)}`,
+  ];
   return `${from} to ${to}: ${parts.filter(Boolean).join('; ') || 'no access'}.`;
 }
 
@@ -45,7 +48,8 @@ function cellButton(session, policy, cell) {
   // The row and the column of all would repeat the whole table.
   const some = partly.length > 0 && (from === 'all' || to === 'all') ? ['some'] : partly;
   const all = [
-    ...ports.map(port => [port, own?.ports.includes(port) ? 'own' : 'other']),
+    // A rule from a group to itself shows before the group has a second member.
+    ...(cell.self && own ? own.ports : ports).map(port => [port, own?.ports.includes(port) ? 'own' : 'other']),
     ...some.map(port => [port, 'partly']),
   ];
   return element(
@@ -140,6 +144,7 @@ function remarks(session, policy, { from, to }) {
         'The mesh has no rules, so it is open. The first rule closes everything else.',
       ),
     policy.failed_tests.map(text => element('p', { class: 'remark fail' }, text)),
+    policy.closed && unprotected(policy),
     rights(session, policy),
     omitted.length > 0 && note(`The table leaves out ${omitted.join(' and ')}. Type in From or To to find them.`),
   ];
@@ -165,6 +170,7 @@ export function accessView(session) {
     [card('reach', 'Who reaches whom', [from, to], above, grid, legend), list],
     () => Promise.all([get('policy'), get('reach', { from: from.control.value, to: to.control.value })]),
     ([policy, reach]) => {
+      [from, to, grid, legend, list].forEach(part => part.toggleAttribute('hidden', !policy.members.length));
       update(above, [policy, reach.from.omitted, reach.to.omitted], () => remarks(session, policy, reach));
       update(grid, [policy, reach], () =>
         reach.cells[0]?.length ? table(session, policy, reach) : note('Nothing matches From and To.'),

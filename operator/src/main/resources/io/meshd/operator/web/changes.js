@@ -10,6 +10,9 @@ const remark = (tone, ...content) => element('p', { class: `remark ${tone}` }, c
 const needed = (name, label, hint, more = {}) => field(name, label, hint, { required: true, ...more });
 const namesOf = (...lists) => lists.flat().map(one => one.name);
 
+export const unprotected = ({ earlier_version: hosts }) =>
+  hosts.length > 0 && remark('warn', `The policy does not protect ${several(hosts)}, where an earlier version runs.`);
+
 function effect({ gains, from, to, ports }) {
   const sentence = list => [
     list(from),
@@ -50,8 +53,7 @@ function review(report) {
       ),
     report.closes &&
       remark('warn', 'The mesh is open now. After this first rule, each host refuses what no rule allows.'),
-    report.earlier_version.length > 0 &&
-      remark('warn', `The policy does not protect ${several(report.earlier_version)}, where an earlier version runs.`),
+    unprotected(report),
     element('h3', {}, isPossible ? 'What will change' : 'What would change'),
     element('code', {}, [...report.removed.map(one => `− ${one}`), ...report.added.map(one => `+ ${one}`)].join('\n')),
     report.access.length
@@ -99,7 +101,7 @@ export function addRule(session, policy) {
 export const disallow = (session, { from, to, ports }) =>
   change(session, 'disallow', typed => [from, to, items(typed.ports).join(',')], {
     title: `Remove ${from} → ${to}`,
-    text: 'Connections that no other rule allows end.',
+    text: 'This also ends open connections, unless another rule allows them.',
     fields: [needed('ports', 'Remove ports', 'The rule keeps those that you leave out.', { value: ports.join(', ') })],
     isDangerous: true,
   });

@@ -21,6 +21,7 @@ import io.meshd.operator.control.PingReport;
 import io.meshd.operator.control.PingRequest;
 import io.meshd.operator.control.PlanRequest;
 import io.meshd.operator.control.ReloadReport;
+import io.meshd.operator.control.PolicyRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
@@ -195,11 +196,15 @@ final class ControlServerTest {
         client.report(new PingRequest("beta", 1, 200, 500, 1));
         client.report(new LogRequest(7, Config.Level.WARN, false));
         client.report(new PlanRequest(null, null, "10.0.0.1", "10.0.0.2"));
+        assertThatThrownBy(
+                () -> client.report(new PolicyRequest(PolicyRequest.Action.TABLE, List.of("", ""), null, null)))
+                .as("the answer of the node itself").hasMessage("no policy");
         node.asked().clear();
 
         for (String request : List.of("\"reload\"", "\"stop\"", "\"invite\"",
                 "\"meet\"", "\"admit\",\"arguments\":{\"answer\":\"meshd-answer:\"}",
                 "\"cancel_invitation\",\"arguments\":{\"target\":\"beta\"}",
+                "\"policy\",\"arguments\":{\"action\":\"allow\",\"words\":[\"all\",\"all\",\"all\"]}",
                 "\"start_network\",\"arguments\":{\"name\":\"other\"}",
                 "\"plan\",\"arguments\":{\"config\":\"/var/lib/meshd/identity\"}",
                 "\"plan\",\"arguments\":{\"trust\":\"/var/lib/meshd\"}")) {
