@@ -292,7 +292,7 @@ final class ControlServerTest {
         JsonNode error = ask(line).path("error");
 
         assertThat(error.path("code").textValue()).isEqualTo("malformed");
-        assertThat(error.path("message").textValue()).contains("at most 65536 bytes");
+        assertThat(error.path("message").textValue()).contains("at most 1048576 bytes");
     }
 
     @Test
@@ -437,7 +437,10 @@ final class ControlServerTest {
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket()))) {
             Thread writer = Thread.startVirtualThread(() -> {
                 try {
-                    channel.write(ByteBuffer.wrap(line.getBytes(StandardCharsets.UTF_8)));
+                    ByteBuffer rest = ByteBuffer.wrap(line.getBytes(StandardCharsets.UTF_8));
+                    while (rest.hasRemaining()) {
+                        channel.write(rest);
+                    }
                 } catch (IOException _) {
                     // When a line is too long, the server answers and closes the connection before it has read all of
                     // it.
