@@ -176,6 +176,10 @@ final class ControlHandler implements NodeControl {
     }
 
     private StatusReport status(MeshNode node, ReportBuilder reportBuilder) {
+        return status(node, reportBuilder, devices().members());
+    }
+
+    private StatusReport status(MeshNode node, ReportBuilder reportBuilder, List<DevicesReport.Device> devices) {
         Collection<NeighbourView> neighbours = trusted(node, reportBuilder);
         RoutesReport routes = routes(node, reportBuilder);
         int installed = (int) routes.routes().stream().filter(RoutesReport.Route::installed).count();
@@ -190,7 +194,7 @@ final class ControlHandler implements NodeControl {
                 count(neighbours, PathClass.RELAY),
                 (int) neighbours.stream().filter(reportBuilder::isByKernel).count());
         Overview overview = new OverviewBuilder(reportBuilder, why).build(neighbours, node.routes(),
-                daemon.snapshot().exits(), log.removed().list(), devices().members());
+                daemon.snapshot().exits(), log.removed().list(), devices);
         return new StatusReport(daemon.program(), daemon.node(),
                 own.publicEndpoints(reportBuilder.nowNanos()).stream()
                         .filter(seen -> !unconfirmed.contains(seen.endpoint()))
@@ -271,9 +275,11 @@ final class ControlHandler implements NodeControl {
         rejected.sample(nowNanos, node.counters().rejectedHandshakes());
     }
 
+    /** Leaves out the devices of the mesh and their groups, because {@code meshd web --listen} passes it to peers. */
     private WatchReport watch(MeshNode node, ReportBuilder reportBuilder) {
-        PeersReport peers = peers(node, reportBuilder);
-        return new WatchReport(clock.instant(), status(node, reportBuilder), peers, routes(node, reportBuilder),
+        PeersReport peers = new PeersReport(peers(node, reportBuilder).peers());
+        return new WatchReport(clock.instant(), status(node, reportBuilder, List.of()), peers,
+                routes(node, reportBuilder),
                 exits(node, reportBuilder, peers));
     }
 

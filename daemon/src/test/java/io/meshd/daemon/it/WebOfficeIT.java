@@ -112,7 +112,7 @@ class WebOfficeIT {
 
     @Test
     @Order(2)
-    void groupsAndNamesAreEdited() throws IOException {
+    void groupsAndNamesAreEdited() {
         click("Add anna to a group").type("staff").press("Enter");
         apply("+ group staff anna");
         page.awaitText("#groups", "anna").awaitText(labelled("Add anna to") + ":focus", "group");
@@ -128,7 +128,7 @@ class WebOfficeIT {
         apply("+ forward corp.example");
         hq.meshd("name", "add", "printer", "192.168.50.30").orThrow();
 
-        page.awaitText("#names", "printer.mesh").look("members");
+        page.awaitText("#names", "printer.mesh");
         assertThat(policy()).contains("staff = [\"anna\"", "wiki = ", "corp.example").doesNotContain("backup");
         click("Remove the domain corp.example");
         apply("− forward corp.example");
@@ -224,6 +224,23 @@ class WebOfficeIT {
 
     @Test
     @Order(8)
+    void aPhoneGetsGroupsAndAnExpiry() throws IOException {
+        page.click("nav a", "Members").click("#phone", "").type("phone").fill("group", "staff").fill("expires", "30d")
+                .press("Enter").awaitText("dialog", "Scan this").press("Escape");
+
+        String row = "#hosts tr:has(a[href$=phone]) ";
+        page.awaitText(row + "th", "device").awaitText(row + ".chip", "staff").awaitText(row + ".expiry", ":")
+                .look("members");
+        assertThat(page.evaluate("""
+                import('./api.js').then(api => new Promise(api.watch)).then(JSON.stringify)""").asText())
+                .as("the report that peers get too").contains("phone").doesNotContain("staff");
+        page.click("#hosts a", "phone").awaitText("#details", "History").look("member").press("Escape");
+        click("Remove phone").click("dialog button", "End trust").awaitText("dialog", "no longer trusted");
+        assertThat(policy()).doesNotContain("phone");
+    }
+
+    @Test
+    @Order(9)
     void aSearchFindsEachOfHundredsOfHosts() throws IOException {
         SplittableRandom random = new SplittableRandom(47);
         List<String> command = new ArrayList<>(List.of("group", "add", "servers"));

@@ -130,7 +130,7 @@ const hosts = (view, session, policy, all) =>
 
 function invitation(session, one) {
   // A daemon of an earlier version knows only invitations for one host.
-  const { id, name, uses = 1, hosts: users = [], groups = [] } = one;
+  const { id, name, uses = 1, used = 0, hosts: users = [], groups = [] } = one;
   return entry(
     element(
       'div',
@@ -139,7 +139,7 @@ function invitation(session, one) {
       groups.map(group => element('span', { class: 'chip' }, group)),
     ),
     facts(
-      uses === null ? 'any number of uses' : count(uses, 'use'),
+      uses === null ? 'any number of uses' : `${uses - used} of ${count(uses, 'use')} left`,
       one.ephemeral && 'ephemeral',
       `until ${moment(one.expires)}`,
       users.length > 0 && `used by ${several(users)}`,
