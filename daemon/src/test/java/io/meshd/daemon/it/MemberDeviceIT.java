@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -80,6 +81,8 @@ class MemberDeviceIT {
         type(alpha, "allow phone beta icmp --yes");
         awaitPhoneReaches(beta);
         assertFails(phone.ping(alpha.overlay(false)));
+        await(SOON, () -> assertThat(phone.run("dig", "+short", "@" + alpha.overlay(false), "beta.mesh").out().strip())
+                .isEqualTo(beta.overlay(false)));
         assertThat(type(beta, "status").out()).contains("phone via alpha");
         assertThat(type(beta, "peers").out()).containsPattern("phone +10\\.99\\.0\\.\\d+ +alpha +staff +2");
         assertThat(type(beta, "why phone.mesh").out()).startsWith("phone is a WireGuard device of alpha");
@@ -157,6 +160,26 @@ class MemberDeviceIT {
         await(SOON, () -> assertSucceeds(phone.ping(server)));
         assertThat(phone.log("wg-resolv.conf").lines()).containsExactly("nameserver " + alpha.overlay(false),
                 "nameserver " + alpha.overlay(true), "search mesh");
+    }
+
+    /** As with the package, where the operator's files belong to root. */
+    @Test
+    void removalHoldsWhereTheDaemonCannotDeleteTheFile() throws IOException {
+        Path directory = Files.createDirectories(alpha.host().home().resolve("authorized_keys"));
+        alpha.host().run(Stream.concat(Stream.of("unshare", "-m", "sh", "-c", "mount --bind -o ro $0 $0 && exec \"$@\"",
+                directory.toString()), alpha.command("up", "--detach").stream()).toArray(String[]::new)).orThrow();
+        scan(alpha, "phone --group staff");
+        String backup = Files.readString(directory.resolve("phone.pub"));
+        scan(alpha, "phone --new-key");
+        awaitPhoneReaches(alpha);
+        type(alpha, "untrust phone");
+        await(SOON, () -> assertThat(type(alpha, "status").out()).doesNotContain("phone"));
+
+        Files.writeString(directory.resolve("phone.pub"), backup);
+        await(SOON, () -> assertThat(type(alpha, "status").out()).contains("phone.pub has no effect any more"));
+        assertThat(type(alpha, "peers").out()).doesNotContain("phone");
+        assertThat(scan(alpha, "phone")).contains("in no group");
+        awaitPhoneReaches(alpha);
     }
 
     private static String forAdministrator(String notes) {
