@@ -93,21 +93,31 @@ class WebOfficeIT {
     @Test
     @Order(1)
     void invitationsAreMadeListedAndCancelled() throws IOException {
-        page.click("nav a", "Members").click("#invite", "").fill("name", "nas").fill("group", "servers, backup")
-                .look("invite")
-                .press("Enter").awaitText("dialog code", "meshd://");
-        nas.meshd("join", page.text("dialog code").lines().findFirst().orElseThrow().replace("sudo meshd join ", ""))
-                .orThrow();
-        page.press("Escape").awaitText("#hosts", nas.overlay(false)).awaitText("#hosts .chip", "servers")
-                .awaitText("#hosts .chip", "backup").awaitText("#hosts .expiry", ":")
+        page.click("nav a", "Members").click("#invite", "").type("nas").fill("group", "servers, backup");
+        join(nas);
+        page.awaitText("#hosts .chip", "servers").awaitText("#hosts .chip", "backup").awaitText("#hosts .expiry", ":")
                 .awaitText("#administrators", "hq");
 
+        page.click("#invite", "").fill("group", "ci").fill("uses", "20").fill("expires", "7d").click(".tick input", "")
+                .look("invite");
+        join(MeshdHost.onBareHost(lab.host("job")));
         hq.meshd("invite", "--name", "carl", "--for", "7d").orThrow();
-        String id = hq.json("invite").get("id").asText();
-        click("Cancel the invitation " + id).click("dialog button", "Cancel invitation")
-                .awaitText("dialog", "is cancelled")
-                .awaitTrue("!document.getElementById('invitations').innerText.includes(%s)", id);
-        assertThat(hq.meshd("invite", "list").out()).containsPattern(id + " +cancelled");
+        page.awaitText("#invitations", "19 of 20 uses left · ephemeral").awaitText("#invitations", "carl")
+                .look("invitations");
+
+        page.click("#invitations li:has(.chip) button", "Cancel").click(".tick input", "")
+                .click("dialog button", "Cancel invitation").awaitText("dialog", "is cancelled")
+                .awaitTrue("document.querySelector('#invitations .chip') === null");
+        assertThat(hq.meshd("invite", "list").out()).contains("cancelled");
+        await(SOON, () -> assertThat(hq.json("peers").get("peers")).hasSize(2));
+    }
+
+    /** Confirms the open dialog, and lets a host use its invitation. */
+    private void join(MeshdHost host) {
+        page.click("dialog button", "Invite").awaitText("dialog code", "meshd://");
+        host.meshd("join", page.text("dialog code").lines().findFirst().orElseThrow().replace("sudo meshd join ", ""))
+                .orThrow();
+        page.press("Escape").awaitText("#hosts", host.overlay(false));
     }
 
     @Test
