@@ -156,9 +156,13 @@ public final class PolicyCommands {
         }
     }
 
+    public Set<PublicKey> ephemeralHosts() {
+        return ephemeral.keys().collect(Collectors.toSet());
+    }
+
     /** Refuses statements about an ephemeral host, which would outlast it in the log. */
     public void requireLasting(List<Statement> added) throws DecisionRefused {
-        Set<PublicKey> keys = ephemeral.keys().collect(Collectors.toSet());
+        Set<PublicKey> keys = ephemeralHosts();
         PublicKey key = added.stream().flatMap(Statement::keys).filter(keys::contains).findFirst().orElse(null);
         if (key != null) {
             throw new DecisionRefused(

@@ -77,6 +77,7 @@ public final class PolicyChanges {
         PolicyWords words = words(policy);
         Map<String, List<String>> groups = new TreeMap<>();
         policy.groups().forEach(group -> groups.put(group, new ArrayList<>()));
+        Set<PublicKey> ephemeral = commands.ephemeralHosts();
         List<PolicyReport.Member> members = new ArrayList<>();
         for (Party member : parties.members().stream().filter(one -> !one.isExpired(local.now()))
                 .sorted(Comparator.comparing(Party::name)).toList()) {
@@ -84,7 +85,8 @@ public final class PolicyChanges {
             its.forEach(group -> groups.computeIfAbsent(group, _ -> new ArrayList<>()).add(member.name()));
             members.add(new PolicyReport.Member(member.name(), Texts.constant(member.kind()),
                     member.addresses().stream().map(Party::text).toList(),
-                    member.networks().stream().map(Prefix::toString).toList(), its, member.expires()));
+                    member.networks().stream().map(Prefix::toString).toList(), its, member.expires(),
+                    ephemeral.contains(member.key())));
         }
         return new PolicyReport(policy.isClosed(), commands.isAdministrator(), domain, members,
                 groups.entrySet().stream().map(one -> new PolicyReport.Named(one.getKey(), one.getValue())).toList(),

@@ -335,7 +335,7 @@ class WebIT {
 
             assertThat(tab.text("button, nav a")).doesNotContain("Invite", "End trust", "Checks", "Members", "Access",
                     "Decisions");
-            for (String report : List.of("policy", "reach", "invitations", "administrators", "decisions")) {
+            for (String report : List.of("peers", "policy", "reach", "invitations", "administrators", "decisions")) {
                 assertThat(tab.evaluate("fetch(%s).then(answer => answer.status)", "api/" + report).asInt()).as(report)
                         .isEqualTo(403);
             }

@@ -103,7 +103,7 @@ class WebOfficeIT {
         join(MeshdHost.onBareHost(lab.host("job")));
         hq.meshd("invite", "--name", "carl", "--for", "7d").orThrow();
         page.awaitText("#invitations", "19 of 20 uses left · ephemeral").awaitText("#invitations", "carl")
-                .look("invitations");
+                .awaitText("#hosts .expiry", "when it stops").look("invitations");
 
         page.click("#invitations li:has(.chip) button", "Cancel").click(".tick input", "")
                 .click("dialog button", "Cancel invitation").awaitText("dialog", "is cancelled")
@@ -118,6 +118,7 @@ class WebOfficeIT {
         host.meshd("join", page.text("dialog code").lines().findFirst().orElseThrow().replace("sudo meshd join ", ""))
                 .orThrow();
         page.press("Escape").awaitText("#hosts", host.overlay(false));
+        assertThat(page.text("#hosts")).doesNotContain("no member");
     }
 
     @Test

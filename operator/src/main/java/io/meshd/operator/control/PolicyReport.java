@@ -31,7 +31,7 @@ public record PolicyReport(boolean closed, boolean administrator, String domain,
      * @param expires  null if never
      */
     public record Member(String name, String kind, List<String> addresses, List<String> networks, List<String> groups,
-            @Nullable Instant expires) {}
+            @Nullable Instant expires, boolean ephemeral) {}
 
     /** A group, a name or a domain, with what it stands for. */
     public record Named(String name, List<String> values) {}

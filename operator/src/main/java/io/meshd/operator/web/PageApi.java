@@ -101,6 +101,7 @@ final class PageApi {
             case "GET why" -> ask(new ControlRequest.Why(request.query().getOrDefault("peer", "")), isLocal);
             case "GET history" -> history(request.query(), isLocal);
             case "GET doctor" -> doctor();
+            case "GET peers" -> ask(ControlRequest.Simple.PEERS, isLocal);
             case "GET policy" -> ask(PolicyRequest.SHOW, isLocal);
             case "GET reach" -> ask(new PolicyRequest(PolicyRequest.Action.TABLE,
                     Stream.of("from", "to").map(side -> request.query().getOrDefault(side, "")).toList(), null, null),

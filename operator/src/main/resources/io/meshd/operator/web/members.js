@@ -12,7 +12,7 @@ const facts = (...all) => all.filter(Boolean).join(' · ');
 const bold = text => element('b', {}, text);
 
 /** The members, and the peers that only this host trusts. A peer may have another name here than in the mesh. */
-function everybody(policy, { administrators }, mesh) {
+function everybody([policy, , { administrators }, trusted], mesh) {
   const peers = [...mesh.peers.values()];
   const byAddress = new Map(peers.flatMap(peer => peer.addresses.map(address => [address, peer])));
   const own = mesh.status.addresses.map(address => address.split('/')[0]);
@@ -24,14 +24,21 @@ function everybody(policy, { administrators }, mesh) {
       ...member,
       peer: peer?.name,
       tone: isSelf ? 'self' : peer?.kind,
-      about: facts(isSelf ? 'this host' : member.kind, isAdministrator && 'administrator', PATHS[peer?.kind]),
+      about: facts(
+        isSelf ? 'this host' : member.kind,
+        isAdministrator && 'administrator',
+        member.ephemeral && 'ephemeral',
+        PATHS[peer?.kind],
+      ),
       // To untrust an administrator is to call it stolen. And the name must not mean another peer here.
       isRemovable: !isAdministrator && member.kind !== 'invited' && Boolean(peer || !mesh.peers.has(member.name)),
     };
   });
   const listed = new Set(members.map(member => member.peer));
+  // The live report is of another moment than the policy, so it may have a host that has just joined or gone.
+  const known = new Set(trusted.peers.map(peer => peer.name));
   const others = peers
-    .filter(peer => !listed.has(peer.name))
+    .filter(peer => known.has(peer.name) && !listed.has(peer.name))
     .map(peer => ({
       name: peer.name,
       peer: peer.name,
@@ -46,13 +53,15 @@ function everybody(policy, { administrators }, mesh) {
 function row(session, policy, member) {
   const { name, peer, groups, expires } = member;
   const may = Boolean(groups) && mayDecide(session, policy);
+  // An ephemeral host has the groups of its invitation.
+  const mayGroup = may && !member.ephemeral;
   const target = member.tone === 'self' ? 'line' : peer && `peer/${peer}`;
   const chip = group =>
     element(
       'span',
       { class: 'chip' },
       group,
-      may && button('×', `Take ${name} out of ${group}`, () => leaveGroup(session, group, name)),
+      mayGroup && button('×', `Take ${name} out of ${group}`, () => leaveGroup(session, group, name)),
     );
   return element(
     'tr',
@@ -76,13 +85,13 @@ function row(session, policy, member) {
         'div',
         { class: 'chips' },
         (groups ?? []).map(chip),
-        may && button('+ group', `Add ${name} to a group`, () => joinGroup(session, policy, member), 'quiet'),
+        mayGroup && button('+ group', `Add ${name} to a group`, () => joinGroup(session, policy, member), 'quiet'),
       ),
     ),
     element(
       'td',
       { class: expires ? 'expiry' : 'expiry none' },
-      expires ? moment(expires) : groups ? 'never' : NOTHING,
+      expires ? moment(expires) : member.ephemeral ? 'when it stops' : groups ? 'never' : NOTHING,
       member.kind === 'invited' && element('small', {}, 'unless it joins'),
     ),
     element(
@@ -222,12 +231,12 @@ export function membersView(session) {
   const view = new View(
     'members',
     [main, side],
-    () => Promise.all(['policy', 'invitations', 'administrators'].map(report => get(report))),
+    () => Promise.all(['policy', 'invitations', 'administrators', 'peers'].map(report => get(report))),
     (reports, mesh) => {
-      const [policy, , administrators] = reports;
-      const all = everybody(policy, administrators, mesh);
+      const [policy] = reports;
+      const all = everybody(reports, mesh);
       view.update(main, [all, policy.groups, policy.administrator], () => hosts(view, session, policy, all));
-      view.update(side, reports, () => others(view, session, reports));
+      view.update(side, reports.slice(0, 3), () => others(view, session, reports));
     },
   );
   return view;

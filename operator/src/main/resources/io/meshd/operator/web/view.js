@@ -3,7 +3,8 @@
 import { byId, element, prose, replace, update } from './dom.js';
 
 const REFRESH_MS = 4000;
-/** A view takes at most this part of the daemon's time. */
+const REFRESH_MS_MAX = 15000;
+/** Within these times, a view takes this part of the daemon's time. */
 const SHARE = 1 / 20;
 const ROWS_STEP = 50;
 
@@ -64,9 +65,10 @@ export class View {
   }
 
   show(mesh, isOpened) {
+    const hasOtherPeers = mesh.peers.size !== this.#mesh?.peers.size;
     this.#mesh = mesh;
     this.#redraw();
-    if (isOpened || (!this.#isLoading && performance.now() >= this.#due)) {
+    if (isOpened || hasOtherPeers || (!this.#isLoading && performance.now() >= this.#due)) {
       this.load();
     }
   }
@@ -87,7 +89,7 @@ export class View {
     }
     update(this.#error, problem, () => prose(problem));
     this.#isLoading = false;
-    this.#due = begun + Math.min(15 * REFRESH_MS, Math.max(REFRESH_MS, (performance.now() - begun) / SHARE));
+    this.#due = begun + Math.min(REFRESH_MS_MAX, Math.max(REFRESH_MS, (performance.now() - begun) / SHARE));
     this.#redraw();
     if (this.#isOutdated) {
       this.load();
