@@ -4,14 +4,13 @@ import io.meshd.identity.PublicKey;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** A reusable invitation, with what a log says has become of it. Immutable once its {@link Replay} is made. */
 public final class Fleet {
     final LogEntry made;
     final List<LogEntry> admissions = new ArrayList<>();
     private final Change.InviteMany terms;
-    private @Nullable LogEntry removal;
+    private final List<LogEntry> removals = new ArrayList<>();
     private boolean isCancelled;
 
     Fleet(LogEntry made, Change.InviteMany terms) {
@@ -21,8 +20,8 @@ public final class Fleet {
 
     void cancel(LogEntry entry, boolean removesHosts) {
         isCancelled = true;
-        if (removesHosts && removal == null) {
-            removal = entry;
+        if (removesHosts) {
+            removals.add(entry);
         }
     }
 
@@ -39,12 +38,12 @@ public final class Fleet {
     }
 
     boolean hasRemovedHosts() {
-        return removal != null;
+        return !removals.isEmpty();
     }
 
     /** Whether the hosts were removed by somebody who did not know this admission, and so could not name its host. */
     boolean voids(LogEntry admission) {
-        return removal != null && !removal.knows(admission);
+        return removals.stream().anyMatch(removal -> !removal.knows(admission));
     }
 
     /** The keys that have used it, without ephemeral hosts. A removal gives no use back. */

@@ -37,10 +37,13 @@ final class PolicyReplay {
     private final Map<Object, List<LogEntry>> removals = new HashMap<>();
     private final Map<PublicKey, List<LogEntry>> hostRemovals = new HashMap<>();
     private final Set<LogEntry> overruled = new HashSet<>();
+    /** The groups that reusable invitations gave with admissions that do not count. */
+    private final Map<Statement, List<LogEntry>> lapsed = new HashMap<>();
     private final Policy policy;
 
     PolicyReplay(Replay replay) {
         this.replay = replay;
+        replay.fleets().values().forEach(this::noteLapsed);
         Map<PublicKey, List<LogEntry>> unfinished = new HashMap<>();
         for (LogEntry entry : replay.entries().stream().filter(one -> one.change() instanceof Change.Amend)
                 .filter(one -> replay.standing(one).compareTo(Authority.Standing.LATE) < 0).sorted(LogEntry.ORDER)
@@ -52,6 +55,22 @@ final class PolicyReplay {
         }
         this.policy = withUniqueNames(new Policy(
                 added.values().stream().filter(this::knowsRemovedDevices).map(Added::statement).toList()));
+    }
+
+    private void noteLapsed(Fleet fleet) {
+        for (LogEntry admission : fleet.admissions) {
+            if (replay.ofAdmission(admission) != Authority.Standing.COUNTS) {
+                PublicKey host = present(((Change.Admit) admission.change()).host());
+                fleet.terms().groups().forEach(group -> lapsed
+                        .computeIfAbsent(new Statement.InGroup(group, host), _ -> new ArrayList<>()).add(admission));
+            }
+        }
+    }
+
+    /** The administrator that answers signs the groups, but the author of the invitation chose them. */
+    private boolean hasLapsed(Statement statement, LogEntry entry) {
+        return lapsed.getOrDefault(statement, List.of()).stream()
+                .anyMatch(admission -> admission.author().equals(entry.author()) && admission.knows(entry));
     }
 
     /** Two administrators can give one name at once. A host keeps it, else the first device. */
@@ -82,7 +101,7 @@ final class PolicyReplay {
                 // The first rule may become void, and that must not open a mesh with later ones.
                 added.put(new Statement.Closed(), new Added(new Statement.Closed(), entry));
             }
-            if (statement instanceof Statement.Closed || !statement.keys()
+            if (statement instanceof Statement.Closed || hasLapsed(statement, entry) || !statement.keys()
                     .flatMap(key -> hostRemovals.computeIfAbsent(key, replay::removals).stream())
                     .allMatch(entry::knows)) {
                 continue;

@@ -172,7 +172,7 @@ public final class Replay {
      * The same, but an admission is void if the same inviter, restored from a backup, has cancelled its invitation. One
      * by a reusable invitation is worth no more than that invitation, because a thief may have made it.
      */
-    private Authority.Standing ofAdmission(LogEntry entry) {
+    Authority.Standing ofAdmission(LogEntry entry) {
         Fleet fleet = fleetOf(entry);
         if (fleet != null) {
             return fleet.voids(entry)

@@ -4,8 +4,10 @@ import static io.meshd.trust.story.ModelMesh.Standing.IN;
 import static io.meshd.trust.story.ModelMesh.Standing.ON_HOLD;
 import static io.meshd.trust.story.ModelMesh.Standing.OUT;
 
+import io.meshd.trust.story.Step.Kind;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +19,7 @@ import java.util.stream.Stream;
 final class ModelMesh {
     /** From {@link #ADD} on these are votes, and from {@link #END} on they end the office of a key. */
     enum Act {
-        ADMIT, REMOVE, CHANGE, ALLOW, DISALLOW, RENEW, WITHDRAW, ADD, NEW_LINE, END, THEFT, NEW_KEY
+        ADMIT, REMOVE, CHANGE, ALLOW, DISALLOW, INVITE, CANCEL, RENEW, WITHDRAW, ADD, NEW_LINE, END, THEFT, NEW_KEY
     }
 
     enum Standing {
@@ -79,24 +81,53 @@ final class ModelMesh {
         return carried().filter(v -> v.act == act && v.subject == host).mapToInt(Decided::round).max().orElse(-1);
     }
 
-    /** What remains of a decision after each end of its author's office. */
+    /** The decisions of one kind about the reusable invitation of a step, without those of a thief. */
+    Stream<Decided> ofFleet(Kind kind, Step step) {
+        return known.stream()
+                .filter(one -> one.step.kind() == kind && one.step.number() == step.number() && byOffice(one) != OUT);
+    }
+
+    Standing invitation(Step step) {
+        return ofFleet(Kind.INVITE_MANY, step).map(this::byOffice).findAny().orElse(OUT);
+    }
+
+    /** The hosts that have used a reusable invitation. A key takes one use. */
+    Stream<Integer> users(Step step) {
+        return ofFleet(Kind.JOIN_MANY, step).map(Decided::subject).distinct();
+    }
+
+    /** An admission to a fleet is worth no more than its invitation, and its group goes with it. */
     private Standing worth(Decided one) {
+        if (one.step.kind() == Kind.JOIN_MANY) {
+            return ofFleet(Kind.REMOVE_MANY, one.step).allMatch(removal -> removal.saw.get(one.id))
+                    ? Collections.max(List.of(byOffice(one), invitation(one.step)))
+                    : OUT;
+        }
+        boolean isGone = one.act == Act.ALLOW && known.stream()
+                .anyMatch(next -> next.id == one.id + 1 && next.step.kind() == Kind.JOIN_MANY && worth(next) != IN);
+        return isGone ? OUT : byOffice(one);
+    }
+
+    /** What remains of a decision after each end of its author's office. */
+    private Standing byOffice(Decided one) {
         return carried().filter(end -> end.act.compareTo(Act.END) >= 0 && end.subject == one.author
                 && end.round >= one.round && one.act.compareTo(Act.RENEW) < 0)
                 .map(end -> judge(one, changes.get(end.round))).max(Standing::compareTo).orElse(IN);
     }
 
     private static Standing judge(Decided one, List<Decided> votes) {
+        boolean admits = one.act == Act.ADMIT || one.act == Act.INVITE;
         if (votes.getLast().act != Act.THEFT) {
-            boolean stays = one.act == Act.REMOVE || votes.stream().anyMatch(vote -> vote.saw.get(one.id));
-            return stays ? IN : one.act == Act.ADMIT ? ON_HOLD : OUT;
+            boolean stays = one.act == Act.REMOVE || one.act == Act.CANCEL
+                    || votes.stream().anyMatch(vote -> vote.saw.get(one.id));
+            return stays ? IN : admits ? ON_HOLD : OUT;
         }
         if (votes.stream().anyMatch(vote -> vote.step.has(Step.SINCE))) {
             return votes.stream().allMatch(vote -> !vote.step.has(Step.SINCE) || vote.early.get(one.id)) ? IN : OUT;
         }
         return votes.stream().anyMatch(vote -> !vote.saw.get(one.id))
                 ? OUT
-                : one.act == Act.ADMIT ? ON_HOLD : one.act == Act.ALLOW ? OUT : IN;
+                : admits ? ON_HOLD : one.act == Act.ALLOW ? OUT : IN;
     }
 
     /** The decisions about a host that count. */
@@ -117,13 +148,16 @@ final class ModelMesh {
     }
 
     /**
-     * Whether the rule for a host must, or else may, be in force: it knew all removals of itself and of the host. It is
+     * Whether a statement about a host must, or else may, be in force: it knew all removals of itself and of the host. It is
      * open whether a removal that lost against a promotion takes the rule with it.
      */
-    boolean hasRule(int host, boolean must) {
-        return standing(host) == IN && about(host).filter(one -> one.act == Act.ALLOW && knewRemovals(one))
-                .anyMatch(rule -> about(host).filter(one -> one.act == Act.DISALLOW || (must && one.act == Act.REMOVE))
-                        .allMatch(removal -> rule.saw.get(removal.id)));
+    boolean hasRule(int host, int statement, boolean must) {
+        List<Decided> removals = about(host)
+                .filter(one -> one.act == Act.DISALLOW ? one.step.number() == statement : must && one.act == Act.REMOVE)
+                .toList();
+        return standing(host) == IN && about(host)
+                .filter(one -> one.act == Act.ALLOW && one.step.number() == statement && knewRemovals(one))
+                .anyMatch(rule -> removals.stream().allMatch(removal -> rule.saw.get(removal.id)));
     }
 
     int key(int host) {

@@ -251,7 +251,11 @@ final class OpenCases {
                     && mesh.values(step.number(), Fact.NAME).equals(Set.of(0));
             case APPROVE -> hasFile && !(decides && isAdministrator) && !mesh.values(subject, Fact.GRANT).contains(1);
             case ALLOW, DISALLOW -> mesh.standing(subject) == Standing.IN && model.views(host).stream().allMatch(
-                    view -> step.kind() == Kind.ALLOW ? !view.hasRule(subject, false) : view.hasRule(subject, true));
+                    view -> step.kind() == Kind.ALLOW
+                            ? !view.hasRule(subject, step.number(), false)
+                            : view.hasRule(subject, step.number(), true));
+            case INVITE_MANY, JOIN_MANY, CANCEL_MANY, REMOVE_MANY ->
+                at.sure.equals(at.maybe) && at.untrusted.isEmpty() && allowsFleet(step, at, mesh);
             case SEED -> hasFile;
             case EXPIRE ->
                 hasFile && decides && !isAdministrator && (step.number() == 0 || step.number() > model.clocks[host])
@@ -303,15 +307,34 @@ final class OpenCases {
                                         : removal.saw().get(renewal.id())));
     }
 
+    private boolean allowsFleet(Step step, ModelHost at, ModelMesh mesh) {
+        int subject = step.subject();
+        Decided invited = StoryModel.invited(step, mesh);
+        return switch (step.kind()) {
+            case INVITE_MANY -> true;
+            case JOIN_MANY -> mayAsk(step, at) && mesh.standing(subject) == Standing.OUT
+                    && (!model.admitsToFleet(step, mesh)
+                            || (mayReturnBy(invited, at, mesh) && mesh.users(step).noneMatch(user -> user == subject)));
+            default -> invited != null && at.own.isEmpty() && at.names.isEmpty() && Stream
+                    .of(step.kind(), Kind.REMOVE_MANY).flatMap(kind -> mesh.ofFleet(kind, step)).findAny().isEmpty();
+        };
+    }
+
+    /** Whether the subject reaches the host, and neither operator has said anything about the other. */
+    private boolean mayAsk(Step step, ModelHost at) {
+        int subject = step.subject();
+        ModelHost guest = model.hosts[subject];
+        return model.isConnected(step.host(), subject) && !isGuest(subject) && guest.key == lastKey(subject)
+                && guest.untrusted.isEmpty() && !guest.own.get(step.host()) && !at.own.get(subject)
+                && !at.untrusted.containsKey(subject) && killed != subject;
+    }
+
     private boolean allowsJoin(Step step, ModelHost at, ModelMesh mesh) {
         int subject = step.subject();
         List<Integer> pair = List.of(step.host(), subject);
         ModelHost guest = model.hosts[subject];
         Decided invited = at.invitations.get(subject);
-        if (!invitations.containsKey(pair) || !model.isConnected(step.host(), subject) || isGuest(subject)
-                || guest.key != lastKey(subject) || !guest.untrusted.isEmpty() || guest.own.get(step.host())
-                || at.own.get(subject) || at.untrusted.containsKey(subject) || killed == subject
-                || (model.earlier.get(subject) && guest.inviter >= 0)) {
+        if (!invitations.containsKey(pair) || !mayAsk(step, at) || (model.earlier.get(subject) && guest.inviter >= 0)) {
             return false;
         }
         // Administrators repeat their changes for earlier versions only while such a host is in the mesh.
@@ -344,6 +367,12 @@ final class OpenCases {
                     && mesh.values(subject, Fact.EXPIRY).equals(Set.of(0))
                     && mesh.knewRemovals(invited);
         }
+        return mayReturnBy(invited, at, mesh);
+    }
+
+    private boolean mayReturnBy(Decided invited, ModelHost at, ModelMesh mesh) {
+        int subject = invited.subject();
+        ModelMesh then = model.mesh(invited.saw());
         return mayReturn(at, subject, mesh) && (!hasHeardOf(at, subject) || (mesh.changes.equals(then.changes)
                 && at.maybe.stream().allMatch(id -> invited.saw().get(id) || model.decided.get(id)
                         .subject() != subject)));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** {@code -Dmeshd.stories=N} tells so many stories; {@code -Dmeshd.story=SEED} only that one. */
+/** {@code -Dmeshd.stories=N} tells N stories and N/3 of offices; {@code -Dmeshd.story=SEED} only that one. */
 @Tag("slow")
 class RandomStoriesTest {
     private static final int STORIES = 100;
@@ -25,7 +25,8 @@ class RandomStoriesTest {
     @Test
     void hostsAgreeWithTheModel() {
         Long only = Long.getLong("meshd.story");
-        agree(only == null ? LongStream.range(0, Integer.getInteger("meshd.stories", STORIES)) : LongStream.of(only));
+        int stories = Integer.getInteger("meshd.stories", STORIES);
+        agree(only == null ? LongStream.range(-stories / 3, stories) : LongStream.of(only));
     }
 
     @Test
@@ -61,7 +62,7 @@ class RandomStoriesTest {
     void storiesHaveEveryKindOfStepExceptThoseLeftOut() {
         Set<Step.Kind> leftOut = EnumSet.of(Step.Kind.CLOCK, Step.Kind.KILL);
 
-        assertThat(LongStream.range(0, 60).mapToObj(seed -> StoryGenerator.story(seed, 5, leftOut))
+        assertThat(LongStream.range(-20, 60).mapToObj(seed -> StoryGenerator.story(seed, 5, leftOut))
                 .flatMap(story -> story.steps().stream()).map(Step::kind).collect(Collectors.toSet()))
                 .isEqualTo(EnumSet.complementOf(EnumSet.copyOf(leftOut)));
     }

@@ -244,6 +244,43 @@ class ShortStoriesTest {
         assertHostsAgreeWithTheModel();
     }
 
+    @Test
+    void aHostThatWasRemovedWithItsFleetReturnsWithoutItsGroups() {
+        admit(ALPHA, BETA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        step(ALPHA, Kind.INVITE_MANY, ALPHA);
+        cutOff(ALPHA);
+        step(ALPHA, Kind.REMOVE_MANY, ALPHA);
+        step(BETA, Kind.JOIN_MANY, GAMMA);
+        heal();
+        assertGammaReturnsWithoutItsGroups();
+    }
+
+    @Test
+    void theInvitationOfAThiefLeavesNoGroups() {
+        admit(ALPHA, BETA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        step(BETA, Kind.THEFT, BETA);
+        step(BETA, Kind.INVITE_MANY, BETA);
+        step(ALPHA, Kind.JOIN_MANY, GAMMA);
+        step(ALPHA, Kind.UNTRUST, BETA, RECOVERY | Step.SINCE);
+        assertGammaReturnsWithoutItsGroups();
+    }
+
+    /** The model does not say under which name a host returns whose only admission is void. */
+    private void assertGammaReturnsWithoutItsGroups() {
+        Story story = new Story(0, SIZE, steps);
+        SimulatedHosts hosts = new SimulatedHosts(story);
+        assertThat(story.play(hosts)).isEmpty();
+        assertThat(hosts.trusted(ALPHA)).doesNotContainKey(GAMMA);
+
+        hosts.play(new Step(Kind.INVITE, ALPHA, GAMMA, 0));
+        hosts.play(new Step(Kind.JOIN, ALPHA, GAMMA, 0));
+
+        assertThat(hosts.trusted(ALPHA)).containsKey(GAMMA);
+        assertThat(hosts.ruled(ALPHA, Step.GROUP).orElseThrow()).isEmpty();
+    }
+
     /** Whether the page that removes the thief is its last one depends on the losses of this seed. */
     @Test
     void restoredHostCompletesItsLogAfterRemovingTheSender() {

@@ -18,16 +18,10 @@ import io.meshd.trust.Founders;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.Mesh;
-import io.meshd.trust.PolicyCommands;
 import io.meshd.trust.Roster;
 import io.meshd.trust.TrustFile;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.TrustText;
-import io.meshd.trust.policy.MeshPolicy;
-import io.meshd.trust.policy.Party;
-import io.meshd.trust.policy.Ports;
-import io.meshd.trust.policy.Statement;
-import io.meshd.trust.policy.Subject;
 import io.meshd.trust.story.Step.Answer;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,12 +35,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Plays a story on simulated hosts, with the calls that the daemon makes for each command. */
 public final class SimulatedHosts implements StoryHosts {
     final StoryNetwork network;
+    private final SimulatedOffice office;
     private final Map<List<Integer>, MemoryDisk> backups = new HashMap<>();
     /** The key of the last invitation of each host for each guest. */
     private final Map<List<Integer>, PublicKey> invitations = new HashMap<>();
@@ -56,6 +50,7 @@ public final class SimulatedHosts implements StoryHosts {
 
     public SimulatedHosts(Story story) {
         network = new StoryNetwork(story.seed(), story.size());
+        office = new SimulatedOffice(network);
         network.hosts.forEach(StoryMachine::start);
     }
 
@@ -75,16 +70,9 @@ public final class SimulatedHosts implements StoryHosts {
     }
 
     @Override
-    public Optional<Set<Integer>> ruled(int host) {
-        return Optional.ofNullable(network.hosts.get(host).daemon).map(daemon -> daemon.state.policy().policy())
-                .map(policy -> network.hosts.stream()
-                        .filter(peer -> policy.isClosed()
-                                && peer.keys.stream().map(SimulatedHosts::rule).anyMatch(policy.statements()::contains))
-                        .map(peer -> peer.number).collect(Collectors.toSet()));
-    }
-
-    private static Statement rule(PublicKey host) {
-        return new Statement.Allow(new Subject.All(), new Subject.Host(host), Ports.parse("tcp/22").orThrow());
+    public Optional<Set<Integer>> ruled(int host, int statement) {
+        return Optional.ofNullable(network.hosts.get(host).daemon)
+                .map(daemon -> office.ruled(daemon.state.policy().policy(), statement));
     }
 
     @Override
@@ -278,15 +266,13 @@ public final class SimulatedHosts implements StoryHosts {
                 }
                 return step.kind() == Step.Kind.SEED ? Answer.NONE : answer(outcome.isDecided());
             }
-            case ALLOW, DISALLOW -> {
-                PolicyCommands policy = new PolicyCommands(keeper, local);
-                policy.requireAdministrator();
-                MeshPolicy before = policy.present();
-                List<Statement> rule = before.members().stream().map(Party::key)
-                        .filter(network.hosts.get(step.subject()).keys::contains).map(SimulatedHosts::rule).toList();
-                policy.amend(before.policy(), step.kind() == Step.Kind.ALLOW
-                        ? before.policy().with(List.of(new Statement.Closed())).with(rule)
-                        : before.policy().without(rule::contains));
+            case ALLOW, DISALLOW -> office.amend(step, keeper, local);
+            case INVITE_MANY -> office.invite(step, keeper, local);
+            case CANCEL_MANY, REMOVE_MANY -> office.cancel(step, keeper, local);
+            case JOIN_MANY -> {
+                Founders founders = office.admit(step, keeper, local);
+                host.daemon.settle();
+                welcome(host, network.hosts.get(step.subject()), founders);
             }
             case ADMIN_ADD -> show(administrator(step, host, local).add(key, network.random));
             case ADMIN_REMOVE -> administrator(step, host, local).end(key);

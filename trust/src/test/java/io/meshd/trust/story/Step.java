@@ -22,6 +22,10 @@ public record Step(Kind kind, int host, int subject, int number) {
     public static final int KEEP = 4;
     /** The number of the one new name that several hosts may get. */
     public static final int SHARED_NAME = -1;
+    /** The statements about a host: all reach a port of it, it is in a group, it is the home of a device. */
+    static final List<String> STATEMENTS = List.of("rule", "group", "device");
+    static final int GROUP = 1;
+    static final int DEVICE = 2;
 
     /** Steps up to {@link #LEAVE} are commands. */
     public enum Kind {
@@ -46,9 +50,15 @@ public record Step(Kind kind, int host, int subject, int number) {
         SEED,
         /** The number is as for {@link #INVITE}. */
         EXPIRE,
-        /** Adds the rule that all reach a port of the subject, or removes it. */
+        /** Adds that one of the {@link #STATEMENTS} about the subject, or removes it. */
         ALLOW,
         DISALLOW,
+        /** In these four, the number names a reusable invitation. Its hosts get the {@link #GROUP}. */
+        INVITE_MANY,
+        JOIN_MANY,
+        CANCEL_MANY,
+        /** Cancels it, and removes its hosts. */
+        REMOVE_MANY,
         /** This and the next three may have {@link #RECOVERY}. The subject of {@link #NEW_RECOVERY} is 0. */
         ADMIN_ADD,
         ADMIN_REMOVE,
@@ -97,6 +107,11 @@ public record Step(Kind kind, int host, int subject, int number) {
         return (number & flag) != 0;
     }
 
+    /** How many hosts the reusable invitation of this step admits. */
+    int uses() {
+        return 2 + number % 3;
+    }
+
     public String newName() {
         return kind == Kind.RENAME_TO_TAKEN ? NAMES.get(number) : name(subject, number);
     }
@@ -142,8 +157,14 @@ public record Step(Kind kind, int host, int subject, int number) {
             case APPROVE -> meshd + "approve " + other + " " + prefix(subject);
             case SEED -> meshd + "trust " + other + " --add --seed ADDRESS";
             case EXPIRE -> meshd + "trust " + other + " --add" + (number == 0 ? " --expires never" : expires);
-            case ALLOW -> meshd + "allow all " + other + " tcp/22";
-            case DISALLOW -> meshd + "disallow all " + other + " tcp/22";
+            case ALLOW -> meshd + List.of("allow all %s tcp/22", "group add staff %s", "peer add phone-of-%s")
+                    .get(number).formatted(other);
+            case DISALLOW -> meshd + List.of("disallow all %s tcp/22", "group remove staff %s", "untrust phone-of-%s")
+                    .get(number).formatted(other);
+            case INVITE_MANY -> meshd + "invite --group staff --uses " + uses() + " --out FLEET-" + number;
+            case JOIN_MANY -> other + "$ meshd join FLEET-" + number + ", answered by " + at;
+            case CANCEL_MANY -> meshd + "invite cancel FLEET-" + number;
+            case REMOVE_MANY -> meshd + "invite cancel FLEET-" + number + " --remove-hosts";
             case ADMIN_ADD -> meshd + "admin add " + other + recovery;
             case ADMIN_REMOVE -> meshd + "admin remove " + other + recovery;
             case NEW_RECOVERY -> meshd + "admin recovery" + recovery;

@@ -13,7 +13,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Tells a random story of 3 to 12 hosts. It asks the model which steps have a certain outcome. */
+/**
+ * Tells a random story of 3 to 12 hosts. It asks the model which steps have a certain outcome. A negative seed tells of
+ * an office, which has fleets, groups and devices, and no earlier versions.
+ */
 public final class StoryGenerator {
     private static final int HOSTS_MIN = 3;
     private static final int STEPS_MIN = 15;
@@ -22,6 +25,9 @@ public final class StoryGenerator {
     /** These stand in the lottery three times, so that every story has some of them. */
     private static final Set<Kind> FREQUENT = Set.of(Kind.INVITE, Kind.UNTRUST, Kind.TRUST, Kind.ADMIN_ADD,
             Kind.PARTITION);
+    private static final List<Kind> OF_FLEETS = List.of(Kind.INVITE_MANY, Kind.INVITE_MANY, Kind.JOIN_MANY,
+            Kind.JOIN_MANY, Kind.JOIN_MANY, Kind.JOIN_MANY, Kind.JOIN_MANY, Kind.CANCEL_MANY, Kind.REMOVE_MANY,
+            Kind.REMOVE_MANY);
     private static final int OPEN_STEPS = 10;
     private static final List<Kind> OPEN_KINDS = List.of(Kind.ADMIN_ADD, Kind.ADMIN_ADD, Kind.ADMIN_REMOVE,
             Kind.ADMIN_REMOVE, Kind.UNTRUST, Kind.UNTRUST, Kind.RENEW, Kind.WITHDRAW, Kind.RENAME, Kind.APPROVE,
@@ -32,6 +38,7 @@ public final class StoryGenerator {
     private final SplittableRandom ruleRandom;
     private final Set<Kind> leftOut;
     private final int size;
+    private final boolean isOffice;
     private final OpenCases cases;
     private final StoryModel model;
     private final List<Step> steps = new ArrayList<>();
@@ -40,6 +47,7 @@ public final class StoryGenerator {
         this.random = new SplittableRandom(seed);
         this.ruleRandom = new SplittableRandom(~seed);
         this.leftOut = leftOut;
+        this.isOffice = seed < 0;
         // Steps meet each other more often in a small mesh.
         this.size = random.nextInt(HOSTS_MIN, (random.nextInt(3) == 0 ? hostsMax : Math.min(hostsMax, 6)) + 1);
         this.cases = new OpenCases(size);
@@ -58,18 +66,19 @@ public final class StoryGenerator {
     }
 
     private void tell() {
-        boolean hasEarlier = random.nextInt(4) == 0;
+        boolean hasEarlier = !isOffice && random.nextInt(4) == 0;
         if (hasEarlier && random.nextBoolean()) {
             add(Kind.INSTALL_EARLIER, 0, 0, random.nextInt(1, 3));
         }
-        for (int host = 1, founded = random.nextInt(size / 2 + 1, size + 1); host < founded; host++) {
+        for (int host = 1,
+                founded = isOffice ? size / 2 + 1 : random.nextInt(size / 2 + 1, size + 1); host < founded; host++) {
             if (hasEarlier && random.nextBoolean()) {
                 add(Kind.INSTALL_EARLIER, host, host, random.nextInt(1, 3));
             }
             int inviter = administrator();
             add(Kind.INVITE, inviter, host, 0);
             add(Kind.JOIN, inviter, host, 0);
-            if (random.nextInt(3) == 0) {
+            if (random.nextInt(3) == 0 || (isOffice && host == 1)) {
                 add(Kind.ADMIN_ADD, inviter, host, cases.whole().administrators.size() > 1 ? Step.RECOVERY : 0);
             }
         }
@@ -79,10 +88,14 @@ public final class StoryGenerator {
         // Each story has its own mixture, so that rare kinds of step meet each other.
         List<Kind> lottery = Stream.of(Kind.values())
                 .filter(kind -> kind != Kind.OPEN_END && kind != Kind.ALLOW && kind != Kind.DISALLOW
-                        && (hasEarlier || kind != Kind.INSTALL_EARLIER))
+                        && !OF_FLEETS.contains(kind) && (hasEarlier || kind != Kind.INSTALL_EARLIER))
                 .flatMap(kind -> Collections.nCopies(FREQUENT.contains(kind) ? 3 : random.nextInt(3), kind).stream())
                 .collect(Collectors.toCollection(ArrayList::new));
         lottery.addAll(List.of(Kind.UPGRADE, Kind.START));
+        if (isOffice) {
+            lottery.addAll(OF_FLEETS);
+            propose(Kind.INVITE_MANY);
+        }
         int length = steps.size() + random.nextInt(STEPS_MIN, STEPS_MAX);
         for (int tries = 0; steps.size() < length && tries < TRIES_MAX; tries++) {
             propose(pick(lottery));
@@ -184,8 +197,34 @@ public final class StoryGenerator {
             case CLOCK -> add(kind, host, host, 3 * random.nextInt(-1, 2));
             case INSTALL_EARLIER -> add(kind, any, any, random.nextInt(1, 3));
             case START, UPGRADE, LEAVE -> add(kind, any, any, 0);
+            case INVITE_MANY -> add(kind, host, host, steps.size());
+            case JOIN_MANY, CANCEL_MANY, REMOVE_MANY -> useFleet(kind, host);
             case THEFT -> theft(host, recovery);
             case WITHDRAW, STOP, OPEN_END, ALLOW, DISALLOW -> add(kind, host, host, 0);
+        }
+    }
+
+    /** Often an administrator cancels while it is cut off, and another one goes on admitting. */
+    private void useFleet(Kind kind, int host) {
+        List<Integer> made = model.decided.stream().filter(one -> one.act() == Act.INVITE)
+                .map(one -> one.step().number()).toList();
+        if (made.isEmpty()) {
+            return;
+        }
+        int fleet = random.nextBoolean() ? made.getLast() : pick(made);
+        if (kind != Kind.JOIN_MANY) {
+            if (random.nextBoolean()) {
+                add(Kind.PARTITION, 0, 0, 1 << host);
+            }
+            mayKill(host);
+            add(kind, host, host, fleet);
+        }
+        int answering = kind == Kind.JOIN_MANY ? host : administrator();
+        List<Integer> newcomers = cases.hosts()
+                .filter(one -> cases.allows(new Step(Kind.JOIN_MANY, answering, one, fleet))).boxed().toList();
+        if (!newcomers.isEmpty()) {
+            mayKill(answering);
+            add(Kind.JOIN_MANY, answering, pick(newcomers), fleet);
         }
     }
 
@@ -198,6 +237,11 @@ public final class StoryGenerator {
             propose(pick(List.of(Kind.INVITE, Kind.UNTRUST, Kind.RENAME, Kind.APPROVE, Kind.EXPIRE, Kind.CLOCK,
                     Kind.PARTITION)),
                     thief);
+        }
+        if (isOffice) {
+            propose(pick(OF_FLEETS), thief);
+            propose(Kind.INVITE_MANY, thief);
+            propose(Kind.JOIN_MANY);
         }
         int since = random.nextInt(4) == 0 ? 0 : Step.SINCE;
         for (int owner : List.copyOf(cases.whole().administrators)) {
@@ -260,8 +304,9 @@ public final class StoryGenerator {
         if (before.kind() != Kind.KILL && ruleRandom.nextInt(4) == 0) {
             int host = ruleRandom.nextBoolean() ? before.host() : ruleRandom.nextInt(size);
             int subject = ruleRandom.nextBoolean() ? before.subject() : ruleRandom.nextInt(size);
-            if (!add(Kind.DISALLOW, host, subject, 0)) {
-                add(Kind.ALLOW, host, subject, 0);
+            int statement = isOffice ? ruleRandom.nextInt(Step.STATEMENTS.size()) : 0;
+            if (!add(Kind.DISALLOW, host, subject, statement)) {
+                add(Kind.ALLOW, host, subject, statement);
             }
         }
     }

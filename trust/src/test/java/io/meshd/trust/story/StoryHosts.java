@@ -28,8 +28,8 @@ public interface StoryHosts {
     /** The hosts with which a running host exchanges packets if they agree. Hosts on hold are not among them. */
     Map<Integer, Trusted> trusted(int host);
 
-    /** The hosts for which a running host enforces the rule of {@link Step.Kind#ALLOW}; empty if that is not observed. */
-    default Optional<Set<Integer>> ruled(int host) {
+    /** The hosts about which a running host has one of the {@link Step#STATEMENTS}; empty if that is not observed. */
+    default Optional<Set<Integer>> ruled(int host, int statement) {
         return Optional.empty();
     }
 }

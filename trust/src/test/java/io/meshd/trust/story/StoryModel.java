@@ -81,6 +81,9 @@ final class StoryModel {
             case EXPIRE -> decide(step, Act.CHANGE, Map.of(Fact.EXPIRY, number));
             case ALLOW -> decides ? decide(step, Act.ALLOW, Map.of()) : Answer.REFUSED;
             case DISALLOW -> decides ? decide(step, Act.DISALLOW, Map.of()) : Answer.REFUSED;
+            case INVITE_MANY -> decides ? decide(step, Act.INVITE, Map.of()) : Answer.REFUSED;
+            case JOIN_MANY -> decides && admitsToFleet(step, mesh) ? joinFleet(step, at, mesh) : Answer.REFUSED;
+            case CANCEL_MANY, REMOVE_MANY -> decides ? cancelFleet(step, mesh) : Answer.REFUSED;
             case ADMIN_ADD -> mayPromote ? decide(step, Act.ADD, Map.of(Fact.EXPIRY, Set.of(0))) : Answer.REFUSED;
             case ADMIN_REMOVE -> isOneOfSeveral ? decide(step, Act.END, Map.of()) : Answer.REFUSED;
             case NEW_RECOVERY -> isOneOfSeveral ? decide(step, Act.NEW_LINE, Map.of()) : Answer.REFUSED;
@@ -120,12 +123,46 @@ final class StoryModel {
                 .map(Decided::subject).toList();
     }
 
+    /** The admission that a reusable invitation asks for, with what its author knew; null if it is void. */
+    static Decided invited(Step join, ModelMesh mesh) {
+        return mesh.ofFleet(Kind.INVITE_MANY, join).map(made -> new Decided(made.id(), Act.ADMIT, made.author(),
+                join.subject(), made.round(), made.saw(), made.early(), join, Map.of())).findAny().orElse(null);
+    }
+
+    /** Only the keys that were in office when the invitation was made answer for it. */
+    boolean admitsToFleet(Step step, ModelMesh mesh) {
+        Decided invited = invited(step, mesh);
+        return mesh.invitation(step) == IN && mesh.knewRemovals(invited) && mesh.users(step).count() < step.uses()
+                && Stream.of(Kind.CANCEL_MANY, Kind.REMOVE_MANY).flatMap(kind -> mesh.ofFleet(kind, step)).findAny()
+                        .isEmpty()
+                && mesh(invited.saw()).administrators.contains(step.host())
+                && mesh(invited.saw()).key(step.host()) == hosts[step.host()].key;
+    }
+
+    private Answer joinFleet(Step step, ModelHost at, ModelMesh mesh) {
+        decide(new Step(Kind.ALLOW, step.host(), step.subject(), Step.GROUP), Act.ALLOW, Map.of());
+        return welcome(step, at, mesh, true, 0);
+    }
+
+    private Answer cancelFleet(Step step, ModelMesh mesh) {
+        decide(step, Act.CANCEL, Map.of());
+        mesh.users(step)
+                .filter(host -> step.kind() == Kind.REMOVE_MANY && mesh.standing(host) != OUT
+                        && !mesh.administrators.contains(host))
+                .forEach(host -> decide(new Step(Kind.UNTRUST, step.host(), host, 0), Act.REMOVE, Map.of()));
+        return Answer.FOR_MESH;
+    }
+
     private Answer join(Step step, ModelHost at, ModelMesh mesh, boolean decides) {
-        int subject = step.subject();
-        Decided invited = at.invitations.remove(subject);
+        Decided invited = at.invitations.remove(step.subject());
         if (invited == null || !mesh.knewRemovals(invited)) {
             return Answer.REFUSED;
         }
+        return welcome(step, at, mesh, decides, invited.step().number());
+    }
+
+    private Answer welcome(Step step, ModelHost at, ModelMesh mesh, boolean decides, int expiry) {
+        int subject = step.subject();
         at.names.remove(subject);
         hosts[subject].names.remove(step.host());
         hosts[subject].inviter = step.host();
@@ -134,7 +171,7 @@ final class StoryModel {
             return Answer.ONLY_HERE;
         }
         if (mesh.standing(subject) != IN) {
-            admit(step, fact -> Set.of(fact == Fact.EXPIRY ? invited.step().number() : 0));
+            admit(step, fact -> Set.of(fact == Fact.EXPIRY ? expiry : 0));
         }
         // The newcomer may pass decisions on before it drops its former peers.
         hosts[subject].maybe.or(at.maybe);

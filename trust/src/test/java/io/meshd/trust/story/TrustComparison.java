@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Compares whom the running hosts trust at one moment with the model, and with each other. */
@@ -34,16 +35,20 @@ final class TrustComparison {
     }
 
     private Stream<String> ofRules(int host) {
+        return IntStream.range(0, Step.STATEMENTS.size()).boxed().flatMap(statement -> ofRules(host, statement));
+    }
+
+    private Stream<String> ofRules(int host, int statement) {
         if (cases.isGuest(host) || model.earlier.get(host) || isCutOff(host)) {
             return Stream.empty();
         }
         List<ModelMesh> views = model.views(host);
-        return hosts.ruled(host).stream().flatMap(ruled -> cases.hosts()
+        return hosts.ruled(host, statement).stream().flatMap(ruled -> cases.hosts()
                 .filter(peer -> ruled.contains(peer)
-                        ? views.stream().noneMatch(mesh -> mesh.hasRule(peer, false))
-                        : views.stream().allMatch(mesh -> mesh.hasRule(peer, true)))
-                .mapToObj(peer -> Step.NAMES.get(host) + (ruled.contains(peer) ? " has" : " lacks") + " the rule for "
-                        + Step.NAMES.get(peer)));
+                        ? views.stream().noneMatch(mesh -> mesh.hasRule(peer, statement, false))
+                        : views.stream().allMatch(mesh -> mesh.hasRule(peer, statement, true)))
+                .mapToObj(peer -> Step.NAMES.get(host) + (ruled.contains(peer) ? " has" : " lacks") + " the "
+                        + Step.STATEMENTS.get(statement) + " of " + Step.NAMES.get(peer)));
     }
 
     private String describe(int host, int peer) {
