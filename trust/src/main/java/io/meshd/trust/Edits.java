@@ -105,7 +105,7 @@ final class Edits {
         return isChanged && !memory.isNew;
     }
 
-    private void untrust(PublicKey key) {
+    void untrust(PublicKey key) {
         again.remove(key);
         ended.add(key);
     }

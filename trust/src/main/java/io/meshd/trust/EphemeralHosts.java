@@ -31,7 +31,7 @@ public final class EphemeralHosts {
     private List<Party> parties = List.of();
     private Set<PublicKey> readers = Set.of();
     private @Nullable Ticket signed;
-    private boolean isEphemeral;
+    private volatile boolean isEphemeral;
 
     EphemeralHosts(Identity identity) {
         this.identity = identity;
@@ -54,12 +54,12 @@ public final class EphemeralHosts {
         Instant now = local.now();
         tickets.allow(ticket -> groups.containsKey(ticket.invitation()) && roster.host(ticket.host()) == null
                 && roster.administrators().contains(ticket.signer()) && !untrusted.contains(ticket.signer())
-                && !untrusted.contains(ticket.host()) && !ticket.facts().isExpired(now)
+                && !ticket.facts().isExpired(now)
                 && ticket.facts().prefixes().stream().allMatch(limits::allows));
         roster.hosts().stream().filter(Roster.Host::isIn).forEach(host -> readers.add(host.key()));
         Admission admission = local.admission(local.names(), Map.of());
         for (Ticket ticket : tickets.current()) {
-            String name = trust(ticket.facts(), admission);
+            String name = trust(ticket.facts(), admission, local);
             if (name != null) {
                 readers.add(ticket.host());
                 parties.add(new Party(Party.Kind.HOST, name, ticket.host(), List.of(), List.of(),
@@ -75,11 +75,15 @@ public final class EphemeralHosts {
                 .collect(Collectors.toUnmodifiableMap(Change.InviteMany::guest, terms -> Set.copyOf(terms.groups())));
     }
 
-    /** Returns the name of the host here; null if it does not fit, or if the operator has a file for it. */
-    private @Nullable String trust(Facts facts, Admission admission) {
+    /** Returns the name of the host here; null if it does not fit. The operator's word replaces only its entry. */
+    private @Nullable String trust(Facts facts, Admission admission, LocalTrust local) {
         if (facts.key().equals(identity.publicKey())) {
             isEphemeral = true;
             return facts.name();
+        }
+        AuthorizedKey.Member own = local.entry(facts.key());
+        if (own != null || local.isUntrusted(facts.key())) {
+            return own != null ? own.name() : facts.name();
         }
         if (admission.judge(Admission.Wanted.peer(facts.key(), facts.name(), facts.prefixes(), false),
                 Instant.MIN) instanceof Admission.Fits(AuthorizedKey.Member entry)) {
@@ -110,6 +114,19 @@ public final class EphemeralHosts {
         return own != null;
     }
 
+    /** Whether this host has or had a ticket, and has not left. Any thread may ask. */
+    public boolean includesThisHost() {
+        return isEphemeral;
+    }
+
+    /** Refuses what an ephemeral host cannot do, such as "be an administrator". */
+    public void requireLasting(PublicKey key, String deed) throws DecisionRefused {
+        String name = isEphemeral && key.equals(identity.publicKey()) ? "this host" : name(key);
+        if (name != null) {
+            throw new DecisionRefused(name + " is ephemeral, so it cannot " + deed);
+        }
+    }
+
     public Tickets tickets() {
         return tickets;
     }
@@ -130,7 +147,7 @@ public final class EphemeralHosts {
         return parties.stream().filter(one -> key.equals(one.key())).map(Party::name).findFirst().orElse(null);
     }
 
-    Stream<PublicKey> keys() {
+    public Stream<PublicKey> keys() {
         return parties.stream().map(one -> Objects.requireNonNull(one.key()));
     }
 

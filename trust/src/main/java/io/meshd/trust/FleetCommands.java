@@ -169,6 +169,9 @@ public final class FleetCommands {
                 && (end != null || !tickets.isSilent(key))) {
             return welcome(ticket.facts());
         }
+        if (end == null && host != null && fleet.terms().isEphemeral()) {
+            return new Frame.JoinRefused(JoinRefusal.CONFLICT, "an ephemeral host needs a key that is new to the mesh");
+        }
         return end == null ? admitNew(fleet, join, names) : new Frame.JoinRefused(end, "");
     }
 

@@ -31,6 +31,8 @@ final class Founding {
 
     /** Begins this host's own log, unless it decides in one already. */
     static void beginOwn(TrustKeeper keeper, LocalTrust local) throws DecisionRefused {
+        // No roster has this host, so it would take its own log for its mesh.
+        keeper.ephemeral().requireLasting(local.host().key(), "invite hosts");
         Meshes meshes = keeper.meshes;
         meshes.requireLogs();
         if (meshes.deciding().isEmpty() && !meshes.own().isBegun(null) && meshes.exchanged().contains(meshes.own())) {

@@ -77,8 +77,12 @@ public final class HostCommands {
     /** Removes a host for all. Returns false if this host is no administrator of it, or if it is one itself. */
     public boolean remove(PublicKey key) throws DecisionRefused {
         if (keeper.ephemeral().name(key) != null && meshes.home() instanceof LoggedMesh home) {
-            new PolicyCommands(keeper, local).requireAdministrator();
-            return home.decide(new Change.Remove(key), local.now());
+            if (meshes.deciding().contains(home)) {
+                return home.decide(new Change.Remove(key), local.now());
+            }
+            if (!key.equals(local.host().key())) {
+                keeper.edits.untrust(key);
+            }
         }
         return keeper.edits.remove(key, local.now());
     }
@@ -127,6 +131,9 @@ public final class HostCommands {
      * @param entry its options; null for those that the mesh had
      */
     public Outcome admit(PublicKey key, AuthorizedKey.@Nullable Member entry) throws DecisionRefused, IOException {
+        if (entry == null) {
+            keeper.ephemeral().requireLasting(key, "be trusted anew: after `meshd untrust`, it needs a new key");
+        }
         OverlayAddresses ranges = local.host().ranges();
         boolean isDecided = false;
         for (Mesh mesh : meshes.deciding()) {

@@ -59,7 +59,7 @@ public final class PolicyCommands {
                 }
             } else if (isAwaited
                     ? !isOf(awaited, file) || local.host().isEarlier(file.host().key())
-                    : mesh != null && isStranger(mesh, file)) {
+                    : mesh != null && !members.contains(file.host().key()) && isStranger(mesh, file)) {
                 exempt.add(file.host().key().tunnelKey());
             }
         }

@@ -93,10 +93,18 @@ public final class ReportBuilder {
                         .toList(),
                 view.state(), moments.of(lastSeen(view)), view.grant().relayCapable(), path(view),
                 moments.of(view.lastHandshakeNanos()), view.rxBytes(), view.txBytes(), view.relayedBytes(),
-                key != null && newcomers.test(key) ? PeersReport.Source.OPEN : PeersReport.Source.TRUST, whyNot,
+                source(view), whyNot,
                 view.pings().recentLoss() == null
                         ? null
                         : new PeersReport.RecentPings(view.pings().lastRttMillis(), view.pings().recentLoss()));
+    }
+
+    private PeersReport.Source source(NeighbourView view) {
+        PublicKey key = view.grant().key();
+        if (view.grant().isEphemeral()) {
+            return PeersReport.Source.EPHEMERAL;
+        }
+        return key != null && newcomers.test(key) ? PeersReport.Source.OPEN : PeersReport.Source.TRUST;
     }
 
     /** When a peer was last heard, directly or by membership; null if never. */

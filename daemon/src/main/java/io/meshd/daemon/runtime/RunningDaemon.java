@@ -488,7 +488,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         return new StatusReport.Node(config.node().name(), config.node().networkId(),
                 snapshot.identity().publicKey().peerId(), device == null ? null : device.nameNow(),
                 addresses().stream().map(Overlay::toString).toList(), host.domain(),
-                host.areNamesUnregistered(), port.number());
+                host.areNamesUnregistered(), port.number(), trust.isEphemeral());
     }
 
     StatusReport.Files files() {

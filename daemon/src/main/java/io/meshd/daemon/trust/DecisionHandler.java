@@ -77,7 +77,9 @@ public final class DecisionHandler {
             String target = Objects.requireNonNullElse(request.target(), "");
             switch (request.action()) {
                 case ADD -> {
-                    return Optional.ofNullable(commands.add(find(keeper, local, target), new SecureRandom()));
+                    PublicKey key = find(keeper, local, target);
+                    keeper.ephemeral().requireLasting(key, "be an administrator");
+                    return Optional.ofNullable(commands.add(key, new SecureRandom()));
                 }
                 case RECOVERY -> {
                     return Optional.ofNullable(commands.replaceRecovery(new SecureRandom()));
@@ -220,6 +222,8 @@ public final class DecisionHandler {
                     earlier.add(name);
                 }
             }
+            keeper.ephemeral().keys().filter(key -> !key.equals(local.host().key()) && !local.isUntrusted(key))
+                    .forEach(key -> members.put(key, new HostCommands(keeper, local).name(key)));
             return true;
         });
         long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(DELIVERY_MILLIS);

@@ -118,7 +118,7 @@ public final class KeyRenewalHandler {
             }
             return;
         }
-        if (revoked.containsKey(renewal.next())) {
+        if (revoked.containsKey(renewal.next()) || now.isEphemeral(former)) {
             return;
         }
         if (trust.isAdministrator(former)) {

@@ -140,8 +140,8 @@ public final class PolicyChanges {
         commands.requireAdministrator();
         Policy after = wanted(request);
         commands.requireLasting(after.minus(policy));
-        Reach was = new Reach(policy, parties);
-        Reach will = new Reach(after, parties);
+        Reach was = new Reach(policy, parties.with(expected));
+        Reach will = new Reach(after, parties.with(expected));
         List<String> added = after.minus(policy).stream().map(words(after)::text).toList();
         List<String> removed = policy.minus(after).stream().map(words(policy)::text).toList();
         List<AccessChange> changes = AccessChange.between(was, will);
@@ -174,7 +174,7 @@ public final class PolicyChanges {
             case ALLOW -> editor.allow(first, rest.getFirst(), rest.getLast());
             case DISALLOW -> disallowed(editor.disallow(first, rest.getFirst(), rest.getLast()), first, rest);
             case GROUP_ADD -> editor.addToGroup(first, rest);
-            case GROUP_REMOVE -> editor.removeFromGroup(first, rest);
+            case GROUP_REMOVE -> removed(editor.removeFromGroup(first, rest), first, rest);
             case NAME_ADD -> editor.addName(first, rest);
             case NAME_FORWARD -> editor.forward(first, rest, domain);
             case NAME_REMOVE -> editor.removeName(first);
@@ -187,6 +187,22 @@ public final class PolicyChanges {
             };
             case SHOW, WHY, TABLE -> policy;
         };
+    }
+
+    /** Refuses to end a membership that an invitation gives, because no statement can. */
+    private Policy removed(Policy after, String typed, List<String> members) throws DecisionRefused {
+        String group = ((Subject.Group) PolicyEditor.valid(words(policy).subject(typed))).name();
+        List<PublicKey> keys = new ArrayList<>();
+        for (String member : members) {
+            keys.add(PolicyEditor.valid(words(policy).member(member)).key());
+        }
+        for (Party party : parties.with(expected).members()) {
+            if (party.groups().contains(group) && (keys.isEmpty() || keys.contains(party.key()))) {
+                throw new DecisionRefused(party.name() + " is in " + group + " by its invitation: see `meshd invite "
+                        + "list`, and cancel that or untrust the host");
+            }
+        }
+        return after;
     }
 
     /** Refuses a command that removes no rule while the access that it names goes on. */

@@ -198,6 +198,10 @@ public final class TrustService implements Part {
 
     // From the node thread.
 
+    public boolean isEphemeral() {
+        return keeper.ephemeral().includesThisHost();
+    }
+
     boolean isReusable(PublicKey guest) {
         return fleets.containsKey(guest);
     }

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,7 @@ class FleetIT {
         assertThat(alpha.meshd("allow", "job", "web", "all", "--yes").err()).contains("job is ephemeral");
         typed.assertNoWarnings();
 
+        assertCommandsKnowTheEphemeralHost(alpha, job);
         typed.type("web", "meshd down && meshd up --detach --join servers.token && meshd down && rm servers.token");
         typed.type("web", "meshd up --detach --join servers.token");
         mesh.awaitReach("after repeated starts", job, web);
@@ -66,6 +68,60 @@ class FleetIT {
         await(LIMIT, () -> assertThat(peers(web)).containsOnly("alpha", "job"));
         assertThat(typed.type("alpha", "meshd untrust job").err()).contains("job is removed from the mesh");
         await(LIMIT, () -> assertThat(peers(web)).containsOnly("alpha"));
+    }
+
+    private static void assertCommandsKnowTheEphemeralHost(MeshdHost alpha, MeshdHost job) {
+        assertThat(alpha.meshd("peers").out()).contains("job (ephemeral)");
+        for (String line : List.of("rename job other", "approve job", "admin add job", "service deny --peer job all")) {
+            assertThat(alpha.meshd(line.split(" ")).err()).as(line).contains("job is ephemeral");
+        }
+        assertThat(alpha.meshd("group", "remove", "ci", "job").err()).contains("job is in ci by its invitation");
+        assertThat(alpha.meshd("group", "remove", "servers").err()).contains("is in servers by its invitation");
+        assertThat(job.meshd("invite").err()).contains("this host is ephemeral");
+        assertThat(job.meshd("identity", "renew").err()).contains("this host is ephemeral");
+        assertThat(job.meshd("status").out()).contains("job in network default, ephemeral");
+    }
+
+    @Test
+    void anOperatorCanRefuseAnEphemeralHostButAFileDoesNotFreeItFromThePolicy() {
+        MeshdHost alpha = mesh.found("alpha");
+        MeshdHost web = mesh.join(alpha, "web");
+        String token = alpha.json("invite", "--uses", "any", "--ephemeral", "--group", "ci").get("token").asText();
+        alpha.meshd("allow", "alpha", "web", "icmp", "--yes").orThrow();
+        assertThat(alpha.meshd("allow", "ci", "web", "tcp/22").out())
+                .containsPattern("a host of the invitation \\w+ gains tcp/22 on web");
+        MeshdHost job = new MeshdHost(mesh.lab().host("job"), "");
+        job.meshd("join", token).orThrow();
+        await(LIMIT, () -> assertThat(peers(web)).contains("job"));
+
+        assertThat(web.meshd("untrust", "job").orThrow().err()).contains("only on this host");
+        await(LIMIT, () -> assertThat(peers(web)).containsOnly("alpha"));
+        assertThat(peers(alpha)).contains("job");
+
+        web.meshd("trust", job.json("status").get("peer_id").asText(), "--name", "job").orThrow();
+        String address = web.json("status").get("addresses").get(0).asText().replaceFirst("/.*", "");
+        IntSupplier ping = () -> job.host().run("ping", "-c1", "-W1", address).status();
+        assertThat(alpha.meshd("allow", "ci", "web", "icmp").err()).contains("job");
+        await(LIMIT, () -> assertThat(ping.getAsInt()).isZero());
+        alpha.meshd("disallow", "ci", "web", "icmp", "--yes").orThrow();
+        await(LIMIT, () -> assertThat(ping.getAsInt()).isNotZero());
+    }
+
+    @Test
+    void aStartRepeatsAJoinAfterWhichNoDaemonHasRun() {
+        MeshdHost alpha = mesh.found("alpha");
+        String token = alpha.json("invite", "--uses", "2").get("token").asText();
+        MeshdHost web = new MeshdHost(mesh.lab().host("web"), "");
+        web.meshd("up", "--detach", "--join", token).orThrow();
+        web.meshd("down").orThrow();
+        web.host().run("rm", web.host().home().resolve("state/decisions").toString()).orThrow();
+
+        assertThat(web.meshd("up", "--detach", "--join", token).orThrow().err()).contains("admitted this host as web");
+        assertThat(alpha.meshd("invite", "list").out()).contains("1 of 2");
+
+        alpha.meshd("untrust", "web").orThrow();
+        assertThat(web.meshd("join", alpha.json("invite", "--uses", "any", "--ephemeral").get("token").asText()).err())
+                .contains("needs a key that is new to the mesh");
     }
 
     @Test

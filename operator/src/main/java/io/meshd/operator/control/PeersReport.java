@@ -68,7 +68,9 @@ public record PeersReport(List<Peer> peers, List<DevicesReport.Device> devices) 
         /** A trust file or the configuration lists it. */
         TRUST,
         /** It joined by itself, because this node is open. */
-        OPEN
+        OPEN,
+        /** It has a ticket, and vanishes when it is no longer heard. */
+        EPHEMERAL
     }
 
     /**

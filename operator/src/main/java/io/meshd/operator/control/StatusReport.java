@@ -87,7 +87,7 @@ public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node no
      */
     public record Node(String name, String networkId, String peerId,
             @JsonProperty("interface") @Nullable String interfaceName, List<String> addresses, @Nullable String domain,
-            boolean namesUnregistered, int listenPort) {
+            boolean namesUnregistered, int listenPort, boolean ephemeral) {
         public Node {
             addresses = List.copyOf(addresses);
         }

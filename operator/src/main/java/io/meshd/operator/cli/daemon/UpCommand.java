@@ -123,6 +123,8 @@ public final class UpCommand implements Command {
         // Beside a running daemon the start fails, and must not use the invitation up.
         if (!invitation.isEmpty() && PidFile.runningPid(invocation.home()).isEmpty()) {
             joiner.join(invocation, invitation);
+        } else if (!invitation.isEmpty()) {
+            invocation.note("the invitation is not used: a running daemon joins by `meshd join`");
         }
         if (form == Form.DAEMON_START || invocation.has(DETACH)) {
             return DetachedDaemon.start(invocation, overrides, arguments(invocation));

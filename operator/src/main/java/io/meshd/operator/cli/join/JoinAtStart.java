@@ -11,6 +11,7 @@ import io.meshd.operator.cli.daemon.UpCommand;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.invitation.InvitationToken;
 import java.io.IOException;
+import java.nio.file.Files;
 
 /**
  * Joins a mesh before {@code meshd up} starts the daemon. A host that is in a mesh starts whatever has become of the
@@ -48,8 +49,9 @@ public final class JoinAtStart implements UpCommand.Joiner {
         if (token.byInviter().stream().map(Invitation::inviter).allMatch(mesh::isForeign)) {
             throw CommandException.failed("its inviter is unknown here: to use it, run `meshd join`");
         }
-        // An ephemeral host may have vanished since its last run.
-        if (!mesh.members().isEmpty() && (token.reuse() == null || !token.reuse().isEphemeral())) {
+        // An ephemeral host may have vanished since its last run. Before the first run, a join may be unfinished.
+        if (!mesh.members().isEmpty() && Files.exists(invocation.home().decisions())
+                && (token.reuse() == null || !token.reuse().isEphemeral())) {
             return;
         }
         if (token.invitation().meeting() != null) {

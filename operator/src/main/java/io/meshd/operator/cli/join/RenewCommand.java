@@ -21,6 +21,7 @@ import io.meshd.operator.cli.common.OwnKey;
 import io.meshd.operator.cli.common.Texts;
 import io.meshd.operator.cli.daemon.Supervisor;
 import io.meshd.operator.cli.trust.AdminCommand;
+import io.meshd.operator.cli.trust.EphemeralPeers;
 import io.meshd.operator.cli.trust.TrustFiles;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
@@ -76,6 +77,10 @@ public final class RenewCommand implements Command {
         Config config = invocation.config();
         Path path = config.node().identityPath();
         PublicKey former = OwnKey.of(IdentityStore.load(path));
+        if (EphemeralPeers.includeThisHost(invocation)) {
+            throw CommandException.failed("this host is ephemeral, so it cannot renew its key: run `meshd leave "
+                    + "--forget-key`, and join again");
+        }
         String recovery = AdminCommand.recoveryLine(invocation);
         Path next = IdentityStore.next(path);
         if (!Files.exists(next)) {

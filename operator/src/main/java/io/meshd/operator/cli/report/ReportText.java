@@ -29,7 +29,8 @@ final class ReportText {
         };
         StatusReport.PeerCounts peers = report.peers();
         TextTable table = new TextTable()
-                .row("host", paint.in(Colour.BOLD, report.node().name()) + " in network " + report.node().networkId())
+                .row("host", paint.in(Colour.BOLD, report.node().name()) + " in network " + report.node().networkId()
+                        + (report.node().ephemeral() ? ", ephemeral" : ""))
                 .row("phase",
                         paint.in(phase, Texts.constant(report.daemon().phase())) + ", pid " + report.daemon().pid()
                                 + ", up "
@@ -80,7 +81,9 @@ final class ReportText {
                 .below("PATH", "ADDRESS", "STATE");
         for (PeersReport.Peer peer : report.peers()) {
             PeersReport.Path path = peer.path();
-            String name = peer.source() == PeersReport.Source.OPEN ? peer.name() + " (open)" : peer.name();
+            String name = peer.source() == PeersReport.Source.OPEN || peer.source() == PeersReport.Source.EPHEMERAL
+                    ? peer.name() + " (" + Texts.constant(peer.source()) + ")"
+                    : peer.name();
             table.row(peerRow(hasAddress, name, address(peer),
                     paint.in(Texts.colour(peer.state()), Texts.constant(peer.state())),
                     Texts.path(path.pathClass(), path.endpoint(), path.relay())

@@ -93,7 +93,10 @@ public final class ApproveCommand implements Command {
         TrustFiles files = TrustFiles.of(invocation);
         String name = files.nameOf(invocation.peer());
         TrustEntry present = files.entries().stream().filter(entry -> entry.key().name().equals(name)).findFirst()
-                .orElseThrow(() -> CommandException.failed("there is no host " + name + ": see `meshd peers`"));
+                .orElse(null);
+        if (present == null) {
+            throw EphemeralPeers.withoutFile(invocation, name, "there is no host " + name + ": see `meshd peers`");
+        }
         List<Prefix> chosen = invocation.prefixes(PREFIX);
         boolean isRemoval = invocation.has(REMOVE);
         List<Prefix> all = isRemoval ? approved(invocation, present.key()) : offered(invocation, name);

@@ -63,7 +63,8 @@ public final class RenameCommand implements Command {
             throw CommandException.failed("the name " + name + " is already used: choose another one");
         }
         if (present == null && !isDone && device == null && namesake == null) {
-            throw CommandException.failed("there is no host " + former + ": see `meshd trust list`");
+            throw EphemeralPeers.withoutFile(invocation, former,
+                    "there is no host " + former + ": see `meshd trust list`");
         }
         MeshDecisions decisions = new MeshDecisions(invocation);
         if (device != null) {

@@ -158,7 +158,7 @@ public final class ServiceCommand implements Command {
         boolean asJson = invocation.isJson();
         TrustEntry entry = invocation.argument(0) == null
                 ? null
-                : entry(TrustFiles.toLook(invocation), invocation.peer());
+                : entry(invocation, TrustFiles.toLook(invocation), invocation.peer());
         ServiceRules own = entry == null ? null : entry.key().traffic().accept();
         ServiceRules rules = own == null ? invocation.config().policy().accept() : own;
         if (asJson) {
@@ -194,7 +194,7 @@ public final class ServiceCommand implements Command {
             return;
         }
         TrustFiles files = DeviceFiles.following(invocation, new DeviceMembership(invocation));
-        TrustEntry entry = entry(files, peer.toLowerCase(Locale.ROOT));
+        TrustEntry entry = entry(invocation, files, peer.toLowerCase(Locale.ROOT));
         ServiceRules present = entry.key().traffic().accept();
         ServiceRules changed = changed(present == null ? forAll : present, given);
         if (present == null && changed.equals(forAll)) {
@@ -241,10 +241,10 @@ public final class ServiceCommand implements Command {
         return rules;
     }
 
-    private static TrustEntry entry(TrustFiles files, String name) throws CommandException {
+    private static TrustEntry entry(Invocation invocation, TrustFiles files, String name) throws CommandException {
         List<TrustEntry> entries = files.find(name).entries();
         if (entries.isEmpty()) {
-            throw CommandException.failed("there is no peer " + name + ": see `meshd trust list`");
+            throw EphemeralPeers.withoutFile(invocation, name, "there is no peer " + name + ": see `meshd trust list`");
         }
         return entries.getFirst();
     }
@@ -254,7 +254,7 @@ public final class ServiceCommand implements Command {
         TrustFiles files = DeviceFiles.following(invocation, new DeviceMembership(invocation));
         String peer = invocation.value(PEER);
         if (peer != null) {
-            write(invocation, files, entry(files, peer.toLowerCase(Locale.ROOT)), null);
+            write(invocation, files, entry(invocation, files, peer.toLowerCase(Locale.ROOT)), null);
             return;
         }
         List<String> configured = new ArrayList<>();

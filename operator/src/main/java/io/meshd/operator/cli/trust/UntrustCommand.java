@@ -152,11 +152,12 @@ public final class UntrustCommand implements Command {
             throw CommandException.failed(text + " is a device of " + device.homeText()
                     + ": run the command on an administrator");
         }
+        boolean isEphemeral = entries.isEmpty() && EphemeralPeers.include(invocation, text);
         DecideReport decided = device == null
                 ? decide(invocation, files, text, found, administrators)
                 : mesh.remove(device);
         if (entries.isEmpty() && found.broken().isEmpty() && (decided == null || administrators == null
-                || !administrators.includesThisHost())) {
+                || !(isEphemeral || administrators.includesThisHost()))) {
             throw CommandException.failed("there is no peer " + text + ": see `meshd trust list`"
                     + Suggestion.hint(text, files.names()));
         }
