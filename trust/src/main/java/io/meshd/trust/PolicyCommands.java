@@ -59,7 +59,7 @@ public final class PolicyCommands {
                 }
             } else if (isAwaited
                     ? !isOf(awaited, file) || local.host().isEarlier(file.host().key())
-                    : mesh != null && isStranger(mesh, file)) {
+                    : mesh != null && !members.contains(file.host().key()) && isStranger(mesh, file)) {
                 exempt.add(file.host().key().tunnelKey());
             }
         }
@@ -156,9 +156,13 @@ public final class PolicyCommands {
         }
     }
 
+    public Set<PublicKey> ephemeralHosts() {
+        return ephemeral.keys().collect(Collectors.toSet());
+    }
+
     /** Refuses statements about an ephemeral host, which would outlast it in the log. */
     public void requireLasting(List<Statement> added) throws DecisionRefused {
-        Set<PublicKey> keys = ephemeral.keys().collect(Collectors.toSet());
+        Set<PublicKey> keys = ephemeralHosts();
         PublicKey key = added.stream().flatMap(Statement::keys).filter(keys::contains).findFirst().orElse(null);
         if (key != null) {
             throw new DecisionRefused(

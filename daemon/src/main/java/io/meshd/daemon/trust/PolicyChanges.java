@@ -77,6 +77,7 @@ public final class PolicyChanges {
         PolicyWords words = words(policy);
         Map<String, List<String>> groups = new TreeMap<>();
         policy.groups().forEach(group -> groups.put(group, new ArrayList<>()));
+        Set<PublicKey> ephemeral = commands.ephemeralHosts();
         List<PolicyReport.Member> members = new ArrayList<>();
         for (Party member : parties.members().stream().filter(one -> !one.isExpired(local.now()))
                 .sorted(Comparator.comparing(Party::name)).toList()) {
@@ -84,7 +85,8 @@ public final class PolicyChanges {
             its.forEach(group -> groups.computeIfAbsent(group, _ -> new ArrayList<>()).add(member.name()));
             members.add(new PolicyReport.Member(member.name(), Texts.constant(member.kind()),
                     member.addresses().stream().map(Party::text).toList(),
-                    member.networks().stream().map(Prefix::toString).toList(), its, member.expires()));
+                    member.networks().stream().map(Prefix::toString).toList(), its, member.expires(),
+                    ephemeral.contains(member.key())));
         }
         return new PolicyReport(policy.isClosed(), commands.isAdministrator(), domain, members,
                 groups.entrySet().stream().map(one -> new PolicyReport.Named(one.getKey(), one.getValue())).toList(),
@@ -138,8 +140,8 @@ public final class PolicyChanges {
         commands.requireAdministrator();
         Policy after = wanted(request);
         commands.requireLasting(after.minus(policy));
-        Reach was = new Reach(policy, parties);
-        Reach will = new Reach(after, parties);
+        Reach was = new Reach(policy, parties.with(expected));
+        Reach will = new Reach(after, parties.with(expected));
         List<String> added = after.minus(policy).stream().map(words(after)::text).toList();
         List<String> removed = policy.minus(after).stream().map(words(policy)::text).toList();
         List<AccessChange> changes = AccessChange.between(was, will);
@@ -172,7 +174,7 @@ public final class PolicyChanges {
             case ALLOW -> editor.allow(first, rest.getFirst(), rest.getLast());
             case DISALLOW -> disallowed(editor.disallow(first, rest.getFirst(), rest.getLast()), first, rest);
             case GROUP_ADD -> editor.addToGroup(first, rest);
-            case GROUP_REMOVE -> editor.removeFromGroup(first, rest);
+            case GROUP_REMOVE -> removed(editor.removeFromGroup(first, rest), first, rest);
             case NAME_ADD -> editor.addName(first, rest);
             case NAME_FORWARD -> editor.forward(first, rest, domain);
             case NAME_REMOVE -> editor.removeName(first);
@@ -185,6 +187,22 @@ public final class PolicyChanges {
             };
             case SHOW, WHY, TABLE -> policy;
         };
+    }
+
+    /** Refuses to end a membership that an invitation gives, because no statement can. */
+    private Policy removed(Policy after, String typed, List<String> members) throws DecisionRefused {
+        String group = ((Subject.Group) PolicyEditor.valid(words(policy).subject(typed))).name();
+        List<PublicKey> keys = new ArrayList<>();
+        for (String member : members) {
+            keys.add(PolicyEditor.valid(words(policy).member(member)).key());
+        }
+        for (Party party : parties.with(expected).members()) {
+            if (party.groups().contains(group) && (keys.isEmpty() || keys.contains(party.key()))) {
+                throw new DecisionRefused(party.name() + " is in " + group + " by its invitation: see `meshd invite "
+                        + "list`, and cancel that or untrust the host");
+            }
+        }
+        return after;
     }
 
     /** Refuses a command that removes no rule while the access that it names goes on. */

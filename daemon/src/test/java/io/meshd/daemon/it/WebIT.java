@@ -143,7 +143,8 @@ class WebIT {
 
         page.click("nav a", "Members").awaitText("#hosts", "need an administrator")
                 .awaitText("#hosts", office.overlay(false))
-                .click("nav a", "Access").awaitText("#reach", "so it is open").look("open");
+                .click("nav a", "Access").awaitText("#reach", "so it is open");
+        assertThat(page.text(".grid")).as("a table without members").isEmpty();
     }
 
     @Test
@@ -334,7 +335,7 @@ class WebIT {
 
             assertThat(tab.text("button, nav a")).doesNotContain("Invite", "End trust", "Checks", "Members", "Access",
                     "Decisions");
-            for (String report : List.of("policy", "reach", "invitations", "administrators", "decisions")) {
+            for (String report : List.of("peers", "policy", "reach", "invitations", "administrators", "decisions")) {
                 assertThat(tab.evaluate("fetch(%s).then(answer => answer.status)", "api/" + report).asInt()).as(report)
                         .isEqualTo(403);
             }

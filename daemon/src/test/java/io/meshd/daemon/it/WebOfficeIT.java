@@ -93,26 +93,37 @@ class WebOfficeIT {
     @Test
     @Order(1)
     void invitationsAreMadeListedAndCancelled() throws IOException {
-        page.click("nav a", "Members").click("#invite", "").fill("name", "nas").fill("group", "servers, backup")
-                .look("invite")
-                .press("Enter").awaitText("dialog code", "meshd://");
-        nas.meshd("join", page.text("dialog code").lines().findFirst().orElseThrow().replace("sudo meshd join ", ""))
-                .orThrow();
-        page.press("Escape").awaitText("#hosts", nas.overlay(false)).awaitText("#hosts .chip", "servers")
-                .awaitText("#hosts .chip", "backup").awaitText("#hosts .expiry", ":")
+        page.click("nav a", "Members").click("#invite", "").type("nas").fill("group", "servers, backup");
+        join(nas);
+        page.awaitText("#hosts .chip", "servers").awaitText("#hosts .chip", "backup").awaitText("#hosts .expiry", ":")
                 .awaitText("#administrators", "hq");
 
+        page.click("#invite", "").fill("group", "ci").fill("uses", "20").fill("expires", "7d").click(".tick input", "")
+                .look("invite");
+        join(MeshdHost.onBareHost(lab.host("job")));
         hq.meshd("invite", "--name", "carl", "--for", "7d").orThrow();
-        String id = hq.json("invite").get("id").asText();
-        click("Cancel the invitation " + id).click("dialog button", "Cancel invitation")
-                .awaitText("dialog", "is cancelled")
-                .awaitTrue("!document.getElementById('invitations').innerText.includes(%s)", id);
-        assertThat(hq.meshd("invite", "list").out()).containsPattern(id + " +cancelled");
+        page.awaitText("#invitations", "19 of 20 uses left · ephemeral").awaitText("#invitations", "carl")
+                .awaitText("#hosts .expiry", "when it stops").look("invitations");
+
+        page.click("#invitations li:has(.chip) button", "Cancel").click(".tick input", "")
+                .click("dialog button", "Cancel invitation").awaitText("dialog", "is cancelled")
+                .awaitTrue("document.querySelector('#invitations .chip') === null");
+        assertThat(hq.meshd("invite", "list").out()).contains("cancelled");
+        await(SOON, () -> assertThat(hq.json("peers").get("peers")).hasSize(2));
+    }
+
+    /** Confirms the open dialog, and lets a host use its invitation. */
+    private void join(MeshdHost host) {
+        page.click("dialog button", "Invite").awaitText("dialog code", "meshd://");
+        host.meshd("join", page.text("dialog code").lines().findFirst().orElseThrow().replace("sudo meshd join ", ""))
+                .orThrow();
+        page.press("Escape").awaitText("#hosts", host.overlay(false));
+        assertThat(page.text("#hosts")).doesNotContain("no member");
     }
 
     @Test
     @Order(2)
-    void groupsAndNamesAreEdited() throws IOException {
+    void groupsAndNamesAreEdited() {
         click("Add anna to a group").type("staff").press("Enter");
         apply("+ group staff anna");
         page.awaitText("#groups", "anna").awaitText(labelled("Add anna to") + ":focus", "group");
@@ -128,7 +139,7 @@ class WebOfficeIT {
         apply("+ forward corp.example");
         hq.meshd("name", "add", "printer", "192.168.50.30").orThrow();
 
-        page.awaitText("#names", "printer.mesh").look("members");
+        page.awaitText("#names", "printer.mesh");
         assertThat(policy()).contains("staff = [\"anna\"", "wiki = ", "corp.example").doesNotContain("backup");
         click("Remove the domain corp.example");
         apply("− forward corp.example");
@@ -224,6 +235,23 @@ class WebOfficeIT {
 
     @Test
     @Order(8)
+    void aPhoneGetsGroupsAndAnExpiry() throws IOException {
+        page.click("nav a", "Members").click("#phone", "").type("phone").fill("group", "staff").fill("expires", "30d")
+                .press("Enter").awaitText("dialog", "Scan this").press("Escape");
+
+        String row = "#hosts tr:has(a[href$=phone]) ";
+        page.awaitText(row + "th", "device").awaitText(row + ".chip", "staff").awaitText(row + ".expiry", ":")
+                .look("members");
+        assertThat(page.evaluate("""
+                import('./api.js').then(api => new Promise(api.watch)).then(JSON.stringify)""").asText())
+                .as("the report that peers get too").contains("phone").doesNotContain("staff");
+        page.click("#hosts a", "phone").awaitText("#details", "History").look("member").press("Escape");
+        click("Remove phone").click("dialog button", "End trust").awaitText("dialog", "no longer trusted");
+        assertThat(policy()).doesNotContain("phone");
+    }
+
+    @Test
+    @Order(9)
     void aSearchFindsEachOfHundredsOfHosts() throws IOException {
         SplittableRandom random = new SplittableRandom(47);
         List<String> command = new ArrayList<>(List.of("group", "add", "servers"));

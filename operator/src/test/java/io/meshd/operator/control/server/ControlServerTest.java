@@ -21,6 +21,7 @@ import io.meshd.operator.control.PingReport;
 import io.meshd.operator.control.PingRequest;
 import io.meshd.operator.control.PlanRequest;
 import io.meshd.operator.control.ReloadReport;
+import io.meshd.operator.control.PolicyRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
@@ -195,11 +196,15 @@ final class ControlServerTest {
         client.report(new PingRequest("beta", 1, 200, 500, 1));
         client.report(new LogRequest(7, Config.Level.WARN, false));
         client.report(new PlanRequest(null, null, "10.0.0.1", "10.0.0.2"));
+        assertThatThrownBy(
+                () -> client.report(new PolicyRequest(PolicyRequest.Action.TABLE, List.of("", ""), null, null)))
+                .as("the answer of the node itself").hasMessage("no policy");
         node.asked().clear();
 
         for (String request : List.of("\"reload\"", "\"stop\"", "\"invite\"",
                 "\"meet\"", "\"admit\",\"arguments\":{\"answer\":\"meshd-answer:\"}",
                 "\"cancel_invitation\",\"arguments\":{\"target\":\"beta\"}",
+                "\"policy\",\"arguments\":{\"action\":\"allow\",\"words\":[\"all\",\"all\",\"all\"]}",
                 "\"start_network\",\"arguments\":{\"name\":\"other\"}",
                 "\"plan\",\"arguments\":{\"config\":\"/var/lib/meshd/identity\"}",
                 "\"plan\",\"arguments\":{\"trust\":\"/var/lib/meshd\"}")) {
@@ -287,7 +292,7 @@ final class ControlServerTest {
         JsonNode error = ask(line).path("error");
 
         assertThat(error.path("code").textValue()).isEqualTo("malformed");
-        assertThat(error.path("message").textValue()).contains("at most 65536 bytes");
+        assertThat(error.path("message").textValue()).contains("at most 1048576 bytes");
     }
 
     @Test
@@ -432,7 +437,10 @@ final class ControlServerTest {
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket()))) {
             Thread writer = Thread.startVirtualThread(() -> {
                 try {
-                    channel.write(ByteBuffer.wrap(line.getBytes(StandardCharsets.UTF_8)));
+                    ByteBuffer rest = ByteBuffer.wrap(line.getBytes(StandardCharsets.UTF_8));
+                    while (rest.hasRemaining()) {
+                        channel.write(rest);
+                    }
                 } catch (IOException _) {
                     // When a line is too long, the server answers and closes the connection before it has read all of
                     // it.
