@@ -26,7 +26,7 @@ packet_classes="io.meshd.daemon.packets.ReaderThreads* io.meshd.daemon.packets.I
     io.meshd.daemon.packets.OutboundBatch io.meshd.node.forwarding.PacketForwarder
     io.meshd.node.forwarding.ServiceFilter io.meshd.node.forwarding.FlowTable* io.meshd.node.forwarding.AccessTable
     io.meshd.tunnel.DataPath io.meshd.tunnel.Keypair*
-    io.meshd.netio.tun.TunDevice io.meshd.netio.tun.TunWriter io.meshd.netio.UdpSocket io.meshd.netio.UdpSender
+    io.meshd.netio.tun.TunDevice io.meshd.netio.tun.TunWriter io.meshd.netio.LinuxUdpSocket io.meshd.netio.LinuxUdpSender
     io.meshd.netio.Datagram* io.meshd.netio.DescriptorPoll io.meshd.netio.PacketIo io.meshd.netio.tun.Packet*
     io.meshd.netio.BootClock io.meshd.netio.NativeCipher io.meshd.netio.OpenSsl* io.meshd.netio.tun.Segmenter
     io.meshd.netio.tun.Coalescer org.bouncycastle.crypto.digests.Blake2sDigest io.meshd.stack.*"
@@ -37,8 +37,8 @@ rare_methods="*::lambda* *\$\$Lambda*::* *::new* *::close io.meshd.daemon.packet
     io.meshd.daemon.packets.ReaderThreads::startExtras io.meshd.daemon.packets.ReaderThreads::readExtras
     io.meshd.daemon.packets.InboundBatch::handshake io.meshd.daemon.packets.InboundBatch::frames
     io.meshd.daemon.packets.InboundBatch::stun io.meshd.node.forwarding.PacketForwarder::admit
-    io.meshd.node.forwarding.PacketForwarder::stun io.meshd.tunnel.Keypairs::* io.meshd.netio.UdpSocket::configure
-    io.meshd.netio.UdpSocket::owning io.meshd.netio.OpenSsl*::function* io.meshd.netio.tun.Coalescer::writeSingle
+    io.meshd.node.forwarding.PacketForwarder::stun io.meshd.tunnel.Keypairs::* io.meshd.netio.LinuxUdpSocket::configure
+    io.meshd.netio.LinuxUdpSocket::owning io.meshd.netio.OpenSsl*::function* io.meshd.netio.tun.Coalescer::writeSingle
     io.meshd.netio.tun.Segmenter::emitWhole"
 # Methods of other classes that run for each packet, and that C2 does not always inline.
 packet_helpers="io.meshd.tunnel.Peer::note* io.meshd.tunnel.Activity::* io.meshd.protocol.Endpoint\$Direct::equals

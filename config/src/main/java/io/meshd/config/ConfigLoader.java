@@ -30,7 +30,6 @@ public final class ConfigLoader {
     private static final Pattern QUOTED = Pattern.compile("'[^']{2,}'|\"[^\"]{2,}\"|`[^`]{2,}`");
     /** Matches the name of a setting or table, in the form that all names of meshd have. */
     private static final Pattern SETTING = Pattern.compile("\\s*(\\[{0,2}[a-z][a-z_.]{0,40}\\]{0,2})\\s*(=|$)");
-    private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
     private final Home home;
     private final @Nullable Path explicit;
@@ -120,7 +119,7 @@ public final class ConfigLoader {
             throw new ConfigException(problems);
         }
         ConfigDraft draft = new ConfigDraft(file, lines);
-        Config config = new ConfigReader(draft, document, home, overrides, hostName()).read(file);
+        Config config = new ConfigReader(draft, document, home, overrides, SystemName.read()).read(file);
         problems.addAll(draft.problems());
         if (!problems.isEmpty()) {
             throw new ConfigException(problems, config);
@@ -154,13 +153,5 @@ public final class ConfigLoader {
         return new Problem(file, line, "", correction == null
                 ? what + where
                 : "invalid TOML: " + correction + (correction.contains(TomlLine.EXAMPLE) ? "" : where));
-    }
-
-    private static String hostName() {
-        try {
-            return Files.readString(HOST_NAME).strip();
-        } catch (IOException _) {
-            return "";
-        }
     }
 }

@@ -3,6 +3,7 @@ package io.meshd.config;
 import io.meshd.config.files.ArgumentFile;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.FileMode;
+import io.meshd.config.files.FilePlatform;
 import io.meshd.config.files.StrictModes;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Fault;
@@ -140,7 +141,9 @@ final class TrustDirectory {
     }
 
     private static Listed listed(Path path, LinkOption... options) throws IOException {
-        Map<String, Object> all = Files.readAttributes(path, "unix:lastModifiedTime,ctime,size,fileKey", options);
+        Map<String, Object> all = Files.readAttributes(path,
+                FilePlatform.isUnix(path) ? "unix:lastModifiedTime,ctime,size,fileKey" : "lastModifiedTime,size",
+                options);
         return new Listed(path, nanos(all.get("lastModifiedTime")), nanos(all.get("ctime")),
                 (long) all.getOrDefault("size", 0L), all.get("fileKey"));
     }

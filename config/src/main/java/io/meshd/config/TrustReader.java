@@ -1,5 +1,6 @@
 package io.meshd.config;
 
+import io.meshd.config.files.FilePlatform;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,9 @@ final class TrustReader {
     /** Reads all trust files of a directory, oldest first. */
     List<Found> read(Path directory) throws IOException {
         List<TrustDirectory.Listed> files = TrustDirectory.list(directory);
-        Map<String, Object> around = files.isEmpty() ? Map.of() : Files.readAttributes(directory, "unix:uid,gid,mode");
+        Map<String, Object> around = files.isEmpty() || !FilePlatform.isUnix(directory)
+                ? Map.of()
+                : Files.readAttributes(directory, "unix:uid,gid,mode");
         Map<Path, Known> present = new HashMap<>();
         List<Found> found = new ArrayList<>();
         for (TrustDirectory.Listed file : files) {

@@ -1,5 +1,6 @@
 package io.meshd.config;
 
+import io.meshd.config.files.FilePlatform;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import java.io.IOException;
@@ -344,7 +345,7 @@ public final class TrustWatcher implements AutoCloseable {
     }
 
     private static Object inode(Path directory) throws IOException {
-        return Objects.requireNonNull(Files.readAttributes(directory, BasicFileAttributes.class).fileKey());
+        return FilePlatform.key(Files.readAttributes(directory, BasicFileAttributes.class));
     }
 
     /** Whether the kernel reports every change of these files. */

@@ -1,5 +1,6 @@
 package io.meshd.daemon;
 
+import java.io.Console;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.FilterOutputStream;
@@ -7,6 +8,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Standard output that keeps the error of a failed write, which {@code PrintStream} discards. */
@@ -40,6 +42,9 @@ final class StandardOutput extends FilterOutputStream {
     @Nullable
     IOException failure() {
         String target = target(FILE);
+        if (target.isEmpty() && String.valueOf(failure).contains("pipe")) {
+            return null;
+        }
         return target.startsWith("pipe:") || target.startsWith("socket:") ? null : failure;
     }
 
@@ -59,6 +64,10 @@ final class StandardOutput extends FilterOutputStream {
     }
 
     private static boolean isTerminal(String target) {
+        if (target.isEmpty()) {
+            // Without /proc, the JDK tells only whether input and output are both a terminal.
+            return Stream.ofNullable(System.console()).anyMatch(Console::isTerminal);
+        }
         return target.startsWith("/dev/pts/") || target.startsWith("/dev/tty");
     }
 

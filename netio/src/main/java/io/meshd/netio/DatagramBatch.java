@@ -1,8 +1,11 @@
 package io.meshd.netio;
 
+import java.io.IOException;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +25,8 @@ public final class DatagramBatch {
     private static final long WAIT_NANOS_MAX = 10_000_000_000L;
 
     private final boolean isV6;
+    /** Whether a datagram came by IPv4 to an IPv6 socket of the JDK, which always has both families. */
+    private final boolean[] mapped = new boolean[MAX_DATAGRAMS];
     private final byte[] arena = new byte[ARENA_BYTES];
     private final int[] offsets = new int[MAX_DATAGRAMS];
     private final int[] lengths = new int[MAX_DATAGRAMS];
@@ -38,6 +43,7 @@ public final class DatagramBatch {
     private final NativeMemory content = new NativeMemory(RECEIVE_BYTES);
     private final MessageHeader header = new MessageHeader(content);
     private final ControlMessages control = new ControlMessages();
+    private @Nullable SourceCache mappedSources;
     private int count;
     private int used;
 
@@ -108,6 +114,31 @@ public final class DatagramBatch {
         return count - first;
     }
 
+    /** Adds the next datagram of a channel, unless it is empty. Returns false if none waits. */
+    boolean receive(DatagramChannel channel) throws IOException {
+        if (!(channel.receive(content.buffer.clear()) instanceof InetSocketAddress source)) {
+            return false;
+        }
+        int length = content.buffer.position();
+        if (length > 0) {
+            InetAddress address = source.getAddress();
+            content.buffer.get(0, arena, used, length);
+            offsets[count] = used;
+            lengths[count] = length;
+            mapped[count] = isV6 && !SocketAddresses.isV6(address);
+            if (mapped[count] && mappedSources == null) {
+                mappedSources = new SourceCache(false);
+            }
+            sourceHighs[count] = SocketAddresses.high(address);
+            sourceLows[count] = SocketAddresses.low(address);
+            sourcePorts[count] = source.getPort();
+            sourceScopes[count] = address instanceof Inet6Address v6 ? v6.getScopeId() : 0;
+            count++;
+            used += length;
+        }
+        return true;
+    }
+
     /** The array that holds all datagrams. The reader may decrypt them in place. */
     public byte[] arena() {
         return arena;
@@ -122,7 +153,12 @@ public final class DatagramBatch {
         return count == 0;
     }
 
-    /** The family of every address in this batch. */
+    /** The family of the addresses of datagram {@code index}. */
+    boolean isV6(int index) {
+        return isV6 && !mapped[index];
+    }
+
+    /** The family of the sockets that this batch is for. */
     public boolean isV6() {
         return isV6;
     }
@@ -159,7 +195,8 @@ public final class DatagramBatch {
     /** The source as a JDK object; recently seen addresses always return the same object. */
     public InetSocketAddress source(int index) {
         checked(index);
-        return sources.get(sourceHighs[index], sourceLows[index], sourcePorts[index], sourceScopes[index]);
+        SourceCache cache = mappedSources != null && mapped[index] ? mappedSources : sources;
+        return cache.get(sourceHighs[index], sourceLows[index], sourcePorts[index], sourceScopes[index]);
     }
 
     /** Whether the kernel reported the local address of the datagram. */

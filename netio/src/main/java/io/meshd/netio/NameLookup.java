@@ -9,6 +9,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Looks names up by getaddrinfo(3), as other programs of the host do, with the present nsswitch.conf, hosts and
@@ -43,6 +44,9 @@ public final class NameLookup {
         byte[] text = name.getBytes(StandardCharsets.UTF_8);
         if (name.isEmpty() || name.indexOf('\0') >= 0) {
             throw new UnknownHostException("it is not a valid name");
+        }
+        if (!NativeAccess.isAvailable()) {
+            return byJdk(name);
         }
         NativeMemory words = new NativeMemory(text.length + 1);
         words.buffer.put(0, text);
@@ -80,5 +84,13 @@ public final class NameLookup {
                     SocketAddresses.low(address, 0, isV6), SocketAddresses.scope(address, 0, isV6)));
         }
         return List.copyOf(addresses);
+    }
+
+    private static List<InetAddress> byJdk(String name) throws UnknownHostException {
+        try {
+            return Stream.of(InetAddress.getAllByName(name)).limit(ADDRESSES_MAX).toList();
+        } catch (UnknownHostException _) {
+            throw new UnknownHostException("it has no address, or no name server answers");
+        }
     }
 }

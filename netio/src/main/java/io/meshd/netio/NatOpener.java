@@ -21,9 +21,10 @@ public final class NatOpener {
     private final MessageHeader header = new MessageHeader(content);
 
     /** Makes the NAT let in what comes from this IPv4 endpoint to the socket. A failure counts as loss. */
-    public void send(UdpSocket socket, InetSocketAddress towards) {
+    public void send(UdpSocket from, InetSocketAddress towards) {
         UdpTarget target = UdpTarget.of(towards);
-        if (target.isV6 || socket.isV6() || !socket.fd().tryAcquire()) {
+        // The JDK cannot send IP options.
+        if (!(from instanceof LinuxUdpSocket socket) || target.isV6 || socket.isV6() || !socket.fd().tryAcquire()) {
             return;
         }
         try {

@@ -85,7 +85,7 @@ public final class NativeCipher implements PacketCipher {
     /** The version of the host's library, such as "OpenSSL 3.0.17 1 Jul 2025"; null if there is no library. */
     public static @Nullable String library() {
         try {
-            return OpenSsl.version();
+            return NativeAccess.isAvailable() ? OpenSsl.version() : null;
         } catch (LinkageError _) {
             return null;
         }

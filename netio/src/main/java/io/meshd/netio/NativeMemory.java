@@ -18,13 +18,16 @@ public final class NativeMemory {
 
     /** The content, in the machine's byte order. It is zero at first, but large blocks may contain other values. */
     public final ByteBuffer buffer;
+    /** 0 without native access, where only the JDK uses the buffer. */
     public final long address;
     public final int size;
 
     public NativeMemory(int size) {
         this.size = size;
-        buffer = (size < LARGE_BYTES ? ByteBuffer.allocateDirect(size) : new Memory(size).getByteBuffer(0, size))
+        buffer = (size < LARGE_BYTES || !NativeAccess.isAvailable()
+                ? ByteBuffer.allocateDirect(size)
+                : new Memory(size).getByteBuffer(0, size))
                 .order(ByteOrder.nativeOrder());
-        address = Pointer.nativeValue(Native.getDirectBufferPointer(buffer));
+        address = NativeAccess.isAvailable() ? Pointer.nativeValue(Native.getDirectBufferPointer(buffer)) : 0;
     }
 }

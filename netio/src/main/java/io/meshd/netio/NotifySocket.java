@@ -44,6 +44,7 @@ public final class NotifySocket implements AutoCloseable {
         if (name[0] == '@') {
             name[0] = 0;
         }
+        NativeAccess.require("a Unix datagram socket");
         int number = Libc.socket(AF_UNIX, SOCK_DGRAM_CLOEXEC, 0);
         if (number < 0) {
             throw new SystemCallException("open a unix socket", Errno.last());

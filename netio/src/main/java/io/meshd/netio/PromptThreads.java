@@ -38,6 +38,10 @@ public final class PromptThreads {
 
     /** Runs the work of a thread that carries packets. */
     public void run(Runnable work) {
+        if (!NativeAccess.isAvailable()) {
+            work.run();
+            return;
+        }
         Member member = new Member(Libc.gettid());
         member.isPrompt = makePrompt(member);
         members.add(member);

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Netty opens, binds and closes the sockets, but does not read or write them. It cannot set the source address or
  * the traffic class of a single datagram, so {@link UdpSocket} and {@link UdpSender} make the system calls themselves.
+ * Without epoll, the port is one {@link JdkUdpSocket} for both families.
  */
 public final class UdpPort implements AutoCloseable {
     /** A port that is free for IPv4 is rarely taken for IPv6. */
@@ -47,10 +48,13 @@ public final class UdpPort implements AutoCloseable {
     /**
      * Opens the port in the network namespace of the calling thread.
      *
-     * @param group an epoll event loop group; it opens and closes the sockets, and does nothing in between
+     * @param group one of {@link EventLoops}; it opens and closes the sockets, and does nothing in between
      * @throws BindException if the port is taken; the message has the family and number
      */
     public static UdpPort open(UdpSettings settings, EventLoopGroup group) throws IOException {
+        if (!EventLoops.isEpoll()) {
+            return ofJdk(settings);
+        }
         for (int attempt = 1;; attempt++) {
             try {
                 return openOnce(settings, group);
@@ -63,6 +67,13 @@ public final class UdpPort implements AutoCloseable {
         }
     }
 
+    static UdpPort ofJdk(UdpSettings settings) throws IOException {
+        JdkUdpSocket socket = JdkUdpSocket.open(settings);
+        return new UdpPort(socket.port(), false, settings.families() == UdpSettings.Families.IPV6 ? null : socket,
+                socket.isV6() ? socket : null,
+                socket.isV6() || settings.families() == UdpSettings.Families.IPV4 ? null : IPV6_OFF);
+    }
+
     private static UdpPort openOnce(UdpSettings settings, EventLoopGroup group) throws IOException {
         List<UdpSocket> opened = new ArrayList<>();
         try {
@@ -73,14 +84,14 @@ public final class UdpPort implements AutoCloseable {
             if (settings.families() != UdpSettings.Families.IPV6) {
                 Bound bound = bind(settings, group, false, port);
                 port = bound.port;
-                ipv4 = UdpSocket.owning(false, bound.fd);
+                ipv4 = LinuxUdpSocket.owning(false, bound.fd);
                 opened.add(ipv4);
             }
             if (settings.families() != UdpSettings.Families.IPV4) {
                 try {
                     Bound bound = bind(settings, group, true, port);
                     port = bound.port;
-                    ipv6 = UdpSocket.owning(true, bound.fd);
+                    ipv6 = LinuxUdpSocket.owning(true, bound.fd);
                     opened.add(ipv6);
                     problem = ipv6SwitchedOff();
                 } catch (NoFamilyException e) {
@@ -133,7 +144,7 @@ public final class UdpPort implements AutoCloseable {
         boolean done = false;
         try {
             channel.config().setOption(ChannelOption.AUTO_READ, false);
-            UdpSocket.configure(channel.fd().intValue(), isV6, settings);
+            LinuxUdpSocket.configure(channel.fd().intValue(), isV6, settings);
             Throwable problem = group.register(channel).awaitUninterruptibly().cause();
             if (problem == null) {
                 InetAddress any = SocketAddresses.address(isV6, 0, 0, 0);
@@ -208,7 +219,7 @@ public final class UdpPort implements AutoCloseable {
         if (ipv4 != null) {
             sockets.add(ipv4);
         }
-        if (ipv6 != null) {
+        if (ipv6 != null && !ipv6.equals(ipv4)) {
             sockets.add(ipv6);
         }
         return List.copyOf(sockets);
@@ -220,7 +231,9 @@ public final class UdpPort implements AutoCloseable {
      * @param patienceMillis how long a send waits if the send buffer is full; 0 drops the datagram at once
      */
     public UdpSender newSender(int patienceMillis) {
-        return new UdpSender(ipv4, ipv6, segmentationOffload, patienceMillis);
+        return sockets().getFirst() instanceof JdkUdpSocket
+                ? new JdkUdpSender(ipv4, ipv6, patienceMillis)
+                : new LinuxUdpSender((LinuxUdpSocket) ipv4, (LinuxUdpSocket) ipv6, segmentationOffload, patienceMillis);
     }
 
     /**

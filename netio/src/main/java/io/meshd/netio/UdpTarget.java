@@ -74,8 +74,9 @@ public final class UdpTarget {
 
     /** Only link-local addresses need the interface, because no route says on which link they are. */
     private static int replyInterface(DatagramBatch batch, int index) {
-        boolean isLinkLocal = SocketAddresses.isLinkLocal(batch.isV6(), batch.sourceHigh(index), batch.sourceLow(index))
-                || SocketAddresses.isLinkLocal(batch.isV6(), batch.localHigh(index), batch.localLow(index));
+        boolean isLinkLocal = SocketAddresses.isLinkLocal(batch.isV6(index), batch.sourceHigh(index),
+                batch.sourceLow(index))
+                || SocketAddresses.isLinkLocal(batch.isV6(index), batch.localHigh(index), batch.localLow(index));
         return isLinkLocal ? batch.interfaceIndex(index) : 0;
     }
 
@@ -93,7 +94,7 @@ public final class UdpTarget {
     /** Whether datagram {@code index} came from this target's address and port; allocates nothing. */
     public boolean isFrom(DatagramBatch batch, int index) {
         return low == batch.sourceLow(index) && high == batch.sourceHigh(index) && port == batch.sourcePort(index)
-                && isV6 == batch.isV6() && scope == batch.sourceScope(index);
+                && isV6 == batch.isV6(index) && scope == batch.sourceScope(index);
     }
 
     /**

@@ -43,6 +43,7 @@ public final class UnixDatagrams implements AutoCloseable {
         if (path.length > PATH_MAX_BYTES) {
             throw new IOException("the path of the socket is too long: " + receiver);
         }
+        NativeAccess.require("a Unix datagram socket");
         int number = Libc.socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
         if (number < 0) {
             throw new SystemCallException("socket", Errno.last());

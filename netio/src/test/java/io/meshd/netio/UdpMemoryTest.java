@@ -15,7 +15,7 @@ class UdpMemoryTest {
 
     @Test
     void remembersForAWhileWhichSizeIsTooBigForWhom() {
-        UdpSender.GsoFallback memory = new UdpSender.GsoFallback(true);
+        LinuxUdpSender.GsoFallback memory = new LinuxUdpSender.GsoFallback(true);
         assertThat(memory.isToBlame(NEAR, 1452, Errno.EMSGSIZE, 0)).isTrue();
         assertThat(memory.allows(NEAR, 1452, 1)).isFalse();
         assertThat(memory.allows(NEAR, 1500, 1)).isFalse();
@@ -27,13 +27,13 @@ class UdpMemoryTest {
     /** EIO means that packets to this destination go through IPsec, or a device that computes no checksums. */
     @Test
     void givesUpForAWhileToWhomSegmentationIsNotPossible() {
-        UdpSender.GsoFallback memory = new UdpSender.GsoFallback(true);
+        LinuxUdpSender.GsoFallback memory = new LinuxUdpSender.GsoFallback(true);
         assertThat(memory.isToBlame(NEAR, 1452, Errno.EIO, 0)).isTrue();
         assertThat(memory.allows(NEAR, 1, 1)).isFalse();
         assertThat(memory.allows(FAR, 1452, 1)).as("all others").isTrue();
         assertThat(memory.allows(NEAR, 1452, MINUTE)).as("the way may be another one by then").isTrue();
         assertThat(memory.isToBlame(NEAR, 1452, Errno.EPERM, 0)).as("a firewall").isFalse();
-        assertThat(new UdpSender.GsoFallback(false).allows(NEAR, 1, 0)).isFalse();
+        assertThat(new LinuxUdpSender.GsoFallback(false).allows(NEAR, 1, 0)).isFalse();
     }
 
     @Test

@@ -43,7 +43,7 @@ class UdpPollTest {
 
         assertThat(ports.getFirst().newSender(0).send(target, new byte[]{1, 2, 3}, 0)).isEqualTo(SendOutcome.SENT);
 
-        try (UdpPoll poll = new UdpPoll(SOCKETS)) {
+        try (UdpPoll poll = UdpPoll.open(SOCKETS)) {
             assertThat(poll.await(sockets, -1)).containsExactly(sockets.get(23));
         }
         DatagramBatch batch = sockets.get(23).newBatch();
@@ -54,7 +54,7 @@ class UdpPollTest {
     @Test
     void wakeupEndsAWaitDuringWhichSocketsWereClosed() throws Exception {
         List<UdpSocket> sockets = sockets();
-        try (UdpPoll poll = new UdpPoll(SOCKETS)) {
+        try (UdpPoll poll = UdpPoll.open(SOCKETS)) {
             CompletableFuture<List<UdpSocket>> ready = CompletableFuture.supplyAsync(() -> {
                 try {
                     return poll.await(sockets, -1);

@@ -226,7 +226,7 @@ class UdpPortIT {
         UdpTarget target = UdpTarget.of(far(v6));
         assertThat(from.newSender(0).send(target, new byte[1400], 0, 1400, 1400, 0, true)).isEqualTo(SendOutcome.SENT);
         int rawSocket = b.call(() -> Libc.socket(v6 ? 10 : 2, 3, v6 ? 58 : 1));
-        UdpSocket stranger = UdpSocket.owning(v6, NativeFd.owning(rawSocket));
+        LinuxUdpSocket stranger = LinuxUdpSocket.owning(v6, NativeFd.owning(rawSocket));
         InetSocketAddress victim = new InetSocketAddress(InetAddress.getByName(v6 ? "fd00::1" : "10.0.0.1"), 0);
 
         SendOutcome sent = to.newSender(0).send(UdpTarget.of(victim).through(stranger), tooBig(v6), 0);

@@ -405,7 +405,7 @@ class UdpPortTest {
         UdpPort port = open(UdpSettings.onPort(0));
         UdpTarget self = UdpTarget.of(loopback(v6, port.port()));
         UdpSender sender = port.newSender(0);
-        int fd = socket(port, v6).fd().number();
+        int fd = ((LinuxUdpSocket) socket(port, v6)).fd().number();
         int level = v6 ? SocketOptions.SOL_IPV6 : SocketOptions.SOL_IP;
         int name = v6 ? SocketOptions.IPV6_MTU_DISCOVER : SocketOptions.IP_MTU_DISCOVER;
         for (boolean dontFragment : new boolean[]{false, true}) {

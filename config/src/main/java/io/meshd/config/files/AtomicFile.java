@@ -3,8 +3,6 @@ package io.meshd.config.files;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
@@ -17,11 +15,8 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes files atomically: a reader sees the old or the new content, never a part, also after a power failure.
@@ -39,7 +34,6 @@ public final class AtomicFile {
     private static final int SECTOR_BYTES = 512;
     private static final Set<StandardOpenOption> NEW = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     private static final Set<OpenOption> EXISTING = Set.of(StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
-    private static final FileAttribute<?> SECRET = PosixFilePermissions.asFileAttribute(Access.SECRET.ofFile());
 
     private AtomicFile() {}
 
@@ -139,9 +133,14 @@ public final class AtomicFile {
         Path name = target.getFileName();
         Path temporary = name
                 .resolveSibling("." + name + "." + Long.toHexString(ThreadLocalRandom.current().nextLong()) + SUFFIX);
-        try (FileChannel channel = directory.open(temporary, NEW, SECRET)) {
-            if (tryLock(channel) == null) {
+        try (FileChannel channel = directory.open(temporary, NEW,
+                FilePlatform.creating(target, Access.SECRET.ofFile()))) {
+            if (FilePlatform.tryLock(channel, false) == null) {
                 return false;
+            }
+            if (!FilePlatform.isUnix(target)) {
+                // The file has the permissions of its directory so far.
+                directory.setOwnerAndMode(temporary, access);
             }
             ByteBuffer remaining = ByteBuffer.wrap(content);
             while (remaining.hasRemaining()) {
@@ -182,20 +181,11 @@ public final class AtomicFile {
             return;
         }
         try (FileChannel channel = directory.open(leftover, EXISTING)) {
-            if (tryLock(channel) != null) {
+            if (FilePlatform.tryLock(channel, false) != null) {
                 directory.delete(leftover);
             }
         } catch (FileSystemException _) {
             // Another process has removed the file, or it belongs to another user.
-        }
-    }
-
-    private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
-        try {
-            return channel.tryLock();
-        } catch (OverlappingFileLockException _) {
-            // Another thread of this process holds the lock.
-            return null;
         }
     }
 

@@ -9,11 +9,9 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -82,7 +80,7 @@ sealed class Directory implements Closeable permits SecureDirectory {
      * owner of this directory.
      */
     void setOwnerAndMode(Path name, Access access) throws IOException {
-        Files.setPosixFilePermissions(path.resolve(name), access.ofFile());
+        FilePlatform.setMode(path.resolve(name), access.ofFile());
         Owner.inherit(path.resolve(name), path);
     }
 
@@ -93,21 +91,20 @@ sealed class Directory implements Closeable permits SecureDirectory {
             return false;
         }
         Owner.inherit(path.resolve(name), old);
-        Files.setPosixFilePermissions(path.resolve(name), Files.getPosixFilePermissions(old));
+        FilePlatform.copyMode(old, path.resolve(name));
         return true;
     }
 
     void make(Path name, Access access) throws IOException {
         Path made = path.resolve(name);
         // Set the mode again, because the umask removes bits from the mode of a creation.
-        Files.createDirectory(made, PosixFilePermissions.asFileAttribute(access.ofDirectory()));
-        Files.setPosixFilePermissions(made, access.ofDirectory());
+        Files.createDirectory(made, FilePlatform.creating(made, access.ofDirectory()));
+        FilePlatform.setMode(made, access.ofDirectory());
         Owner.inherit(made, path);
     }
 
     void replace(Path name, Path target) throws IOException {
-        Files.move(path.resolve(name), path.resolve(target), StandardCopyOption.ATOMIC_MOVE,
-                StandardCopyOption.REPLACE_EXISTING);
+        FilePlatform.replace(path.resolve(name), path.resolve(target));
     }
 
     /** Returns false if the file did not exist. */
@@ -135,6 +132,10 @@ sealed class Directory implements Closeable permits SecureDirectory {
 
     /** Forces the directory's entries to disk. */
     void force() throws IOException {
+        if (!FilePlatform.isUnix(path)) {
+            // Java cannot open a directory there.
+            return;
+        }
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             channel.force(true);
         }

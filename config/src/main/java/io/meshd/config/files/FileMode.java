@@ -50,7 +50,6 @@ public final class FileMode {
     }
 
     private static boolean isOpen(Path file, Set<PosixFilePermission> forbidden) throws IOException {
-        Set<PosixFilePermission> granted = Files.getPosixFilePermissions(file);
-        return granted.stream().anyMatch(forbidden::contains);
+        return FilePlatform.isUnix(file) && Files.getPosixFilePermissions(file).stream().anyMatch(forbidden::contains);
     }
 }

@@ -40,7 +40,15 @@ final class FileUser {
         if (user.isRoot()) {
             return work.run();
         }
-        int formerGroup = Calls.setfsgid(user.gid());
+        int formerGroup;
+        try {
+            formerGroup = Calls.setfsgid(user.gid());
+        } catch (LinkageError e) {
+            throw (IOException) new FileException(
+                    "without native access, root cannot safely write the files of the user " + user.uid()
+                            + ": run the command as that user")
+                    .initCause(e);
+        }
         int former = Calls.setfsuid(user.uid());
         try {
             if (Calls.setfsuid(NOBODY) != user.uid()) {

@@ -44,7 +44,7 @@ public final class MeshdGroup {
      */
     public static boolean mayLook(Path socket) throws IOException {
         Path directory = directory(socket);
-        if (!Files.exists(directory) || !isOfGroup(directory)) {
+        if (!FilePlatform.isUnix(socket) || !Files.exists(directory) || !isOfGroup(directory)) {
             return false;
         }
         int self = Owner.ofThisProcess().uid();
@@ -75,7 +75,7 @@ public final class MeshdGroup {
 
     /** Whether a user who cannot use this socket could do so as a member of the group. */
     public static boolean wouldHelp(Path socket) {
-        for (Path at = socket.toAbsolutePath(); at != null; at = at.getParent()) {
+        for (Path at = socket.toAbsolutePath(); at != null && FilePlatform.isUnix(at); at = at.getParent()) {
             try {
                 PosixFileAttributes found = view(at).readAttributes();
                 return found.group().getName().equals(NAME)

@@ -3,6 +3,7 @@ package io.meshd.config.files;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
@@ -13,13 +14,33 @@ import java.nio.file.Path;
  */
 public record Owner(int uid, int gid) {
     private static final int ROOT = 0;
+    /** Stands for every user where files have no numbered owners. */
+    private static final Owner UNNUMBERED = new Owner(-1, -1);
 
     /** The effective user and group of this process. */
     public static Owner ofThisProcess() throws IOException {
-        return of(Path.of("/proc/self"));
+        Path self = Path.of("/proc/self");
+        if (!FilePlatform.isUnix(self)) {
+            return UNNUMBERED;
+        }
+        try {
+            return of(self);
+        } catch (NoSuchFileException _) {
+            // The JDK has no call for it.
+            Path made = Files.createTempFile("meshd", null);
+            try {
+                return of(made);
+            } finally {
+                Files.delete(made);
+            }
+        }
     }
 
     public static Owner of(Path path) throws IOException {
+        if (!FilePlatform.isUnix(path)) {
+            path.getFileSystem().provider().checkAccess(path);
+            return UNNUMBERED;
+        }
         return new Owner((int) Files.getAttribute(path, "unix:uid"), (int) Files.getAttribute(path, "unix:gid"));
     }
 

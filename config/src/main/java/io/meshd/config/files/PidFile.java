@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -150,7 +149,8 @@ public final class PidFile implements AutoCloseable {
         FileChannel channel = directory.open(name, OURS);
         try {
             // A daemon that ends removes its file. A lock on a file that is no longer at this path excludes nobody.
-            if (before == null || tryLock(channel, false) == null || !before.equals(fileKey(directory, name))) {
+            if (before == null || FilePlatform.tryLock(channel, false) == null
+                    || !before.equals(fileKey(directory, name))) {
                 channel.close();
                 return null;
             }
@@ -178,21 +178,12 @@ public final class PidFile implements AutoCloseable {
 
     private static @Nullable Object fileKey(Directory directory, Path name) throws IOException {
         BasicFileAttributes there = directory.look(name);
-        return there == null ? null : there.fileKey();
+        return there == null ? null : FilePlatform.key(there);
     }
 
     private static boolean isFree(FileChannel channel) throws IOException {
-        try (FileLock lock = tryLock(channel, true)) {
+        try (FileLock lock = FilePlatform.tryLock(channel, true)) {
             return lock != null;
-        }
-    }
-
-    private static @Nullable FileLock tryLock(FileChannel channel, boolean shared) throws IOException {
-        try {
-            return channel.tryLock(0, Long.MAX_VALUE, shared);
-        } catch (OverlappingFileLockException _) {
-            // Another part of this JVM holds the lock, as in tests with two daemons.
-            return null;
         }
     }
 
@@ -230,7 +221,7 @@ public final class PidFile implements AutoCloseable {
                     (device & 0xff) | ((device >> 12) & 0xfff00),
                     (long) file.getOrDefault("ino", 0L));
             locks = Files.readString(LOCKS, StandardCharsets.ISO_8859_1);
-        } catch (NoSuchFileException | AccessDeniedException _) {
+        } catch (NoSuchFileException | AccessDeniedException | UnsupportedOperationException _) {
             return OptionalLong.empty();
         }
         return locks.lines().map(line -> line.strip().split(" +", -1))

@@ -37,6 +37,11 @@ public final class StrictModes {
 
     private record Status(int uid, int gid, int mode, int links) {
         static Status of(Path path, LinkOption... options) throws IOException {
+            if (!FilePlatform.isUnix(path)) {
+                // All files that exist have one owner, and pass.
+                Owner owner = Owner.of(path);
+                return new Status(owner.uid(), owner.gid(), 0, 1);
+            }
             Map<String, Object> all = Files.readAttributes(path, "unix:uid,gid,mode,nlink", options);
             return new Status((int) all.getOrDefault("uid", 0), (int) all.getOrDefault("gid", 0),
                     (int) all.getOrDefault("mode", 0), (int) all.getOrDefault("nlink", 1));
@@ -186,7 +191,7 @@ public final class StrictModes {
      */
     private static boolean isMounted(Path path) throws IOException {
         String point = path.toRealPath().toString();
-        return new String(Files.readAllBytes(MOUNTS), StandardCharsets.ISO_8859_1).lines()
+        return Files.exists(MOUNTS) && new String(Files.readAllBytes(MOUNTS), StandardCharsets.ISO_8859_1).lines()
                 .map(line -> line.split(" ", MOUNT_POINT + 2)).anyMatch(
                         fields -> fields.length > MOUNT_POINT && fields[MOUNT_POINT].equals(point));
     }

@@ -6,7 +6,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.netlink.LocalAddress;
-import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.netio.netlink.RouteType;
@@ -42,8 +42,8 @@ public interface HostNetworks {
 
     /** Reads the networks from the kernel and from the resolver's configuration. */
     static List<Prefix> ofThisHost(Collection<IpAddress> own) throws IOException {
-        try (Netlink netlink = Netlink.open()) {
-            return beside(netlink, routes(netlink), own);
+        try (NetworkTables tables = NetworkTables.open()) {
+            return beside(tables, routes(tables), own);
         }
     }
 
@@ -51,14 +51,14 @@ public interface HostNetworks {
      * The routes of the main table that lead to the host's own networks, and one route for each router. They are few
      * even if the host has routes for the whole internet.
      */
-    static List<Route> routes(Netlink netlink) throws IOException {
-        return routes(netlink, _ -> {});
+    static List<Route> routes(NetworkTables tables) throws IOException {
+        return routes(tables, _ -> {});
     }
 
     /** The same, and passes each route of the table to {@code each}: reading a large table twice would take long. */
-    static List<Route> routes(Netlink netlink, Consumer<Route> each) throws IOException {
+    static List<Route> routes(NetworkTables tables, Consumer<Route> each) throws IOException {
         Map<InetAddress, Route> byRouter = new HashMap<>();
-        return netlink.routes(RouteFilter.table(Route.MAIN_TABLE).where(route -> {
+        return tables.routes(RouteFilter.table(Route.MAIN_TABLE).where(route -> {
             each.accept(route);
             return isNear(route)
                     || (route.gateway() != null
@@ -73,10 +73,10 @@ public interface HostNetworks {
     }
 
     /** As {@link #ofThisHost}, over an open connection to the kernel and with the routes that it returned. */
-    static List<Prefix> beside(Netlink netlink, List<Route> routes, Collection<IpAddress> own) throws IOException {
+    static List<Prefix> beside(NetworkTables tables, List<Route> routes, Collection<IpAddress> own) throws IOException {
         List<Prefix> networks = new ArrayList<>();
         Set<Integer> mesh = new HashSet<>();
-        for (LocalAddress local : netlink.addresses()) {
+        for (LocalAddress local : tables.addresses()) {
             IpAddress address = IpAddress.of(local.address());
             if (own.contains(address)) {
                 mesh.add(local.interfaceIndex());

@@ -5,7 +5,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.exit.DefaultRoutes;
 import io.meshd.netio.netlink.LocalAddress;
-import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.netio.netlink.RouteType;
@@ -79,14 +79,14 @@ final class HostRouteTable {
      * Returns the routes of the tables that the kernel uses for all packets, besides the main table and that of exit
      * nodes.
      */
-    static List<Route> beside(Netlink netlink) throws IOException {
+    static List<Route> beside(NetworkTables network) throws IOException {
         List<Route> routes = new ArrayList<>();
         Set<Integer> tables = new HashSet<>(KNOWN_TABLES);
-        for (RoutingRule rule : netlink.rules()) {
+        for (RoutingRule rule : network.rules()) {
             boolean isForAll = !rule.isForSome() && rule.source() == null && rule.destination() == null
                     && (rule.mask() == 0 || rule.inverted());
             if (isForAll && tables.add(rule.table())) {
-                routes.addAll(netlink.routes(RouteFilter.table(rule.table()).where(HostNetworks::isNear)));
+                routes.addAll(network.routes(RouteFilter.table(rule.table()).where(HostNetworks::isNear)));
             }
         }
         return routes;

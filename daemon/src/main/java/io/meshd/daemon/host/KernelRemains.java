@@ -2,6 +2,7 @@ package io.meshd.daemon.host;
 
 import io.meshd.config.files.Home;
 import io.meshd.config.files.PidFile;
+import io.meshd.netio.NativeAccess;
 import io.meshd.netio.netlink.KernelWireGuard;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,7 +34,7 @@ public final class KernelRemains {
      */
     public static List<String> remove(Home home) throws IOException {
         List<String> names = new ArrayList<>();
-        if (PidFile.runningPid(home).isEmpty()) {
+        if (NativeAccess.isAvailable() && PidFile.runningPid(home).isEmpty()) {
             removeOwn(home, names);
             for (String network : home.networks()) {
                 removeOwn(home.network(network), names);

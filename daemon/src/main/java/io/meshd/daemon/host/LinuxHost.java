@@ -12,8 +12,11 @@ import io.meshd.daemon.packets.MeshInterface;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.Capabilities;
+import io.meshd.netio.EventLoops;
+import io.meshd.netio.NativeAccess;
 import io.meshd.netio.exit.InternetAccess;
 import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.netio.tun.TunDevice;
 import io.meshd.netio.tun.TunException;
 import io.meshd.netio.tun.TunSettings;
@@ -46,12 +49,16 @@ public final class LinuxHost implements HostSetup {
     }
 
     /** Creates the interface, if the configuration wants one. */
-    public static HostSetup open(DaemonContext context, Snapshot snapshot, Netlink netlink)
+    public static HostSetup open(DaemonContext context, Snapshot snapshot, NetworkTables tables)
             throws CommandException, IOException {
         Config config = snapshot.config();
         if (!config.tun().enabled()) {
             endExit(context);
             return NONE;
+        }
+        if (!(tables instanceof Netlink netlink)) {
+            throw CommandException
+                    .failed("an interface needs netlink, which this process may not use: run `meshd up --userspace`");
         }
         RouteKeeper keeper = new RouteKeeper(netlink, context.log(), context.state());
         MeshInterface device;
@@ -81,6 +88,9 @@ public final class LinuxHost implements HostSetup {
 
     /** Fails without the one right that the interface needs, and says how to get it. */
     public static void checkPrivileges(Config config) throws CommandException, IOException {
+        if (config.tun().enabled() && !EventLoops.isEpoll()) {
+            throw CommandException.failed("an interface " + NativeAccess.NEEDED + ": run `meshd up --userspace`");
+        }
         if (!config.tun().enabled() || Capabilities.hasNetAdmin()) {
             return;
         }

@@ -16,9 +16,8 @@ import io.meshd.netio.netlink.DefaultGateways;
 import io.meshd.netio.netlink.HostAddress;
 import io.meshd.netio.netlink.HostAddresses;
 import io.meshd.netio.netlink.LocalAddress;
-import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.NetworkEvent;
-import io.meshd.netio.netlink.NetworkMonitor;
+import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.netio.netlink.Route;
 import io.meshd.node.forwarding.HostRoutes;
 import java.io.IOException;
@@ -52,13 +51,13 @@ public final class NetworkWatch implements Part {
      */
     private static final int SUBNETS_MAX = 2;
 
-    private final Netlink netlink;
+    private final NetworkTables tables;
     private final HostSetup setup;
     private volatile int port;
     private volatile List<Prefix> overlayRanges;
     private final Listener listener;
     private final Faults faults;
-    private volatile NetworkMonitor monitor;
+    private volatile NetworkTables.Monitor monitor;
     private final BlockingQueue<Work> queue = new LinkedBlockingQueue<>();
     private final PollSchedule schedule = new PollSchedule(System.nanoTime());
     private final Thread monitorThread;
@@ -122,15 +121,15 @@ public final class NetworkWatch implements Part {
 
     }
 
-    public NetworkWatch(Netlink netlink, HostSetup setup, int port, List<Prefix> overlayRanges, Listener listener,
+    public NetworkWatch(NetworkTables tables, HostSetup setup, int port, List<Prefix> overlayRanges, Listener listener,
             EventLog log, Faults faults) throws IOException {
-        this.netlink = netlink;
+        this.tables = tables;
         this.setup = setup;
         this.port = port;
         this.overlayRanges = List.copyOf(overlayRanges);
         this.listener = listener;
         this.faults = faults;
-        this.monitor = NetworkMonitor.open();
+        this.monitor = tables.monitor();
         this.monitorThread = Thread.ofPlatform().name("meshd-netlink").daemon(true)
                 .unstarted(new RestartingLoop("the watch for network changes", log, faults, this::monitorChanges));
         this.routeThread = Thread.ofPlatform().name("meshd-routes").daemon(true).unstarted(this::runTasks);
@@ -177,7 +176,7 @@ public final class NetworkWatch implements Part {
     }
 
     private void monitorChanges() throws IOException {
-        NetworkMonitor current = monitor;
+        NetworkTables.Monitor current = monitor;
         try {
             current.run(this::handle);
         } catch (IOException | RuntimeException | Error e) {
@@ -185,7 +184,7 @@ public final class NetworkWatch implements Part {
                 return;
             }
             // The new monitor reports what changes from now on; the check that follows finds what was missed.
-            monitor = NetworkMonitor.open();
+            monitor = tables.monitor();
             current.close();
             handle(new NetworkEvent.Resync());
             throw e;
@@ -282,12 +281,12 @@ public final class NetworkWatch implements Part {
                     "another program removed addresses or routes of the mesh, which were restored");
         }
         Set<Integer> mesh = listener.meshInterfaces();
-        List<HostAddress> hosts = HostAddresses.endpoints(netlink, mesh).stream()
+        List<HostAddress> hosts = HostAddresses.endpoints(tables, mesh).stream()
                 .filter(host -> overlayRanges.stream().noneMatch(range -> range.contains(ip(host)))).toList();
         List<InetSocketAddress> now = endpoints(hosts);
         HostRouteTable table = new HostRouteTable();
         ClaimedNetworks claimed = new ClaimedNetworks(listener.claims(), reached);
-        List<Route> routes = HostNetworks.routes(netlink, route -> {
+        List<Route> routes = HostNetworks.routes(tables, route -> {
             table.add(route);
             claimed.add(route);
         });
@@ -304,12 +303,12 @@ public final class NetworkWatch implements Part {
         listener.gateways(routers);
         listener.attached(hosts, routers);
         listener.links(links(mesh));
-        List<LocalAddress> addresses = netlink.addresses();
-        List<Route> beside = HostRouteTable.beside(netlink);
+        List<LocalAddress> addresses = tables.addresses();
+        List<Route> beside = HostRouteTable.beside(tables);
         listener.hostRoutes(
                 table.of(listener.interfaces(), mesh, addresses, beside, prefix -> isUsed(prefix, index)));
-        listener.lost(claimed.lost(beside, netlink.links(), addresses, mesh));
-        networks(Set.copyOf(HostNetworks.beside(netlink, routes, addresses(index))));
+        listener.lost(claimed.lost(beside, tables.links(), addresses, mesh));
+        networks(Set.copyOf(HostNetworks.beside(tables, routes, addresses(index))));
     }
 
     /** Whether the kernel sends packets for a prefix with a route to the mesh there. */
@@ -321,7 +320,7 @@ public final class NetworkWatch implements Part {
             return true;
         }
         try {
-            Route chosen = netlink.routeTo(KernelRouteLookup.inside(prefix).toInetAddress());
+            Route chosen = tables.routeTo(KernelRouteLookup.inside(prefix).toInetAddress());
             return chosen == null || chosen.interfaceIndex() == index || chosen.metric() == KernelPath.METRIC
                     || chosen.length() > prefix.length();
         } catch (IOException _) {
@@ -330,7 +329,7 @@ public final class NetworkWatch implements Part {
     }
 
     private List<IpAddress> addresses(int index) throws IOException {
-        return netlink.addresses().stream().filter(local -> local.interfaceIndex() == index)
+        return tables.addresses().stream().filter(local -> local.interfaceIndex() == index)
                 .map(local -> IpAddress.of(local.address())).toList();
     }
 
@@ -349,7 +348,7 @@ public final class NetworkWatch implements Part {
      */
     private List<Gateway> gateways(Set<Integer> mesh, List<Route> routes) throws IOException {
         List<Gateway> first = new ArrayList<>();
-        for (DefaultGateway found : DefaultGateways.among(routes, netlink, mesh)) {
+        for (DefaultGateway found : DefaultGateways.among(routes, tables, mesh)) {
             Gateway gateway = new Gateway(found.router(), found.local());
             if (first.stream().noneMatch(known -> known.local().getClass() == gateway.local().getClass())) {
                 first.add(gateway);
@@ -363,7 +362,7 @@ public final class NetworkWatch implements Part {
      */
     private List<LanLink> links(Set<Integer> mesh) throws IOException {
         Map<Integer, List<HostAddress>> byInterface = new LinkedHashMap<>();
-        for (HostAddress host : HostAddresses.local(netlink, mesh)) {
+        for (HostAddress host : HostAddresses.local(tables, mesh)) {
             if (overlayRanges.stream().noneMatch(range -> range.contains(ip(host)))) {
                 byInterface.computeIfAbsent(host.link().index(), _ -> new ArrayList<>()).add(host);
             }

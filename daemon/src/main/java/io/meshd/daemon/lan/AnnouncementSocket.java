@@ -1,5 +1,6 @@
 package io.meshd.daemon.lan;
 
+import io.meshd.netio.EventLoops;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
@@ -39,7 +40,7 @@ final class AnnouncementSocket {
                 .option(ChannelOption.SO_REUSEADDR, true)
                 // Netty switches this off, and the socket would then receive only from groups that it has joined
                 // itself.
-                .option(EpollChannelOption.IP_MULTICAST_ALL, true)
+                .option(EpollChannelOption.IP_MULTICAST_ALL, EventLoops.isEpoll() ? true : null)
                 .bind(new InetSocketAddress(any, PORT)).addListener(bound -> {
                     if (!bound.isSuccess()) {
                         LOG.log(System.Logger.Level.DEBUG, "cannot receive announcements of routers: {0}",

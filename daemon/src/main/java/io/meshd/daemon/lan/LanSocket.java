@@ -36,6 +36,8 @@ public final class LanSocket {
     private static final String GROUP_V4 = "239.255.77.68";
     /** Never leaves the link, and is assigned to nobody (RFC 4291 section 2.7). */
     private static final String GROUP_V6 = "ff12::6d65:7368";
+    /** Windows binds no socket to a group. It delivers a group's datagrams to the address of the interface instead. */
+    private static final boolean WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
 
     private final LanLink link;
     private final EventLoop loop;
@@ -69,7 +71,7 @@ public final class LanSocket {
 
     private void openReceiveChannel(NetworkInterface device, BiConsumer<InetSocketAddress, byte[]> taker) {
         ChannelFuture bound = RouterSocket.bootstrap(loop, family(), taker).option(ChannelOption.SO_REUSEADDR, true)
-                .bind(group());
+                .bind(WINDOWS ? new InetSocketAddress(link.local(), PORT) : group());
         DatagramChannel receiveChannel = (DatagramChannel) bound.channel();
         channels.add(receiveChannel);
         bound.addListener(done -> after(done, () -> receiveChannel.joinGroup(group(), device)

@@ -1,7 +1,7 @@
 package io.meshd.daemon.lan;
 
 import io.meshd.nat.mapping.Gateway;
-import io.meshd.netio.PathMtuDiscovery;
+import io.meshd.netio.EventLoops;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -11,7 +11,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.socket.DatagramPacket;
 import io.netty.channel.socket.SocketProtocolFamily;
 import java.net.Inet6Address;
@@ -68,7 +67,7 @@ final class RouterSocket {
     static Bootstrap bootstrap(EventLoop loop, SocketProtocolFamily family,
             BiConsumer<InetSocketAddress, byte[]> taker) {
         return new Bootstrap().group(loop)
-                .channelFactory(() -> PathMtuDiscovery.omittedBy(new EpollDatagramChannel(family)))
+                .channelFactory(() -> EventLoops.newUdpChannel(family))
                 .option(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(DATAGRAM_BYTES_MAX))
                 .handler(new SimpleChannelInboundHandler<DatagramPacket>() {
                     @Override

@@ -2,6 +2,7 @@ package io.meshd.daemon.log;
 
 import io.meshd.config.files.AppendedFile;
 import io.meshd.config.files.FileException;
+import io.meshd.netio.NativeAccess;
 import io.meshd.netio.StandardError;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +26,7 @@ public final class LogFile {
     public LogFile(Path path) {
         this.path = path;
         Object open = key(STANDARD_ERROR);
-        this.isUsed = open != null && open.equals(key(path));
+        this.isUsed = NativeAccess.isAvailable() && open != null && open.equals(key(path));
     }
 
     /** Continues in another file if this one is no longer at its path. */

@@ -1,5 +1,6 @@
 package io.meshd.daemon.metrics;
 
+import io.meshd.netio.EventLoops;
 import io.meshd.operator.control.ControlException;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
@@ -11,7 +12,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.SocketChannel;
@@ -78,7 +78,7 @@ public final class MetricsServer implements AutoCloseable {
             Duration patience)
             throws IOException {
         ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-        ChannelFuture bound = new ServerBootstrap().group(loop).channel(EpollServerSocketChannel.class)
+        ChannelFuture bound = new ServerBootstrap().group(loop).channel(EventLoops.serverType())
                 .childHandler(new Acceptor(new Readings(source), patience, clients)).bind(listen)
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {

@@ -40,7 +40,7 @@ public final class ExtraSockets implements AutoCloseable {
     public synchronized void begin(EventLoopGroup group, int mark, Runnable reader) throws IOException {
         // A socket may become that of a path, and then carries as much traffic as the main port.
         UdpSettings settings = UdpSettings.onPort(0).withFamilies(UdpSettings.Families.IPV4).withMark(mark);
-        means = new Means(group, settings, new UdpPoll(SOCKETS_MAX), reader);
+        means = new Means(group, settings, UdpPoll.open(SOCKETS_MAX), reader);
     }
 
     /** Opens the socket with this number at any port. If that fails, its datagrams count as lost. */

@@ -2,6 +2,7 @@ package io.meshd.daemon.report;
 
 import io.meshd.config.files.FileException;
 import io.meshd.daemon.core.EventLog;
+import io.meshd.netio.NativeAccess;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.PeerGrant;
 import io.meshd.operator.control.ControlException;
@@ -77,6 +78,8 @@ public final class HistoryKeeper {
 
     private static int boot() {
         try {
+            // Other clocks forget the time in suspend when the daemon ends.
+            NativeAccess.require("the time since the boot");
             return Files.readString(BOOT_ID).hashCode();
         } catch (IOException _) {
             // Each start of the daemon then counts as one of the host.

@@ -13,7 +13,7 @@ import io.meshd.nat.observed.OwnEndpoint;
 import io.meshd.nat.stun.StunServerView;
 import io.meshd.netio.netlink.DefaultGateway;
 import io.meshd.netio.netlink.DefaultGateways;
-import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.netio.netlink.RouteType;
@@ -56,10 +56,10 @@ public final class Netcheck {
     public record Host(List<DefaultGateway> gateways, boolean hasDefault4, boolean hasDefault6,
             @Nullable String problem6) {
         public static Host look(int ownInterface, @Nullable String problem6) throws IOException {
-            try (Netlink netlink = Netlink.open()) {
-                List<Route> defaults = netlink.routes(RouteFilter.ALL.where(route -> route.isDefault()
+            try (NetworkTables tables = NetworkTables.open()) {
+                List<Route> defaults = tables.routes(RouteFilter.ALL.where(route -> route.isDefault()
                         && route.type() == RouteType.UNICAST && route.interfaceIndex() != ownInterface));
-                return new Host(DefaultGateways.list(netlink, Set.of(ownInterface)),
+                return new Host(DefaultGateways.list(tables, Set.of(ownInterface)),
                         defaults.stream().anyMatch(route -> !(route.destination() instanceof Inet6Address)),
                         defaults.stream().anyMatch(route -> route.destination() instanceof Inet6Address), problem6);
             }

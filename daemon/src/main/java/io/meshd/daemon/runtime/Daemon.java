@@ -23,7 +23,7 @@ import io.meshd.daemon.packets.MovableUdpPort;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.netio.BootClock;
 import io.meshd.netio.EventLoops;
-import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.netio.netlink.RoutingRule;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.control.ControlException;
@@ -123,7 +123,7 @@ final class Daemon {
         cleanup.add(pidFile::close);
         context.state().begin();
         LinuxHost.checkPrivileges(config);
-        Netlink netlink = Netlink.open();
+        NetworkTables netlink = NetworkTables.open();
         cleanup.add(netlink::close);
         // With an exit node, even a start that fails must not leave the way beside it open.
         boolean isExitFirst = !snapshot.exits().equals(ExitGrants.NONE);

@@ -51,7 +51,7 @@ import io.meshd.netio.BootClock;
 import io.meshd.netio.PromptThreads;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.netlink.HostAddress;
-import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.netio.netlink.RoutingRule;
 import io.meshd.netio.tun.TunDevice;
 import io.meshd.node.MeshNode;
@@ -137,7 +137,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     /** Used only by the node thread. */
     private long rememberNanos;
 
-    RunningDaemon(DaemonContext context, Snapshot first, SharedPort port, Netlink netlink, HostSetup host)
+    RunningDaemon(DaemonContext context, Snapshot first, SharedPort port, NetworkTables netlink, HostSetup host)
             throws IOException {
         this.context = context;
         this.snapshot = first;

@@ -12,12 +12,11 @@ final class Signals {
     private Signals() {}
 
     /**
-     * Calls {@code action} on a thread of its own at each such signal.
+     * Calls {@code action} on a thread of its own at each such signal. Does nothing if the system has no such signal.
      *
      * @param name without "SIG", as in "HUP"
      * @return whether this process was started with the signal ignored, as by {@code nohup}: the JVM then continues to
      *         ignore SIGHUP, SIGINT and SIGTERM, and {@code action} is never called
-     * @throws IllegalStateException when this JDK cannot handle the signal
      */
     @SuppressWarnings("ReferenceEquality")
     static boolean on(String name, Runnable action) {
@@ -38,6 +37,10 @@ final class Signals {
                     .invoke(null, signal.getConstructor(String.class).newInstance(name), called);
             return listener.getField("SIG_IGN").get(null) == before;
         } catch (ReflectiveOperationException e) {
+            if (e.getCause() instanceof IllegalArgumentException || e instanceof ClassNotFoundException) {
+                // Windows has only INT and TERM. Commands do the same as each signal.
+                return false;
+            }
             throw new IllegalStateException("cannot handle SIG" + name, e);
         }
     }

@@ -4,6 +4,7 @@ import io.meshd.config.HttpsUrl;
 import io.meshd.config.ProxySetting;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
+import io.meshd.netio.EventLoops;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.dns.Nat64Prefix;
 import io.netty.bootstrap.Bootstrap;
@@ -14,7 +15,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.FullHttpRequest;
@@ -150,7 +150,7 @@ final class StreamOpening {
     }
 
     private Channel socket() {
-        EpollSocketChannel channel = new EpollSocketChannel();
+        Channel channel = EventLoops.newTcpChannel();
         if (client.mark != 0) {
             try {
                 channel.config().setOption(MARK, client.mark);

@@ -2,11 +2,11 @@ package io.meshd.daemon.stream;
 
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TunnelKey;
+import io.meshd.netio.EventLoops;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -40,7 +40,7 @@ public final class StreamServer implements AutoCloseable {
     public static StreamServer start(InetSocketAddress listen, EventLoopGroup loops, TunnelKey relay,
             ServerCertificate certificate, StreamListener listener) throws IOException {
         StreamAcceptor acceptor = new StreamAcceptor(relay, tls(certificate), listener);
-        ChannelFuture bound = new ServerBootstrap().group(loops).channel(EpollServerSocketChannel.class)
+        ChannelFuture bound = new ServerBootstrap().group(loops).channel(EventLoops.serverType())
                 .childHandler(acceptor).bind(listen).awaitUninterruptibly();
         if (!bound.isSuccess()) {
             // Leaves out the name and number of the system call's error.

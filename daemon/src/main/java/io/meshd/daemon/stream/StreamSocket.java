@@ -1,5 +1,6 @@
 package io.meshd.daemon.stream;
 
+import io.meshd.netio.EventLoops;
 import io.netty.buffer.AdaptiveByteBufAllocator;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -9,6 +10,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.CombinedChannelDuplexHandler;
 import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameEncoder;
@@ -19,6 +21,7 @@ import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslHandler;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import jdk.net.ExtendedSocketOptions;
 
 /** The settings that both ends of a stream share, for sockets, TLS, HTTP and WebSocket messages. */
 final class StreamSocket {
@@ -61,6 +64,12 @@ final class StreamSocket {
         config.setOption(EpollChannelOption.TCP_KEEPIDLE, KEEPALIVE_SECONDS);
         config.setOption(EpollChannelOption.TCP_KEEPINTVL, PROBE_SECONDS);
         config.setOption(EpollChannelOption.TCP_KEEPCNT, PROBES_MAX);
+        if (!EventLoops.isEpoll()) {
+            // A channel of the JDK has ignored the options of epoll.
+            config.setOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE), KEEPALIVE_SECONDS);
+            config.setOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL), PROBE_SECONDS);
+            config.setOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT), PROBES_MAX);
+        }
     }
 
     /** The only protocol over TLS that WebSocket is used with (RFC 6455). */

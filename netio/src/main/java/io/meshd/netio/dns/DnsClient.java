@@ -1,16 +1,13 @@
 package io.meshd.netio.dns;
 
+import io.meshd.netio.EventLoops;
 import io.meshd.netio.NameLookup;
-import io.meshd.netio.PathMtuDiscovery;
 import io.meshd.netio.netlink.RoutingRule;
 import io.netty.channel.AddressedEnvelope;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.epoll.EpollDatagramChannel;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.handler.codec.dns.DefaultDnsQuestion;
 import io.netty.handler.codec.dns.DnsRawRecord;
@@ -20,7 +17,6 @@ import io.netty.handler.codec.dns.DnsResponseCode;
 import io.netty.handler.codec.dns.DnsSection;
 import io.netty.resolver.dns.DnsNameResolver;
 import io.netty.resolver.dns.DnsNameResolverBuilder;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -46,15 +42,14 @@ final class DnsClient implements AutoCloseable {
     /** SOL_SOCKET and SO_MARK of socket(7). */
     private static final ChannelOption<Integer> MARK = new IntegerUnixChannelOption("SO_MARK", 1, 36);
 
-    private final MultiThreadIoEventLoopGroup thread = new MultiThreadIoEventLoopGroup(1,
-            new DefaultThreadFactory("meshd-dns", true), EpollIoHandler.newFactory());
+    private final EventLoopGroup thread = EventLoops.one("meshd-dns");
     private final DnsNameResolver plain = resolver(false);
     private final DnsNameResolver marked = resolver(true);
 
     private DnsNameResolver resolver(boolean isMarked) {
         return new DnsNameResolverBuilder(thread.next())
-                .datagramChannelFactory(() -> mark(PathMtuDiscovery.omittedBy(new EpollDatagramChannel()), isMarked))
-                .socketChannelFactory(() -> mark(new EpollSocketChannel(), isMarked))
+                .datagramChannelFactory(() -> mark(EventLoops.newUdpChannel(null), isMarked))
+                .socketChannelFactory(() -> mark(EventLoops.newTcpChannel(), isMarked))
                 .queryTimeoutMillis(PATIENCE.toMillis())
                 .build();
     }

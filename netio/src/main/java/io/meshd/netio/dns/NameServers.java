@@ -67,6 +67,10 @@ record NameServers(Path file, List<Path> upstreamFiles) {
     }
 
     private static List<InetSocketAddress> read(Path file) {
+        if (!file.isAbsolute()) {
+            // Windows, where every user may create a file at the path of resolv.conf.
+            return List.of();
+        }
         byte[] content;
         try (var in = Files.newInputStream(file)) {
             content = in.readNBytes(FILE_BYTES_MAX);

@@ -24,15 +24,15 @@ public final class DefaultGateways {
      *
      * @param excludedInterfaces indices of interfaces to leave out: the daemon's own TUN
      */
-    public static List<DefaultGateway> list(Netlink netlink, Set<Integer> excludedInterfaces) throws IOException {
-        return among(netlink.routes(RouteFilter.table(Route.MAIN_TABLE).where(Route::isDefault)), netlink,
+    public static List<DefaultGateway> list(NetworkTables tables, Set<Integer> excludedInterfaces) throws IOException {
+        return among(tables.routes(RouteFilter.table(Route.MAIN_TABLE).where(Route::isDefault)), tables,
                 excludedInterfaces);
     }
 
     /** Like {@link #list}, but selects from routes that the caller has already read. */
-    public static List<DefaultGateway> among(List<Route> routes, Netlink netlink, Set<Integer> excludedInterfaces)
+    public static List<DefaultGateway> among(List<Route> routes, NetworkTables tables, Set<Integer> excludedInterfaces)
             throws IOException {
-        return select(routes, HostAddresses.endpoints(netlink, excludedInterfaces));
+        return select(routes, HostAddresses.endpoints(tables, excludedInterfaces));
     }
 
     static List<DefaultGateway> select(List<Route> routes, List<HostAddress> hosts) {

@@ -21,8 +21,9 @@ public final class HostAddresses {
      *
      * @param excludedInterfaces indices of interfaces to leave out: the daemon's own TUN
      */
-    public static List<HostAddress> endpoints(Netlink netlink, Set<Integer> excludedInterfaces) throws IOException {
-        return select(netlink.links(), netlink.addresses(), excludedInterfaces);
+    public static List<HostAddress> endpoints(NetworkTables tables, Set<Integer> excludedInterfaces)
+            throws IOException {
+        return select(tables.links(), tables.addresses(), excludedInterfaces);
     }
 
     /**
@@ -52,8 +53,8 @@ public final class HostAddresses {
      *
      * @param excludedInterfaces indices of interfaces to leave out: the daemon's own TUN
      */
-    public static List<HostAddress> local(Netlink netlink, Set<Integer> excludedInterfaces) throws IOException {
-        return selectLocal(netlink.links(), netlink.addresses(), excludedInterfaces);
+    public static List<HostAddress> local(NetworkTables tables, Set<Integer> excludedInterfaces) throws IOException {
+        return selectLocal(tables.links(), tables.addresses(), excludedInterfaces);
     }
 
     static List<HostAddress> selectLocal(List<Link> links, List<LocalAddress> addresses,

@@ -1,5 +1,7 @@
 package io.meshd.netio.netlink;
 
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.util.Set;
 
 /**
@@ -13,6 +15,7 @@ import java.util.Set;
  * @param type  ARPHRD_* of linux/if_arp.h: the type of its link layer
  */
 public record Link(int index, String name, int flags, int mtu, String kind, int type) {
+    private static final int ARPHRD_ETHER = 1;
     private static final int ARPHRD_NONE = 0xfffe;
     /** Types of the kernel's tunnels: IPv4 and IPv6 in IPv4, both in IPv6, GRE over either. */
     private static final Set<Integer> ARPHRD_TUNNELS = Set.of(768, 769, 776, 778, 823);
@@ -66,5 +69,14 @@ public record Link(int index, String name, int flags, int mtu, String kind, int 
 
     public boolean isTun() {
         return kind.equals("tun");
+    }
+
+    /** Describes an interface as far as the JDK knows it. One that leads to a single host counts as a tunnel. */
+    static Link of(NetworkInterface device) throws SocketException {
+        boolean isTunnel = device.isPointToPoint();
+        int flags = (device.isUp() ? IFF_UP | IFF_RUNNING | IFF_LOWER_UP : 0) | (device.isLoopback() ? IFF_LOOPBACK : 0)
+                | (isTunnel ? IFF_POINTOPOINT : 0) | (device.supportsMulticast() ? IFF_MULTICAST : 0);
+        return new Link(device.getIndex(), device.getName(), flags, device.getMTU(), isTunnel ? "tun" : "",
+                isTunnel ? ARPHRD_NONE : ARPHRD_ETHER);
     }
 }

@@ -1,6 +1,7 @@
 package io.meshd.netio.netlink;
 
 import io.meshd.netio.Errno;
+import io.meshd.netio.NativeAccess;
 import io.meshd.netio.SocketAddresses;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Every change waits for the kernel's answer. If the kernel refuses, a {@link NetlinkException} says what was
  * attempted. Thread-safe; one request at a time.
  */
-public final class Netlink implements RoutingConfiguration, AutoCloseable {
+public final class Netlink implements RoutingConfiguration, NetworkTables {
     private static final int REPLY_MILLIS = 5_000;
     /** A dump is repeated if the table changes meanwhile. The result of the last attempt is used anyway. */
     private static final int DUMP_ATTEMPTS = 5;
@@ -29,6 +30,7 @@ public final class Netlink implements RoutingConfiguration, AutoCloseable {
     private boolean unfinished;
 
     private Netlink(int protocol) throws IOException {
+        NativeAccess.require("netlink");
         this.protocol = protocol;
         this.socket = new NetlinkSocket(protocol, 0);
     }
@@ -202,6 +204,7 @@ public final class Netlink implements RoutingConfiguration, AutoCloseable {
      * The route that a packet of this host to an address takes now, by all rules and tables; null if there is none, or
      * if the kernel is older than 4.20 and does not report it.
      */
+    @Override
     public synchronized @Nullable Route routeTo(InetAddress destination) throws IOException {
         String attempted = "look up the way to " + destination.getHostAddress();
         int family = SocketAddresses.isV6(destination) ? Rtnetlink.AF_INET6 : Rtnetlink.AF_INET;
@@ -271,6 +274,11 @@ public final class Netlink implements RoutingConfiguration, AutoCloseable {
     @Override
     public void deleteRule(RoutingRule rule) throws IOException {
         remove("remove rule " + rule, Rtnetlink.DELETE_RULE, request -> NetlinkBodies.rule(request, rule));
+    }
+
+    @Override
+    public NetworkMonitor monitor() throws IOException {
+        return NetworkMonitor.open();
     }
 
     @Override

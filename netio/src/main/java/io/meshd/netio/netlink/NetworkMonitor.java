@@ -8,7 +8,7 @@ import java.util.function.Consumer;
  *
  * <p>{@link Netlink} reads the present state. Open the monitor before you read it, so that no change is missed.
  */
-public final class NetworkMonitor implements AutoCloseable {
+public final class NetworkMonitor implements NetworkTables.Monitor {
     /** Room for the messages when an interface with many routes is removed. Beyond it the kernel reports an overrun. */
     private static final int RECEIVE_BUFFER_BYTES = 1 << 20;
     private static final int FOR_EVER = -1;
@@ -35,6 +35,7 @@ public final class NetworkMonitor implements AutoCloseable {
      * Delivers events on the calling thread until {@link #close()}. If events were lost, it delivers
      * {@link NetworkEvent.Resync} in their place.
      */
+    @Override
     public void run(Consumer<NetworkEvent> sink) throws IOException {
         while (!socket.isClosed()) {
             int length;

@@ -3,6 +3,7 @@ package io.meshd.operator.control;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.FileException;
+import io.meshd.config.files.FilePlatform;
 import io.meshd.config.files.MeshdGroup;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -167,6 +168,9 @@ public final class ControlClient {
     }
 
     private SocketChannel connect() throws IOException {
+        if (Files.isRegularFile(socket) || !FilePlatform.isUnix(socket)) {
+            return ControlPort.connect(socket);
+        }
         SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
         try {
             channel.connect(UnixDomainSocketAddress.of(socket.toString()));

@@ -1,5 +1,6 @@
 package io.meshd.operator.doctor;
 
+import io.meshd.netio.NativeAccess;
 import io.meshd.netio.netlink.KernelWireGuard;
 import io.meshd.netio.netlink.Link;
 import io.meshd.operator.control.StatusReport;
@@ -35,6 +36,10 @@ final class DeviceChecks {
     }
 
     void run() {
+        if (!host.isNative()) {
+            onJdkAlone();
+            return;
+        }
         if (subject.hasInterface()) {
             device();
             networkInterface();
@@ -49,6 +54,14 @@ final class DeviceChecks {
         port();
         buffers();
         openFiles();
+    }
+
+    private void onJdkAlone() {
+        if (subject.hasInterface() && subject.running() == null) {
+            findings.fail(Topic.INTERFACE, "an interface " + NativeAccess.NEEDED, "meshd up --userspace");
+        }
+        findings.pass(Topic.OFFLOAD, "none on the JDK alone; the system's limits and firewall are not checked");
+        port();
     }
 
     private void device() {

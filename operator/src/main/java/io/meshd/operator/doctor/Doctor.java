@@ -145,8 +145,10 @@ public final class Doctor {
             return;
         }
         new NetworkChecks(subject, network, findings).run();
-        new RoutingChecks(subject, network, findings).run();
-        new FirewallChecks(subject, network, findings).run();
+        if (subject.host().isNative()) {
+            new RoutingChecks(subject, network, findings).run();
+            new FirewallChecks(subject, network, findings).run();
+        }
     }
 
     /** Null if the configuration cannot be read at all. If it has errors, the rest of it is used. */

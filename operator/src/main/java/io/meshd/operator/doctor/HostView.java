@@ -2,22 +2,26 @@ package io.meshd.operator.doctor;
 
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Owner;
+import io.meshd.netio.NativeAccess;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.dns.Nat64Prefix;
 import io.meshd.netio.dns.ResolverProgram;
 import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.LocalAddress;
-import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.netio.netlink.RoutingRule;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.Inet4Address;
+import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.FileChannel;
+import java.nio.channels.UnsupportedAddressTypeException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -78,6 +82,11 @@ public class HostView {
 
     /** Creates a view of the host that this program runs on. */
     public HostView() {}
+
+    /** Whether the settings, limits and firewall of Linux can be examined. */
+    boolean isNative() {
+        return NativeAccess.isAvailable();
+    }
 
     /** Whether this process is root, from which nothing is hidden. */
     boolean isRoot() {
@@ -192,29 +201,29 @@ public class HostView {
     }
 
     List<Link> links() throws IOException {
-        try (Netlink netlink = Netlink.open()) {
-            return netlink.links();
+        try (NetworkTables tables = NetworkTables.open()) {
+            return tables.links();
         }
     }
 
     List<LocalAddress> addresses() throws IOException {
-        try (Netlink netlink = Netlink.open()) {
-            return netlink.addresses();
+        try (NetworkTables tables = NetworkTables.open()) {
+            return tables.addresses();
         }
     }
 
     /** The routes of all tables. If there are very many through routers, only some of these. */
     List<Route> routes() throws IOException {
         AtomicInteger far = new AtomicInteger();
-        try (Netlink netlink = Netlink.open()) {
-            return netlink.routes(RouteFilter.ALL.where(route -> route.gateway() == null || route.isDefault()
+        try (NetworkTables tables = NetworkTables.open()) {
+            return tables.routes(RouteFilter.ALL.where(route -> route.gateway() == null || route.isDefault()
                     || route.isOwn() || far.incrementAndGet() <= FAR_ROUTES_MAX));
         }
     }
 
     List<RoutingRule> rules() throws IOException {
-        try (Netlink netlink = Netlink.open()) {
-            return netlink.rules();
+        try (NetworkTables tables = NetworkTables.open()) {
+            return tables.rules();
         }
     }
 
@@ -263,7 +272,13 @@ public class HostView {
 
     /** Whether this host has IPv6 and it is enabled. */
     boolean hasIpv6() {
-        return number("net/ipv6/conf/all/disable_ipv6") == 0;
+        try {
+            return isNative()
+                    ? number("net/ipv6/conf/all/disable_ipv6") == 0
+                    : addresses().stream().anyMatch(local -> local.address() instanceof Inet6Address);
+        } catch (IOException _) {
+            return false;
+        }
     }
 
     /** Whether a path exists, of whatever type. */
@@ -341,8 +356,10 @@ public class HostView {
 
     /** The path of a program; null if it is neither in the search path nor in a directory for root. */
     static @Nullable String program(String name, String searchPath) {
-        return Stream.concat(Stream.of(searchPath.split(":", -1)).filter(directory -> !directory.isEmpty()),
-                FOR_ROOT.stream()).map(directory -> Path.of(directory, name)).filter(Files::isExecutable)
+        return Stream
+                .concat(Stream.of(searchPath.split(File.pathSeparator, -1)).filter(directory -> !directory.isEmpty()),
+                        FOR_ROOT.stream())
+                .map(directory -> Path.of(directory, name)).filter(Files::isExecutable)
                 .map(Path::toString).findFirst().orElse(null);
     }
 
@@ -427,6 +444,8 @@ public class HostView {
         try (DatagramChannel channel = DatagramChannel.open()) {
             channel.connect(to);
             return "";
+        } catch (UnsupportedAddressTypeException _) {
+            return "this host has no IPv6";
         } catch (IOException e) {
             return to.getAddress() instanceof Inet4Address && hasNat64() ? "" : FileException.line(e);
         }

@@ -56,7 +56,9 @@ final class NetworkChecks {
         returnRoute();
         families();
         mtu();
-        connectionTable();
+        if (host.isNative()) {
+            connectionTable();
+        }
     }
 
     private String remedy(TrustedPeer peer, Prefix prefix) {

@@ -8,6 +8,7 @@ import io.meshd.config.Setup;
 import io.meshd.config.TrustReading;
 import io.meshd.config.TrustStore;
 import io.meshd.config.files.FileException;
+import io.meshd.config.files.FilePlatform;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.Owner;
 import io.meshd.identity.AuthorizedKey;
@@ -190,6 +191,10 @@ final class TrustChecks {
      * must be able to read them.
      */
     private void files() {
+        if (!FilePlatform.isUnix(home.state())) {
+            findings.pass(Topic.TRUST_FILES, "not checked, because files have no POSIX permissions here");
+            return;
+        }
         for (Path directory : home.trustDirectories()) {
             try {
                 if (Files.isDirectory(directory)) {

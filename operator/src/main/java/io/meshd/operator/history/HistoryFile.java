@@ -3,6 +3,7 @@ package io.meshd.operator.history;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.FileException;
+import io.meshd.config.files.FilePlatform;
 import io.meshd.config.files.StateFileReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -107,7 +108,7 @@ public final class HistoryFile {
         }
         FileChannel file = StateFileReader.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
         try {
-            Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
+            Object key = FilePlatform.key(Files.readAttributes(path, BasicFileAttributes.class));
             if (file.size() < BYTES || !key.equals(fileKey)) {
                 fill(file);
                 resume(file);

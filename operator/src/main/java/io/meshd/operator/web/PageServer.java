@@ -7,7 +7,6 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpObjectAggregator;
@@ -65,7 +64,7 @@ public final class PageServer implements AutoCloseable {
     }
 
     private int listen(InetSocketAddress address, Audience audience) throws IOException {
-        ChannelFuture bound = new ServerBootstrap().group(loop).channel(EpollServerSocketChannel.class)
+        ChannelFuture bound = new ServerBootstrap().group(loop).channel(EventLoops.serverType())
                 .childOption(ChannelOption.SO_KEEPALIVE, true).childHandler(new Acceptor(audience)).bind(address)
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {

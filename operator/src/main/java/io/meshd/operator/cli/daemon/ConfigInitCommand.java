@@ -1,6 +1,7 @@
 package io.meshd.operator.cli.daemon;
 
 import io.meshd.config.ConfigTemplate;
+import io.meshd.config.SystemName;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
@@ -27,7 +28,6 @@ public final class ConfigInitCommand implements Command {
     private static final String FORCE = "force";
     private static final int LENGTH_DEFAULT_V4 = 24;
     private static final int LENGTH_DEFAULT_V6 = 64;
-    private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
     @Override
     public CommandSpec spec() {
@@ -67,7 +67,7 @@ public final class ConfigInitCommand implements Command {
             throw CommandException.failed(file + " already exists: --force replaces it");
         }
         AtomicFile.makeDirectory(file.toAbsolutePath().resolve("..").normalize(), home.access());
-        AtomicFile.write(file, ConfigTemplate.text(name == null ? hostName() : name,
+        AtomicFile.write(file, ConfigTemplate.text(name == null ? NodeName.fit(SystemName.read()) : name,
                 network == null ? "default" : network, address, length, home.identity()), Access.PUBLIC);
         invocation.line("wrote " + file);
         return ExitStatus.DONE;
@@ -77,13 +77,5 @@ public final class ConfigInitCommand implements Command {
             throws CommandException {
         String text = invocation.value(ADDRESS);
         return text == null ? null : invocation.parsed(ADDRESS, text, IpAddress::parse);
-    }
-
-    private static String hostName() {
-        try {
-            return NodeName.fit(Files.readString(HOST_NAME).strip());
-        } catch (IOException _) {
-            return NodeName.fit("");
-        }
     }
 }

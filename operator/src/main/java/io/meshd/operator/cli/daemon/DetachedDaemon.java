@@ -20,6 +20,8 @@ import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +45,7 @@ public final class DetachedDaemon {
     private static final String LAUNCHER_PROPERTY = "meshd.launcher";
     private static final String MAIN_CLASS = "io.meshd.daemon.Main";
     private static final Path SETSID = Path.of("/usr/bin/setsid");
-    private static final Path NOWHERE = Path.of("/dev/null");
+    private static final File NOWHERE = ProcessBuilder.Redirect.DISCARD.file();
     // A daemon is usually ready in less than a second, but on an overloaded machine it can take minutes. The start
     // therefore fails only if the process is idle in several checks in a row, or is still starting after many.
     private static final int IDLE_LOOKS_MAX = 3;
@@ -80,7 +82,7 @@ public final class DetachedDaemon {
             ProcessBuilder builder = new ProcessBuilder(command(home, config, arguments));
             builder.environment().remove(UpCommand.JOIN_VARIABLE);
             Process process = builder
-                    .redirectInput(new File("/dev/null"))
+                    .redirectInput(NOWHERE)
                     .redirectError(ProcessBuilder.Redirect.appendTo(log.forProcess()))
                     .directory(workingDirectory(home.state()))
                     .start();
@@ -126,16 +128,19 @@ public final class DetachedDaemon {
     private static List<String> command(Home home, @Nullable Path config, List<String> arguments) {
         List<String> command = new ArrayList<>();
         // In its own session, the daemon gets no signal when this terminal closes.
-        if (Files.isExecutable(SETSID)) {
+        // On Windows this path is relative to a drive, where every user may create it.
+        if (SETSID.isAbsolute() && Files.isExecutable(SETSID)) {
             command.add(SETSID.toString());
         }
         String launcher = System.getProperty(LAUNCHER_PROPERTY);
         if (launcher != null) {
             command.add(launcher);
         } else {
-            command.addAll(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow", "-cp",
-                    System.getProperty("java.class.path"), MAIN_CLASS));
+            command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+            // The options of this JVM, without those of a debugger, whose port is taken.
+            ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                    .filter(option -> !option.startsWith("-agent")).forEach(command::add);
+            command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
         }
         command.addAll(arguments);
         if (home.directory() != null) {
@@ -155,8 +160,9 @@ public final class DetachedDaemon {
             BufferedReader reader = new BufferedReader(
                     new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
             try {
-                line.complete(reader.readLine());
-            } catch (IOException e) {
+                // The JVM prints its own crash report and warnings there too.
+                line.complete(reader.lines().filter(text -> !text.matches("([#\\[].*)?")).findFirst().orElse(null));
+            } catch (UncheckedIOException e) {
                 line.completeExceptionally(e);
             }
         });
@@ -180,7 +186,7 @@ public final class DetachedDaemon {
             return AppendedFile.open(home.log(), LOG_MAX_BYTES);
         } catch (IOException e) {
             invocation.warn("the daemon starts without its log: " + FileException.line(e));
-            return AppendedFile.open(NOWHERE, LOG_MAX_BYTES);
+            return AppendedFile.open(NOWHERE.toPath(), LOG_MAX_BYTES);
         }
     }
 

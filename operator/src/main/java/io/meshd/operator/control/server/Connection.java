@@ -220,9 +220,8 @@ final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
 
     /** Sends what the socket has room for. Returns false if the client is gone, even if there is nothing to send. */
     private static boolean send(ChannelHandlerContext context, ByteBuffer rest) {
-        UnixChannel client = (UnixChannel) context.channel();
         // The number of a closed descriptor may already belong to another connection.
-        if (!client.isOpen()) {
+        if (!(context.channel() instanceof UnixChannel client) || !client.isOpen()) {
             return false;
         }
         try {

@@ -4,8 +4,10 @@ import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.MeshdGroup;
 import io.meshd.config.files.Owner;
+import io.meshd.netio.EventLoops;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlException.Code;
+import io.meshd.operator.control.ControlPort;
 import io.meshd.operator.control.ControlProtocol;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -13,17 +15,15 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
-import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.codec.LineBasedFrameDecoder;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +39,7 @@ import java.util.function.IntPredicate;
  * <p>The server asks the kernel for each client's user (SO_PEERCRED). Root and the daemon's own user may ask everything.
  * The socket has mode 0600, or 0660 if members of the {@link MeshdGroup} may look. All others whom the kernel lets
  * connect are then such members, and may only ask what {@link ControlRequest#isLook} allows. One event loop thread does
- * all reading and writing.
+ * all reading and writing. Without epoll, the server listens at a {@link ControlPort} instead.
  */
 public final class ControlServer implements AutoCloseable {
     // sockaddr_un has room for 108 bytes, including the terminating zero.
@@ -69,6 +69,9 @@ public final class ControlServer implements AutoCloseable {
      * @throws IOException if the socket cannot be created
      */
     public static ControlServer start(Path socket, NodeControl node) throws IOException {
+        if (!EventLoops.isEpoll()) {
+            return startOnLoopback(socket, node);
+        }
         int self = Owner.ofThisProcess().uid();
         return start(socket, node, uid -> uid == 0 || uid == self, ControlProtocol.TIME_MAX);
     }
@@ -95,10 +98,7 @@ public final class ControlServer implements AutoCloseable {
                     + PATH_MAX_BYTES + "): choose a shorter --home");
         }
         Files.deleteIfExists(unready);
-        EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("control", true),
-                EpollIoHandler.newFactory());
-        // Netty wakes the loop every second unless a task is scheduled for later.
-        var _ = loop.next().scheduleAtFixedRate(() -> {}, 1, 1, TimeUnit.DAYS);
+        EventLoopGroup loop = EventLoops.one("control");
         try {
             ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
             Channel channel = bind(loop, unready, new Acceptor(node, allowed, patience, clients));
@@ -111,6 +111,26 @@ public final class ControlServer implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             var _ = loop.shutdownGracefully(0, SHUTDOWN_MAX_MS, TimeUnit.MILLISECONDS);
             Files.deleteIfExists(unready);
+            throw e;
+        }
+    }
+
+    static ControlServer startOnLoopback(Path file, NodeControl node) throws IOException {
+        EventLoopGroup loop = EventLoops.one("control");
+        try {
+            ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+            Acceptor acceptor = new Acceptor(node, new Clients(_ -> false, false), ControlProtocol.TIME_MAX, clients);
+            ControlPort port = ControlPort.create();
+            ChannelFuture bound = new ServerBootstrap().group(loop).channel(EventLoops.serverType())
+                    .childHandler(new SecretCheck(port, client -> acceptor.accept(client, true)))
+                    .bind(ControlPort.ADDRESS, 0).awaitUninterruptibly();
+            if (!bound.isSuccess()) {
+                throw new IOException("cannot listen on loopback: " + bound.cause().getMessage(), bound.cause());
+            }
+            port.publish(file, ((InetSocketAddress) bound.channel().localAddress()).getPort());
+            return new ControlServer(file, loop, bound.channel(), clients);
+        } catch (IOException | RuntimeException e) {
+            var _ = loop.shutdownGracefully(0, SHUTDOWN_MAX_MS, TimeUnit.MILLISECONDS);
             throw e;
         }
     }
@@ -172,8 +192,11 @@ public final class ControlServer implements AutoCloseable {
 
         @Override
         protected void initChannel(EpollDomainSocketChannel client) throws IOException {
+            accept(client, allowed.isOperator.test(client.peerCredentials().uid()));
+        }
+
+        void accept(Channel client, boolean isOperator) {
             clients.add(client);
-            boolean isOperator = allowed.isOperator.test(client.peerCredentials().uid());
             int max = isOperator ? ControlProtocol.CONNECTIONS_MAX : LOOKS_MAX;
             int connections = isOperator ? ++operators : ++others;
             client.closeFuture().addListener(_ -> {
