@@ -29,7 +29,7 @@ final class ReportJsonTest {
                 "network":null,"networks":[],"overview":{"reached":["beta"],\
                 "not_reached":[{"name":"phone","last_seen":null}],"exit_node":null,\
                 "offers":[{"peer":"beta","prefixes":["192.168.50.0/24"]}],\
-                "removed":[{"name":"gamma","peer_id":"%s","at":"2026-11-21T01:02:03.456Z"}]}}"""
+                "removed":[{"name":"gamma","peer_id":"%s","at":"2026-11-21T01:02:03.456Z"}],"devices":[]}}"""
                 .formatted("a".repeat(52), "g".repeat(52)));
     }
 
@@ -57,7 +57,7 @@ final class ReportJsonTest {
                         "addresses":[],"state":"unknown","last_seen":null,"relay_capable":false,"path":{"class":"none",\
                         "endpoint":null,"relay":null,"rtt_ms":null,"loss":null,"kernel":false,"tcp":false},\
                         "last_handshake":null,"rx_bytes":0,"tx_bytes":0,"relayed_bytes":0,"source":"trust",\
-                        "why":null,"pings":null}]}"""
+                        "why":null,"pings":null}],"devices":[]}"""
                         .formatted("b".repeat(52), "x".repeat(43)));
     }
 
