@@ -11,13 +11,17 @@ import io.meshd.identity.PublicKey;
 import io.meshd.node.guests.JoinClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.protocol.Contact;
+import io.meshd.protocol.DatagramKind;
+import io.meshd.protocol.Frame;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.trust.AdministratorCommands;
 import io.meshd.trust.Facts;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.ephemeral.Ticket;
 import io.meshd.trust.ephemeral.Tickets;
+import java.net.InetSocketAddress;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -61,6 +65,24 @@ class FleetTest {
         assertThat(names).hasSize(20).doesNotHaveDuplicates();
         assertAllTrust(names);
         assertThat(groups(gamma, "newcomer-20")).containsExactly("fleet");
+    }
+
+    @Test
+    void aNewcomerKeepsItsSessionAndItsAdministratorWhileThatIsSlow() throws ControlException {
+        InvitationToken token = mesh.invite(alpha, 2, false);
+        alpha.doorman((guest, join) -> network.in(20 * SECOND, () -> alpha.turn(
+                node -> node.answer(alpha.clockNanos(), guest, join, new Frame.Welcome("late", List.of(), false)))));
+        Set<InetSocketAddress> again = new HashSet<>();
+        JoinClient call = mesh.call(token, beta, mesh.newcomer(), 0);
+        network.run(SECOND);
+        network.wiretap(datagram -> {
+            if (DatagramKind.of(datagram.payload().toArray(), 0,
+                    datagram.payload().length()) == DatagramKind.INITIATION) {
+                again.add(datagram.from());
+            }
+        });
+        assertThat(mesh.answers(List.of(call))).containsExactly("late");
+        assertThat(again).isEmpty();
     }
 
     @Test

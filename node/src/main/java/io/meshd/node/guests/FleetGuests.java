@@ -133,6 +133,7 @@ public final class FleetGuests {
             } else if (!(frame instanceof Frame.ForwardedJoin join) || !served.containsKey(join.guest())) {
                 counters.dropped(DropReason.UNAUTHORIZED_PEER);
             } else {
+                frameTransport.sendNow(nowNanos, session.frameState(), via, confirmation(join), outbox);
                 take(nowNanos, join, request -> request.sessions.put(from.key(), via), outbox);
             }
         }
@@ -142,8 +143,7 @@ public final class FleetGuests {
     /** Handles a member's frame. Returns false if it concerns no reusable invitation. */
     public boolean handle(long nowNanos, PublicKey from, Frame.ForContacts frame, Outbox outbox) {
         if (frame instanceof Frame.ForwardedJoin join && inviters(join).contains(identity.publicKey())) {
-            // The answer may have to wait for the disk, and the member must not turn to another administrator.
-            outbox.send(from, new Frame.ForwardedAnswer(join.guest(), Bytes.EMPTY, UNSIGNED));
+            outbox.send(from, confirmation(join));
             take(nowNanos, join, request -> request.members.add(from), outbox);
             return true;
         }
@@ -158,6 +158,11 @@ public final class FleetGuests {
         }
         asked.remove(from);
         return true;
+    }
+
+    /** The answer may take long. Meanwhile a newcomer must keep its session, and a member its administrator. */
+    private static Frame confirmation(Frame.ForwardedJoin request) {
+        return new Frame.ForwardedAnswer(request.guest(), Bytes.EMPTY, UNSIGNED);
     }
 
     private List<PublicKey> inviters(Frame.ForwardedJoin frame) {

@@ -55,6 +55,7 @@ public final class JoinClient {
     private FrameTransport frameTransport;
     private PublicKey inviter;
     private boolean wasHeard;
+    private int keys;
     private long nextKeyNanos = Deadlines.NEVER;
     private long askNanos = Deadlines.NEVER;
     private @Nullable Frame answer;
@@ -86,6 +87,7 @@ public final class JoinClient {
     }
 
     private void chooseKey(long nowNanos) {
+        keys++;
         TunnelPrivateKey key = token.reuse() == null
                 ? token.guest().tunnelPrivateKey()
                 : Reuse.sessionKey(token.invitation().guest(), random.nextInt(Reuse.SESSION_KEYS));
@@ -109,8 +111,13 @@ public final class JoinClient {
         List<Endpoint> all = List.copyOf(endpoints);
         peer.setPaths(peer.endpoint() == null ? all.getFirst() : peer.endpoint(), all);
         tunnel.connect(nowNanos, peer, new Sink(nowNanos, outlet));
+        keepKey(nowNanos);
+    }
+
+    /** Each key gets more time, because a busy host may be the cause. */
+    private void keepKey(long nowNanos) {
         if (token.reuse() != null && answer == null) {
-            nextKeyNanos = nowNanos + random.nextLong(NEXT_KEY_NANOS, 2 * NEXT_KEY_NANOS);
+            nextKeyNanos = nowNanos + keys * NEXT_KEY_NANOS + random.nextLong(NEXT_KEY_NANOS);
         }
     }
 
@@ -136,6 +143,7 @@ public final class JoinClient {
             return;
         }
         for (Frame received : frameTransport.read(nowNanos, frameState, Arrays.copyOf(inner, length), _ -> {})) {
+            keepKey(nowNanos);
             token.byInviter().forEach(one -> take(saidBy(one.inviter(), received), one.inviter(), from));
         }
     }
@@ -153,7 +161,7 @@ public final class JoinClient {
     /** Returns what an inviter says by this frame. A contact's own word does not count. */
     private @Nullable Frame saidBy(PublicKey signer, Frame frame) {
         if (question instanceof Frame.ForwardedJoin request) {
-            return frame instanceof Frame.ForwardedAnswer forwarded
+            return frame instanceof Frame.ForwardedAnswer forwarded && forwarded.content().length() > 0
                     ? ContactCodec.open(forwarded, request, signer)
                     : null;
         }
