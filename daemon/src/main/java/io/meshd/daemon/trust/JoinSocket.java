@@ -46,9 +46,12 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
     private static final int ADDRESSES_MAX = 8;
     /** When TCP is tried too. Where UDP works, an answer has come by then, even if a datagram was lost. */
     private static final long STREAMS_AFTER_NANOS = 1_500_000_000L;
+    /** How long a newcomer waits for its turn. A whole fleet may come at once to a small administrator. */
+    private static final long QUEUE_NANOS = 180_000_000_000L;
 
     private final @Nullable Contact contact;
     private final List<HostPort> endpoints;
+    private final boolean isReusable;
     private final DatagramChannel channel;
     private final Selector selector;
     private final JoinClient call;
@@ -66,6 +69,7 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
             InstantSource clock) throws IOException {
         PublicKey called = contact == null ? token.invitation().inviter() : contact.key();
         this.contact = contact;
+        this.isReusable = token.reuse() != null;
         this.endpoints = contact == null ? token.invitation().endpoints() : contact.endpoints();
         this.channel = DatagramChannel.open();
         this.selector = Selector.open();
@@ -104,7 +108,7 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
             boolean hasConnected = receiveStreams();
             long now = System.nanoTime();
             if (hasConnected || call.isHeard() != wasHeard) {
-                endNanos = now + patience.toNanos();
+                endNanos = now + (isReusable && call.isHeard() ? QUEUE_NANOS : patience.toNanos());
             }
             if (streamsNanos != Deadlines.NEVER && Deadlines.isDue(streamsNanos, now)) {
                 streamsNanos = Deadlines.NEVER;

@@ -141,7 +141,7 @@ class FleetIT {
         }
         Map<MeshdHost, CompletableFuture<SystemCommands.Result>> starts = new LinkedHashMap<>();
         lines.forEach((host, line) -> starts.put(host, CompletableFuture.supplyAsync(
-                () -> host.host().run(Duration.ofMinutes(3), line.toArray(String[]::new)),
+                () -> host.host().run(Duration.ofMinutes(5), line.toArray(String[]::new)),
                 Thread::startVirtualThread)));
         assertThat(starts.values().stream().map(CompletableFuture::join)).filteredOn(result -> result.status() != 0)
                 .singleElement().extracting(SystemCommands.Result::err).asString().contains("all uses");

@@ -134,7 +134,7 @@ final class SimulatedFleet implements AutoCloseable {
         return Identity.generate(network.random.split());
     }
 
-    /** Waits as long as `meshd join` does, and returns the name or the refusal of each. */
+    /** Waits for the answers, and returns the name or the refusal of each. */
     List<String> answers(List<JoinClient> calls) {
         network.await(45 * SECOND, "the answers", () -> calls.stream().allMatch(call -> call.answer() != null));
         network.run(2 * SECOND);

@@ -45,7 +45,7 @@ public final class JoinCommand implements Command {
      * The part of {@link #TIME_MAX} for contacting the inviter. The rest is for the daemon to start and get an answer.
      */
     private static final Duration CONTACT_MAX = Duration.ofSeconds(12);
-    /** Many hosts may come at once, and an administrator that has failed is passed over only after some seconds. */
+    /** Newcomers that come at once may need several tries to get a session. */
     private static final Duration REUSABLE_CONTACT_MAX = Duration.ofSeconds(45);
     /**
      * The least time for the inviter's answer after the daemon has started. The time of the start is added, because a
@@ -196,6 +196,10 @@ public final class JoinCommand implements Command {
             case JoinAnswer.Refused(Frame.JoinRefused(JoinRefusal reason, String detail)) ->
                 throw CommandException.failed(inviter + " refused this invitation, because " + text(reason, invitation)
                         + (detail.isEmpty() ? "" : " (" + detail + ")"));
+            case JoinAnswer.Silence silence when token.reuse() != null && silence.shookHands() ->
+                throw CommandException.failed("the mesh was reached, but no administrator answered: check that "
+                        + String.join(" or ", token.byInviter().stream().map(Invitation::inviterName).toList())
+                        + " runs, and try again");
             case JoinAnswer.Silence(boolean shookHands, @Nullable String tcpProblem) ->
                 throw CommandException.failed(shookHands
                         ? inviter + " was reached, but did not answer in time: try again, and see its log"
