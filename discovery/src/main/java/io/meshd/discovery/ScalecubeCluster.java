@@ -1,24 +1,26 @@
 package io.meshd.discovery;
 
-import io.meshd.protocol.time.Deadlines;
-import io.scalecube.cluster.Cluster;
 import io.scalecube.cluster.ClusterConfig;
-import io.scalecube.cluster.ClusterImpl;
-import io.scalecube.cluster.ClusterMessageHandler;
 import io.scalecube.cluster.Member;
+import io.scalecube.cluster.fdetector.FailureDetector;
+import io.scalecube.cluster.fdetector.FailureDetectorImpl;
+import io.scalecube.cluster.gossip.GossipProtocol;
+import io.scalecube.cluster.gossip.GossipProtocolImpl;
 import io.scalecube.cluster.membership.MemberStatus;
 import io.scalecube.cluster.membership.MembershipEvent;
+import io.scalecube.cluster.membership.MembershipProtocol;
 import io.scalecube.cluster.metadata.MetadataCodec;
+import io.scalecube.cluster.metadata.MetadataStore;
+import io.scalecube.cluster.metadata.MetadataStoreImpl;
 import io.scalecube.cluster.transport.api.Message;
-import io.scalecube.cluster.transport.api.MessageCodec;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Sinks;
 
 /**
  * Runs the library scalecube-cluster on the node thread, with its failure detector, member table and gossip, and passes
@@ -51,28 +53,36 @@ final class ScalecubeCluster {
     private final Member self;
     private final Timers timers;
     private final SessionTransport transport;
-    private final Cluster cluster;
+    private final FailureDetector detector;
+    private final GossipProtocol gossip;
+    private final MetadataStore metadata;
+    private final MembershipProtocol membership;
     private @Nullable Throwable failure;
 
     ScalecubeCluster(Member self, Timers timers, SessionTransport transport, Consumer<Member> removed) {
         this.self = self;
         this.timers = timers;
         this.transport = transport;
-        this.cluster = new ClusterImpl(config(self, transport)).handler(_ -> new ClusterMessageHandler() {
-            @Override
-            public void onMembershipEvent(MembershipEvent event) {
-                if (event.isRemoved()) {
-                    // This runs later, because an exception inside the library would end its subscription to its own
-                    // events.
-                    timers.schedule(() -> removed.accept(event.member()));
-                }
+        // The library's ClusterImpl connects the same parts, but takes its scheduler from the factory of the whole JVM.
+        ClusterConfig config = config(self);
+        Sinks.Many<MembershipEvent> events = Sinks.many().multicast().directBestEffort();
+        Flux<MembershipEvent> changes = events.asFlux().onBackpressureBuffer();
+        this.detector = new FailureDetectorImpl(self, transport, changes, config.failureDetectorConfig(), timers);
+        this.gossip = new GossipProtocolImpl(self, transport, changes, config.gossipConfig(), timers);
+        this.metadata = new MetadataStoreImpl(self, transport, "", config, timers);
+        this.membership = ScalecubeTypes.membership(self, transport, detector, gossip, metadata, config, timers);
+        membership.listen().subscribe(event -> {
+            events.emitNext(event, Sinks.EmitFailureHandler.FAIL_FAST);
+            if (event.isRemoved()) {
+                // This runs later, because an exception inside the library would end its subscription to its own
+                // events.
+                timers.schedule(() -> removed.accept(event.member()));
             }
         });
     }
 
-    private static ClusterConfig config(Member self, SessionTransport transport) {
-        return ClusterConfig.defaultLanConfig().memberId(self.id()).metadata(null).metadataCodec(new NoMetadata())
-                .transport(options -> options.transportFactory(_ -> transport).messageCodec(new NoCodec()))
+    private static ClusterConfig config(Member self) {
+        return ClusterConfig.defaultLanConfig().metadataCodec(new NoMetadata())
                 .failureDetector(options -> options.pingInterval(PING_INTERVAL_MILLIS)
                         .pingTimeout(PING_TIMEOUT_MILLIS).pingReqMembers(HELPERS))
                 .gossip(options -> options.gossipInterval(GOSSIP_INTERVAL_MILLIS).gossipFanout(GOSSIP_FANOUT)
@@ -87,13 +97,13 @@ final class ScalecubeCluster {
      * @throws IllegalStateException if it does not start, which is a defect of this program and not of its environment
      */
     void start() {
-        ScalecubeSchedulerScope.run(timers, () -> ((ClusterImpl) cluster).start().subscribe(null, e -> failure = e));
+        detector.start();
+        gossip.start();
+        metadata.start();
+        membership.start().subscribe(null, e -> failure = e);
         timers.run();
         if (failure != null) {
             throw new IllegalStateException("membership does not start", failure);
-        }
-        if (timers.nextNanos() == Deadlines.NEVER) {
-            throw new IllegalStateException("something else in this JVM has replaced Reactor's scheduler factory");
         }
     }
 
@@ -165,40 +175,34 @@ final class ScalecubeCluster {
     /** Spreads an accusation by gossip. */
     void spread(SignedStatement.Accusation accusation) {
         timers.gossipFor(GOSSIP_NANOS);
-        cluster.spreadGossip(Message.withData(accusation).qualifier(ACCUSATION).build()).subscribe();
+        gossip.spread(Message.withData(accusation).qualifier(ACCUSATION).build()).subscribe();
     }
 
     /** Increments this node's incarnation and spreads it. */
     void announce() {
         timers.gossipFor(GOSSIP_NANOS);
-        cluster.updateMetadata("").subscribe();
+        ScalecubeTypes.updateIncarnation(membership).subscribeOn(timers).subscribe();
     }
 
     /** The ids of all members that the library knows, including this node. */
     SortedSet<String> memberIds() {
         SortedSet<String> ids = new TreeSet<>();
-        cluster.members().forEach(member -> ids.add(member.id()));
+        membership.members().forEach(member -> ids.add(member.id()));
         return ids;
     }
 
     /** Announces by gossip that this node leaves, and stops the library; {@code done} runs afterwards. */
     void leave(Runnable done) {
         timers.gossipFor(GOSSIP_NANOS);
-        cluster.onShutdown().subscribe(null, _ -> done.run(), done);
-        cluster.shutdown();
-    }
-
-    /** A codec that is never called, because the library's messages are never sent over the network. */
-    private static final class NoCodec implements MessageCodec {
-        @Override
-        public Message deserialize(InputStream stream) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public void serialize(Message message, OutputStream stream) {
-            throw new UnsupportedOperationException();
-        }
+        ScalecubeTypes.leave(membership).subscribeOn(timers).onErrorComplete().subscribe(null, null, () -> {
+            metadata.stop();
+            membership.stop();
+            gossip.stop();
+            detector.stop();
+            transport.stop().subscribe();
+            timers.dispose();
+            done.run();
+        });
     }
 
     private static final class NoMetadata implements MetadataCodec {

@@ -1,8 +1,14 @@
 package io.meshd.discovery;
 
+import io.scalecube.cluster.ClusterConfig;
 import io.scalecube.cluster.Member;
+import io.scalecube.cluster.fdetector.FailureDetector;
+import io.scalecube.cluster.gossip.GossipProtocol;
 import io.scalecube.cluster.membership.MemberStatus;
+import io.scalecube.cluster.membership.MembershipProtocol;
+import io.scalecube.cluster.metadata.MetadataStore;
 import io.scalecube.cluster.transport.api.Message;
+import io.scalecube.cluster.transport.api.Transport;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
@@ -10,6 +16,8 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
 
 /**
  * Creates and reads the contents of scalecube's messages, whose classes are private to its packages.
@@ -49,6 +57,12 @@ final class ScalecubeTypes {
     private static final MethodHandle NEW_METADATA_RESPONSE = constructor(METADATA_RESPONSE, Member.class,
             ByteBuffer.class);
 
+    private static final Class<?> MEMBERSHIP = ScalecubeMembership.define();
+    private static final MethodHandle NEW_MEMBERSHIP = constructor(MEMBERSHIP, Member.class, Transport.class,
+            FailureDetector.class, GossipProtocol.class, MetadataStore.class, ClusterConfig.class, Scheduler.class);
+    private static final MethodHandle UPDATE_INCARNATION = method(MEMBERSHIP, "updateIncarnation", Mono.class);
+    private static final MethodHandle LEAVE = method(MEMBERSHIP, "leaveCluster", Mono.class);
+
     static {
         Object[] ackTypes = ACK_TYPE.getEnumConstants();
         DEST_OK = named(ackTypes, "DEST_OK");
@@ -59,6 +73,20 @@ final class ScalecubeTypes {
 
     /** A record of the membership table. */
     record TableRow(Member member, MemberStatus status, int incarnation) {}
+
+    static MembershipProtocol membership(Member self, Transport transport, FailureDetector detector,
+            GossipProtocol gossip, MetadataStore metadata, ClusterConfig config, Scheduler scheduler) {
+        return (MembershipProtocol) invoke(NEW_MEMBERSHIP, self, transport, detector, gossip, metadata, config,
+                scheduler);
+    }
+
+    static Mono<?> updateIncarnation(MembershipProtocol membership) {
+        return (Mono<?>) invoke(UPDATE_INCARNATION, membership);
+    }
+
+    static Mono<?> leave(MembershipProtocol membership) {
+        return (Mono<?>) invoke(LEAVE, membership);
+    }
 
     static Object ping(Member from, Member to, @Nullable Member issuer) {
         return invoke(NEW_PING_DATA, from, to, issuer);

@@ -3,7 +3,6 @@ package io.meshd.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.time.Deadlines;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +13,6 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
-import reactor.core.scheduler.Schedulers;
 
 class TimersTest {
     private static final long START = Long.MAX_VALUE - 50;
@@ -184,33 +182,5 @@ class TimersTest {
         to(10);
 
         assertThat(ran).isEmpty();
-    }
-
-    @Test
-    void onlyInsideItsScopeTheLibraryGetsOurScheduler() {
-        AtomicReference<Scheduler> inside = new AtomicReference<>();
-        ScalecubeSchedulerScope.run(timers, () -> inside.set(Schedulers.newSingle("sc-cluster-x", true)));
-        Scheduler outside = Schedulers.newSingle("mine", true);
-        try {
-            assertThat(inside.get()).isSameAs(timers);
-            assertThat(outside).isNotSameAs(timers);
-        } finally {
-            outside.dispose();
-        }
-    }
-
-    @Test
-    void insideItsScopeNoNameNeedsAHostsFileOrDns() throws Exception {
-        AtomicReference<InetAddress> found = new AtomicReference<>();
-        ScalecubeSchedulerScope.run(timers, () -> {
-            try {
-                found.set(InetAddress.getByName("a-host-without-a-name.invalid"));
-            } catch (java.net.UnknownHostException e) {
-                throw new AssertionError(e);
-            }
-        });
-
-        assertThat(found.get().isLoopbackAddress()).isTrue();
-        assertThat(InetAddress.getByName("localhost").isLoopbackAddress()).as("the JDK's own outside").isTrue();
     }
 }
