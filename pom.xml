@@ -269,6 +269,11 @@
         <artifactId>jazzer-junit</artifactId>
         <version>${jazzer.version}</version>
       </dependency>
+      <dependency>
+        <groupId>org.postgresql</groupId>
+        <artifactId>postgresql</artifactId>
+        <version>42.7.8</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -365,6 +370,11 @@
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
           <version>3.6.2</version>
+        </plugin>
+        <plugin>
+          <groupId>de.dentrassi.maven</groupId>
+          <artifactId>rpm</artifactId>
+          <version>1.13.0</version>
         </plugin>
         <plugin>
           <groupId>org.vafer</groupId>

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Shows that two builds give the same bytes: builds the present commit in two new folders, at different times, and compares
-# the archive and the .deb. Usage: build/reproducible.sh [FOLDER], where there is room for two builds; default: .build
+# the packages. Usage: build/reproducible.sh [FOLDER], where there is room for two builds; default: .build
 set -euo pipefail
 cd "$(dirname "$0")/.."
 mkdir -p "${1:-.build}"

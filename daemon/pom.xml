@@ -119,6 +119,13 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-jdk14</artifactId>
       <scope>runtime</scope>
+      <!-- A program that uses meshd as a library has its own logging. -->
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.meshd</groupId>
@@ -321,7 +328,7 @@
             <configuration>
               <target>
                 <delete quiet="true">
-                  <fileset dir="${dist.folder}" includes="meshd?*.deb,meshd-*.tar.gz,lib/meshd-*.jar"
+                  <fileset dir="${dist.folder}" includes="meshd?*.deb,meshd-*.tar.gz,meshd-*.zip,meshd-*.rpm,lib/meshd-*.jar"
                       excludes="**/*${project.version}*"/>
                 </delete>
               </target>
@@ -416,6 +423,179 @@
               <outputDirectory>${dist.folder}</outputDirectory>
             </configuration>
           </execution>
+          <execution>
+            <id>make-portable-archive</id>
+            <phase>${packages.phase}</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <descriptors>
+                <descriptor>${maven.multiModuleProjectDirectory}/packaging/portable.xml</descriptor>
+              </descriptors>
+              <finalName>meshd-${project.version}-portable</finalName>
+              <outputDirectory>${dist.folder}</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>de.dentrassi.maven</groupId>
+        <artifactId>rpm</artifactId>
+        <executions>
+          <execution>
+            <id>make-rpm</id>
+            <phase>${packages.phase}</phase>
+            <goals>
+              <goal>rpm</goal>
+            </goals>
+            <configuration>
+              <packageName>meshd</packageName>
+              <version>${meshd.version}</version>
+              <architecture>${linux.arch}</architecture>
+              <summary>mesh VPN without a server</summary>
+              <description>Joins hosts into one private network. The package brings its own Java, and starts nothing.</description>
+              <targetDir>${dist.folder}</targetDir>
+              <outputFileName>meshd-${project.version}.${linux.arch}.rpm</outputFileName>
+              <attach>false</attach>
+              <skipSigning>true</skipSigning>
+              <evalHostname>false</evalHostname>
+              <!-- Files and libraries, because distributions differ in the names of packages. -->
+              <prerequisites>
+                <prerequisite><name>/usr/sbin/useradd</name></prerequisite>
+              </prerequisites>
+              <requires>
+                <require><name>libc.so.6(GLIBC_2.28)(64bit)</name></require>
+                <require><name>libstdc++.so.6()(64bit)</name></require>
+                <require><name>libz.so.1()(64bit)</name></require>
+                <require><name>/usr/bin/find</name></require>
+              </requires>
+              <recommends>
+                <recommend><name>iproute</name></recommend>
+                <recommend><name>nftables</name></recommend>
+                <recommend><name>polkit</name></recommend>
+              </recommends>
+              <beforeInstallation>
+                <file>${maven.multiModuleProjectDirectory}/packaging/rpm/pre</file>
+              </beforeInstallation>
+              <afterTransaction>
+                <file>${maven.multiModuleProjectDirectory}/packaging/rpm/posttrans</file>
+              </afterTransaction>
+              <beforeRemoval>
+                <file>${maven.multiModuleProjectDirectory}/packaging/rpm/preun</file>
+              </beforeRemoval>
+              <generateIntermediateDirectories>
+                <baseDirectory>/usr/lib/meshd</baseDirectory>
+                <baseDirectory>/usr/share/doc/meshd</baseDirectory>
+              </generateIntermediateDirectories>
+              <entries>
+                <entry>
+                  <name>/usr/lib/meshd/bin</name>
+                  <collect>
+                    <from>${maven.multiModuleProjectDirectory}/packaging</from>
+                    <includes>meshd</includes>
+                    <directories>false</directories>
+                  </collect>
+                  <mode>0755</mode>
+                </entry>
+                <entry>
+                  <name>/usr/lib/meshd/libexec</name>
+                  <collect>
+                    <from>${maven.multiModuleProjectDirectory}/packaging</from>
+                    <includes>make-*,close-internet</includes>
+                    <directories>false</directories>
+                  </collect>
+                  <mode>0755</mode>
+                </entry>
+                <entry>
+                  <name>/usr/lib/meshd/libexec</name>
+                  <collect>
+                    <from>${maven.multiModuleProjectDirectory}/packaging</from>
+                    <includes>launch.sh,caches.sh</includes>
+                    <directories>false</directories>
+                  </collect>
+                </entry>
+                <entry>
+                  <name>/usr/lib/meshd/lib</name>
+                  <collect>
+                    <from>${dist.folder}/lib</from>
+                    <includes>*.jar</includes>
+                    <excludes>*-linux-*.jar</excludes>
+                    <directories>false</directories>
+                  </collect>
+                </entry>
+                <entry>
+                  <name>/usr/lib/meshd/lib/build</name>
+                  <file>${packages.folder}/build</file>
+                </entry>
+                <entry>
+                  <name>/usr/lib/meshd/native</name>
+                  <collect>
+                    <from>${dist.folder}/native</from>
+                    <includes>META-INF/native/*_${netty.arch}.so,com/sun/jna/linux-${jna.arch}/*.so,**/META-INF,**/native,com,**/sun,**/jna,**/linux-${jna.arch}</includes>
+                  </collect>
+                </entry>
+                <entry>
+                  <name>/usr/lib/meshd/runtime</name>
+                  <collect>
+                    <from>${packages.folder}/runtime</from>
+                    <includes>bin/*,lib/jexec,lib/jspawnhelper</includes>
+                    <directories>false</directories>
+                  </collect>
+                  <mode>0755</mode>
+                </entry>
+                <entry>
+                  <name>/usr/lib/meshd/runtime</name>
+                  <collect>
+                    <from>${packages.folder}/runtime</from>
+                    <excludes>bin/*,lib/jexec,lib/jspawnhelper</excludes>
+                  </collect>
+                </entry>
+                <entry>
+                  <name>/usr/share</name>
+                  <collect>
+                    <from>${packages.folder}/share</from>
+                    <excludes>zsh/**,doc/**</excludes>
+                    <directories>false</directories>
+                  </collect>
+                </entry>
+                <entry>
+                  <name>/usr/share/doc/meshd</name>
+                  <collect>
+                    <from>${packages.folder}/share/doc/meshd</from>
+                  </collect>
+                </entry>
+                <entry>
+                  <name>/usr/share/zsh/site-functions/_meshd</name>
+                  <file>${packages.folder}/share/zsh/vendor-completions/_meshd</file>
+                </entry>
+                <entry>
+                  <name>/usr/lib/systemd/system</name>
+                  <collect>
+                    <from>${maven.multiModuleProjectDirectory}/packaging</from>
+                    <includes>meshd*.service,meshd*.path</includes>
+                    <directories>false</directories>
+                  </collect>
+                </entry>
+                <entry>
+                  <name>/usr/lib/systemd/system/sysinit.target.wants/meshd-closed.service</name>
+                  <linkTo>../meshd-closed.service</linkTo>
+                </entry>
+                <entry>
+                  <name>/usr/share/polkit-1/rules.d/meshd.rules</name>
+                  <file>${maven.multiModuleProjectDirectory}/packaging/polkit.rules</file>
+                </entry>
+                <entry>
+                  <name>/usr/lib/sysusers.d/meshd.conf</name>
+                  <file>${maven.multiModuleProjectDirectory}/packaging/sysusers.conf</file>
+                </entry>
+                <entry>
+                  <name>/usr/bin/meshd</name>
+                  <linkTo>../lib/meshd/bin/meshd</linkTo>
+                </entry>
+              </entries>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>
@@ -445,7 +625,7 @@
             <data>
               <type>directory</type>
               <src>${maven.multiModuleProjectDirectory}/packaging</src>
-              <includes>make-caches,close-internet</includes>
+              <includes>make-*,close-internet</includes>
               <mapper>
                 <type>perm</type>
                 <prefix>/usr/lib/meshd/libexec</prefix>

@@ -354,8 +354,8 @@ class PackageIT {
     void installingGivesTheDaemonsUserNoFileOfOthers() throws IOException {
         service().shell("mkdir -p /srv /var/lib/meshd/log; touch /srv/secret /var/lib/meshd/epoch"
                 + "; ln /srv/secret /var/lib/meshd/log/linked; chown root /var/lib/meshd").orThrow();
-        Path script = ROOT.resolve("packaging/deb/control/postinst");
-        service().shell("MESHD_NO_CACHE=1; set -- configure\n" + Files.readString(script)).orThrow();
+        Path script = ROOT.resolve("packaging/make-directories");
+        service().shell(Files.readString(script)).orThrow();
         assertThat(service().shell("stat -c '%U' /srv/secret /var/lib/meshd/log /var/lib/meshd/epoch /var/lib/meshd")
                 .orThrow().out().lines()).containsExactly("root", "meshd", "meshd", "meshd");
     }
@@ -458,6 +458,55 @@ class PackageIT {
             assertThat(verified.status()).as(verified.toString()).isZero();
             assertThat(verified.err()).doesNotContain(name);
         }
+    }
+
+    @Test
+    @Order(11)
+    void theRpmInstallsTheSameProgramAndItsRemovalKeepsTheKey() {
+        Node node = Node.make(Objects.requireNonNull(lab), "rpm");
+        String file = files("daemon/target/dist", ".rpm").getFirst().toString();
+
+        rpm(node, "--install", file);
+
+        rpm(node, "--verify", "meshd");
+        node.run("meshd", "identity", "init").orThrow();
+        assertThat(node.shell("stat -c '%U %a' /var/lib/meshd /var/lib/meshd/identity").out())
+                .isEqualTo("meshd 700\nmeshd 600\n");
+        String deb = files("daemon/target/dist", "64.deb").getFirst().toString();
+        node.host.run("dpkg-deb", "-x", deb, node.tree.file("/deb").toString()).orThrow();
+        String list = "find usr/lib/meshd usr/lib/systemd -path '*meshd*' -printf '%p %m %u %l\\n' | sort";
+        assertThat(node.shell("cd /; " + list).out()).contains("meshd.service")
+                .isEqualTo(node.shell("cd /deb; " + list).out());
+
+        rpm(node, "--erase", "meshd");
+
+        assertThat(node.tree.file("/usr/share/doc/meshd")).doesNotExist();
+        assertThat(node.tree.file("/usr/lib/meshd")).doesNotExist();
+        assertThat(node.tree.file("/var/lib/meshd/identity")).exists();
+    }
+
+    /** On Debian, rpm knows none of the installed libraries. */
+    private static void rpm(Node node, String action, String what) {
+        node.host
+                .run("env", "MESHD_NO_CACHE=1", "rpm", "--root", node.tree.file("/").toString(), "--nodeps", action,
+                        what)
+                .orThrow();
+    }
+
+    @Test
+    @Order(12)
+    void thePortableArchiveRunsFromAnyFolderThroughALink() throws IOException {
+        LabHost host = Objects.requireNonNull(lab).host("zip");
+        Path zip = files("daemon/target/dist", "-portable.zip").getFirst();
+        Path bin = Path.of("my programs", zip.getFileName().toString().replace(".zip", ""), "bin");
+        host.run("unzip", "-q", zip.toString(), "-d", host.home().resolve(bin.getName(0)).toString()).orThrow();
+        String link = Files.createSymbolicLink(host.home().resolve("link"), bin.resolve("meshd")).toString();
+
+        assertThat(host.run("env", "JAVA_HOME=" + System.getProperty("java.home"), link, "--home",
+                host.home().resolve("my home").toString(), "up", "--detach", "--no-tun").orThrow().out())
+                .startsWith("meshd is ready");
+        assertThat(host.run("env", "JAVA_HOME=/nowhere", link, "version").err()).contains("needs Java 25");
+        assertThat(host.home().resolve(bin).resolve("meshd.cmd")).content().startsWith("@echo off\r\n");
     }
 
     private void assertKept(String identity) throws IOException {
