@@ -150,7 +150,8 @@ class FleetIT {
         starts.keySet().stream().filter(MeshdHost::isRunning).forEach(MeshdHost::kill9);
         alpha.kill9();
         MeshdHost last = new MeshdHost(mesh.lab().host("last"), "");
-        assertThat(last.meshd("join", later).orThrow().out()).contains("beta has answered");
+        assertThat(last.host().run(Duration.ofMinutes(2), last.command("join", later).toArray(String[]::new)).orThrow()
+                .out()).contains("beta has answered");
         beta.meshd("invite", "cancel", invitation.get("id").asText(), "--remove-hosts").orThrow();
         alpha.up();
         mesh.awaitMembers("after the invitation was cancelled with its hosts", alpha, beta, mesh.add(last));

@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -83,6 +84,15 @@ class FleetTest {
         });
         assertThat(mesh.answers(List.of(call))).containsExactly("late");
         assertThat(again).isEmpty();
+    }
+
+    @Test
+    void anAuthorThatStallsIsNotPassedOver() throws ControlException {
+        InvitationToken token = mesh.invite(alpha, 2, false);
+        mesh.join(token, beta, mesh.newcomer());
+        alpha.pause(15 * SECOND);
+        assertThat(mesh.answers(Stream.of(alpha, beta).map(one -> mesh.call(token, one, mesh.newcomer(), 0)).toList()))
+                .containsExactlyInAnyOrder("newcomer-2", "USED");
     }
 
     @Test

@@ -40,10 +40,13 @@ import org.jspecify.annotations.Nullable;
  * request only to one before it, so none goes round in a circle.
  */
 public final class FleetGuests {
-    /** An administrator that confirms no request for this long is passed over, though membership thinks it alive. */
-    private static final long SILENT_NANOS = 5_000_000_000L;
+    /**
+     * An administrator that confirms no request for this long is passed over, and one that has confirmed within this time
+     * is not, whatever membership says. A fleet that starts can keep its administrator busy for many seconds.
+     */
+    private static final long SILENT_NANOS = 25_000_000_000L;
     /** Then it is tried again. */
-    private static final long PASSED_OVER_NANOS = 60_000_000_000L;
+    private static final long PASSED_OVER_NANOS = 300_000_000_000L;
     /** Of each invitation, so that one that has leaked keeps nobody else out. Newcomers without room ask again. */
     private static final int REQUESTS_MAX = 2 * Reuse.SESSION_KEYS;
     private static final Bytes UNSIGNED = Bytes.copyOf(new byte[Identity.SIGNATURE_BYTES]);
@@ -88,6 +91,7 @@ public final class FleetGuests {
     private final Map<PublicKey, Request> requests = new LinkedHashMap<>();
     /** Since when each administrator owes a confirmation. */
     private final Map<PublicKey, Long> asked = new HashMap<>();
+    private final Map<PublicKey, Long> confirmed = new HashMap<>();
     private Map<PublicKey, Served> served = Map.of();
 
     /** {@code isAlive} tells which peers membership considers alive. */
@@ -156,7 +160,9 @@ public final class FleetGuests {
         } else if (!served.containsKey(answer.guest())) {
             return false;
         }
-        asked.remove(from);
+        if (asked.remove(from) != null) {
+            confirmed.put(from, nowNanos);
+        }
         return true;
     }
 
@@ -201,8 +207,10 @@ public final class FleetGuests {
 
     private void pass(long nowNanos, Request request, Outbox outbox) {
         asked.values().removeIf(sinceNanos -> nowNanos - sinceNanos > PASSED_OVER_NANOS);
+        confirmed.values().removeIf(atNanos -> nowNanos - atNanos > SILENT_NANOS);
         List<PublicKey> alive = inviters(request.frame).stream()
-                .filter(key -> key.equals(identity.publicKey()) || isAlive.test(key)).toList();
+                .filter(key -> key.equals(identity.publicKey()) || isAlive.test(key) || confirmed.containsKey(key))
+                .toList();
         if (alive.isEmpty()) {
             return;
         }
