@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param node           identity, port and prefixes of the node
  * @param gateway        what it forwards for peers, and its exit node
  * @param tun            the interface
+ * @param userspace      how programs use the mesh without an interface
  * @param bootstrapPeers the seeds, those of the command line first
  * @param allowedPeers   the trusted peers that the configuration itself lists
  * @param policy         what peers and strangers may do
@@ -39,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  * @param settings       each value with its origin, in the order of {@link KeySpecs#ALL}
  * @param warnings       valid settings that the operator should check
  */
-public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun tun, List<BootstrapPeer> bootstrapPeers,
+public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun tun, UserspaceConfig userspace,
+        List<BootstrapPeer> bootstrapPeers,
         List<TrustEntry> allowedPeers, Policy policy, Relay relay, Nat nat, Tunnel tunnel, Names names, Log log,
         Metrics metrics, List<Setting> settings, List<Problem> warnings) {
     /** The default UDP port. */

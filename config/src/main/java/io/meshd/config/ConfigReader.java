@@ -41,6 +41,10 @@ final class ConfigReader {
         Config.Node node = Config.Node.read(root.section(KeySpecs.NODE), home, hostName);
         GatewayConfig gateway = GatewayConfig.read(root.section(KeySpecs.GATEWAY), node.prefixes());
         Config.Tun tun = Config.Tun.read(root.section(KeySpecs.TUN), node.prefixes(), home, overrides, draft);
+        UserspaceConfig userspace = UserspaceConfig.read(root.section(KeySpecs.USERSPACE));
+        if (tun.userspace() && !gateway.forward().isEmpty()) {
+            draft.warning("gateway.forward", "a host in user space forwards no packets: run `meshd claim --remove`");
+        }
         List<BootstrapPeer> seeds = seeds(root.sections(KeySpecs.SEEDS));
         List<TrustEntry> allowed = AllowedPeers.read(root.sections(KeySpecs.ALLOWED), file);
         Config.Policy policy = Config.Policy.read(root.section(KeySpecs.POLICY), overrides, draft);
@@ -55,7 +59,8 @@ final class ConfigReader {
         if (home.network() != null) {
             warnOfWhatIsShared();
         }
-        Config config = new Config(file, node, gateway, tun, seeds, allowed, policy, relay, nat, tunnel, names, log,
+        Config config = new Config(file, node, gateway, tun, userspace, seeds, allowed, policy, relay, nat, tunnel,
+                names, log,
                 metrics,
                 draft.settings(), draft.warnings());
         requireClaimable(config);

@@ -1,5 +1,6 @@
 package io.meshd.config;
 
+import io.meshd.config.ports.PortForward;
 import io.meshd.identity.Expiry;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
@@ -28,6 +29,7 @@ public final class KeySpecs {
     static final String NODE = "node";
     static final String GATEWAY = "gateway";
     static final String TUN = "tun";
+    static final String USERSPACE = "userspace";
     static final String SEEDS = "bootstrap_peers";
     static final String ALLOWED = "allowed_peers";
     static final String POLICY = "policy";
@@ -118,6 +120,19 @@ public final class KeySpecs {
     static final KeySpec.One<Boolean> ENABLED = one("tun.enabled", ValueType.flag(), true,
             "false: without interface, only for discovery and as a relay, as with --no-tun.")
             .restarting("the interface is created at the start");
+
+    static final KeySpec.One<Integer> PROXY_PORT = one("userspace.proxy_port", ValueType.number(0, 65_535), 0,
+            "Port of the SOCKS5 and HTTP proxy at 127.0.0.1; 0: none. --userspace sets the first free one from 1080.");
+    static final KeySpec.Many<PortForward> FORWARDED = many("userspace.forward",
+            ValueType.parsed("a port with its target, such as \"tcp/5432=db:5432\"", PortForward::parse), List.of(), "",
+            "Ports at 127.0.0.1 that lead into the mesh. `meshd forward` changes this list.");
+    static final KeySpec.Many<PortForward> EXPOSED = many("userspace.expose",
+            ValueType.parsed("a port with its target, such as \"tcp/80=localhost:8080\"", PortForward::parse),
+            List.of(), "",
+            "Ports in the mesh that lead to local services. `meshd expose` changes this list.");
+    static final KeySpec.Many<PortForward.Port> ALL_USERS = many("userspace.all_users",
+            ValueType.parsed("a port such as \"tcp/1080\"", PortForward.Port::parse), List.of(), "",
+            "Forwarded ports, or that of the proxy, which all users of this host may use.");
 
     static final KeySpec.One<String> SEED_PEER = varying("bootstrap_peers.peer_id",
             ValueType.name("a peer_id or the name of a peer", BootstrapPeer::isPeer), "all trusted keys are tried",
@@ -269,6 +284,7 @@ public final class KeySpecs {
     public static final List<KeySpec> ALL = List.of(NAME, NETWORK_ID, IDENTITY_PATH, FINGERPRINT_KEY, LISTEN_PORT,
             PREFIXES, FORWARD, MASQUERADE, EXIT,
             INTERFACE, ADDRESS, PREFIX_LEN, ADDRESSES, DERIVE_FROM, MTU, IN_USERSPACE, ENABLED,
+            PROXY_PORT, FORWARDED, EXPOSED, ALL_USERS,
             SEED_PEER, SEED_ADDRESS, ALLOWED_NAME,
             ALLOWED_PEER_ID, ALLOWED_PREFIX, ALLOWED_PREFIXES, ALLOWED_AS, ALLOWED_METRIC,
             ALLOWED_ACCEPT, ALLOWED_RELAY, ALLOWED_EXPIRES, ALLOWED_SEED, STRICT,
@@ -299,6 +315,7 @@ public final class KeySpecs {
             case NODE -> "This host.";
             case GATEWAY -> "What this host forwards for peers, and its own exit node.";
             case TUN -> "The interface.";
+            case USERSPACE -> "How programs use the mesh with tun.userspace.";
             case SEEDS -> "Hosts to contact first, one table each.";
             case ALLOWED -> "Trusted peers, one table each. Files in authorized_keys/ do the same, and `meshd trust` "
                     + "writes them.";

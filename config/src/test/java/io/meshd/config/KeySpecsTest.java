@@ -46,7 +46,7 @@ final class KeySpecsTest {
     @Test
     void saysWhyAKeyNeedsARestart() {
         assertThat(KeySpecs.restarting()).containsExactly(KeySpecs.NETWORK_ID, KeySpecs.IDENTITY_PATH,
-                KeySpecs.INTERFACE, KeySpecs.DERIVE_FROM, KeySpecs.ENABLED, KeySpecs.KERNEL);
+                KeySpecs.INTERFACE, KeySpecs.DERIVE_FROM, KeySpecs.IN_USERSPACE, KeySpecs.ENABLED, KeySpecs.KERNEL);
         assertThat(KeySpecs.restarting()).allSatisfy(key -> assertThat(key.whyRestart()).isNotBlank());
     }
 }

@@ -122,6 +122,11 @@ public record Home(@Nullable Path directory, @Nullable String network, Path conf
         return run.resolve("meshd.sock");
     }
 
+    /** The password of the proxy of a host in user space. */
+    public Path proxyPassword() {
+        return state.resolve("proxy_password");
+    }
+
     /** The pid file, locked while the daemon runs. */
     public Path pidFile() {
         return run.resolve("meshd.pid");

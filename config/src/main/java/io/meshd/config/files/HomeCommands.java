@@ -14,7 +14,8 @@ public final class HomeCommands {
      * Matches a meshd command for this home. Commands for other hosts are marked in the message: they follow "there: ",
      * "Run on NAME: " or "and: ", or precede " there" or " on NAME".
      */
-    private static final String OWN = "meshd (?=(?:admin|claim|config|decisions|doctor|down|export|identity|invite"
+    private static final String OWN = "meshd (?=(?:admin|claim|config|decisions|doctor|down|export|expose|forward"
+            + "|identity|invite|proxy"
             + "|join(?=` again| LINE)|leave|log|netcheck|peer|peers|plan|reload|routes|service(?= allow)|snapshot"
             + "|status|trust|untrust|up|why)\\b(?! --home))"
             + "(?![^`\",]*[`\"](?: prints)? (?:there|on) )(?![^`\",]*[`\"](?: prints)? there\\b)";

@@ -35,6 +35,8 @@ public final class LinuxHost implements HostSetup {
     private static final String PACKAGED = "meshd.packaged";
     private static final String LACKING = "CAP_NET_ADMIN is missing, which the interface needs: ";
 
+    private static final String USERSPACE = ". Or run without an interface: `meshd up --userspace --detach`";
+
     private final DaemonContext context;
     private final MeshInterface device;
     private final RouteKeeper keeper;
@@ -65,7 +67,9 @@ public final class LinuxHost implements HostSetup {
         try {
             device = MeshInterface.open(new TunSettings(config.tun().name(), config.tun().mtu(), true));
         } catch (TunException e) {
-            throw CommandException.failed(e.getMessage() + MeshInterface.whatToDo(e.reason()));
+            throw CommandException.failed(e.getMessage() + MeshInterface.whatToDo(e.reason())
+                    + (e.reason() == TunException.Reason.NO_DEVICE_NODE
+                            || e.reason() == TunException.Reason.NOT_PERMITTED ? USERSPACE : ""));
         }
         context.cleanup().add(device::close);
         context.cleanup().add(keeper::tearDown);
@@ -97,12 +101,13 @@ public final class LinuxHost implements HostSetup {
         // See systemd.exec(5). Other programs may inherit the variable.
         boolean isService = Long.toString(ProcessHandle.current().pid()).equals(System.getenv("SYSTEMD_EXEC_PID"));
         if (Owner.ofThisProcess().isRoot() || isService) {
-            throw CommandException.failed(LACKING + "start this container with it");
+            throw CommandException.failed(LACKING + "start this container with it" + USERSPACE);
         }
         throw CommandException.failed(LACKING + (Boolean.getBoolean(PACKAGED)
                 ? "start the service (sudo systemctl start meshd), or run as root"
                 : "run as root, or grant it: sudo setpriv --reuid $USER --regid $(id -g) --init-groups --inh-caps "
-                        + "+net_admin --ambient-caps +net_admin ./meshd up"));
+                        + "+net_admin --ambient-caps +net_admin ./meshd up")
+                + USERSPACE);
     }
 
     @Override

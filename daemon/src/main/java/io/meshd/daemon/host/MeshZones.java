@@ -44,7 +44,7 @@ public final class MeshZones {
      *
      * @param own this host's addresses, without those that the host refuses
      */
-    static @Nullable MeshZone of(Snapshot snapshot, List<Overlay> own) {
+    public static @Nullable MeshZone of(Snapshot snapshot, List<Overlay> own) {
         Config config = snapshot.config();
         if (!config.names().enabled()) {
             return null;

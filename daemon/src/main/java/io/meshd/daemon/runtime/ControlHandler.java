@@ -237,7 +237,8 @@ final class ControlHandler implements NodeControl {
     }
 
     private RoutesReport routes(MeshNode node, ReportBuilder reportBuilder) {
-        return reportBuilder.routes(node.routes(), node.neighbours(reportBuilder.nowNanos()), daemon.host()::problem);
+        return reportBuilder.routes(node.routes(), node.neighbours(reportBuilder.nowNanos()),
+                daemon.sockets() == null ? daemon.host()::problem : _ -> null);
     }
 
     private ExitsReport exits(MeshNode node, ReportBuilder reportBuilder) {

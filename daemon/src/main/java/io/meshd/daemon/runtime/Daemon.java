@@ -18,7 +18,6 @@ import io.meshd.daemon.host.LinuxHost;
 import io.meshd.daemon.log.LogFile;
 import io.meshd.daemon.log.LogOutput;
 import io.meshd.daemon.log.Logging;
-import io.meshd.daemon.packets.MeshInterface;
 import io.meshd.daemon.packets.MovableUdpPort;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.netio.BootClock;
@@ -84,7 +83,7 @@ final class Daemon {
         try {
             RunningDaemon made = start();
             running = made;
-            ready.accept(ReadyLine.of(made.snapshot(), made.host().device(), made.port().number()));
+            ready.accept(ReadyLine.of(made.snapshot(), made.node()));
             made.phase(StatusReport.Phase.RUNNING);
             made.further().beginAll();
             LogFile log = new LogFile(context.home().log());
@@ -139,7 +138,8 @@ final class Daemon {
 
     private SharedPort openPort(Config config) throws CommandException, IOException {
         EventLoopGroup group = portGroup();
-        SharedPort port = new SharedPort(group, openPort(config, group), context.state().mappingSecret(),
+        SharedPort port = new SharedPort(group, openPort(config, config.node().listenPort(), group),
+                context.state().mappingSecret(),
                 context.bootClock(), context.faults());
         cleanup.add(port.mapper()::close);
         return port;
@@ -151,12 +151,17 @@ final class Daemon {
         return group;
     }
 
-    private MovableUdpPort openPort(Config config, EventLoopGroup group) throws CommandException, IOException {
-        int number = config.node().listenPort();
+    private MovableUdpPort openPort(Config config, int number, EventLoopGroup group)
+            throws CommandException, IOException {
         MovableUdpPort port;
         try {
             port = MovableUdpPort.open(number, config.tun().enabled() ? RoutingRule.OWN_MARK : 0, group);
         } catch (BindException _) {
+            if (config.tun().userspace() && number != 0) {
+                // An ordinary user cannot stop the programs of others.
+                LOG.log(System.Logger.Level.WARNING, "UDP port " + number + " is taken, so this run uses a free one");
+                return openPort(config, 0, group);
+            }
             throw CommandException.failed("UDP port " + number + " is used by another process: stop it, or change "
                     + "node.listen_port");
         }
@@ -218,13 +223,19 @@ final class Daemon {
     private static final class ReadyLine {
         private ReadyLine() {}
 
-        static String of(Snapshot snapshot, @Nullable MeshInterface device, int port) {
+        static String of(Snapshot snapshot, StatusReport.Node node) {
             String addresses = snapshot.overlays().stream().map(Overlay::toString)
                     .collect(Collectors.joining(", "));
-            String where = device == null
+            String where = node.interfaceName() == null
                     ? "without interface"
-                    : "on " + device.name() + (addresses.isEmpty() ? " without address" : " with " + addresses);
-            return "meshd is ready: " + snapshot.config().node().name() + " " + where + ", UDP port " + port;
+                    : "on " + node.interfaceName() + (addresses.isEmpty() ? " without address" : " with " + addresses);
+            StatusReport.Userspace userspace = node.userspace();
+            if (userspace != null) {
+                where = "in user space with " + addresses
+                        + (userspace.proxyPort() == 0 ? "" : ", proxy 127.0.0.1:" + userspace.proxyPort());
+            }
+            return "meshd is ready: " + snapshot.config().node().name() + " " + where + ", UDP port "
+                    + node.listenPort();
         }
     }
 }

@@ -15,6 +15,7 @@ import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.core.StateWriter;
 import io.meshd.daemon.host.HostSetup;
 import io.meshd.daemon.host.KernelOffload;
+import io.meshd.daemon.host.MeshZones;
 import io.meshd.daemon.host.NetworkWatch;
 import io.meshd.daemon.lan.LanSockets;
 import io.meshd.daemon.log.LogBuffer;
@@ -30,6 +31,7 @@ import io.meshd.daemon.packets.Pings;
 import io.meshd.daemon.packets.ReaderThreads;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.daemon.packets.StickySources;
+import io.meshd.daemon.proxy.UserspacePorts;
 import io.meshd.daemon.report.HistoryKeeper;
 import io.meshd.daemon.report.MetricsPort;
 import io.meshd.daemon.report.Netcheck;
@@ -101,6 +103,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private final @Nullable MeshInterface device;
     private final @Nullable SharedStack stack;
     private final @Nullable MeshSockets sockets;
+    private final @Nullable UserspacePorts userspace;
     private final Pings pings = new Pings();
     private final ExtraSockets extras = new ExtraSockets();
     private final StickySources stickySources;
@@ -196,6 +199,10 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         this.metrics = new MetricsPort(log, group, control::reading);
         cleanup.add(metrics::close);
         this.further = new FurtherNetworks(context, port, context.sources().isWithoutTun());
+        this.userspace = sockets == null ? null : new UserspacePorts(sockets, context.home(), log, faults);
+        if (userspace != null) {
+            cleanup.add(userspace::close);
+        }
         host.connect(first, port, watch, offload, this::interfaces);
         this.parts = parts();
     }
@@ -213,6 +220,9 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         }
         configured.add(context.sources()::adopt);
         configured.stream().map(Part::ofConfiguration).forEach(all::add);
+        if (userspace != null) {
+            all.add(now -> userspace.follow(now, MeshZones.of(now, now.overlays())));
+        }
         return List.copyOf(all);
     }
 
@@ -336,6 +346,9 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
         context.logging().flushSuppressed();
         streams.tryAgain();
+        if (userspace != null) {
+            userspace.tryAgain();
+        }
     }
 
     private void remember(MeshNode node) {
@@ -510,8 +523,10 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         Config config = snapshot.config();
         return new StatusReport.Node(config.node().name(), config.node().networkId(),
                 snapshot.identity().publicKey().peerId(), device == null ? null : device.nameNow(),
-                addresses().stream().map(Overlay::toString).toList(), host.domain(),
-                host.areNamesUnregistered(), port.number(), trust.isEphemeral());
+                addresses().stream().map(Overlay::toString).toList(),
+                userspace != null && config.names().enabled() ? config.names().domain() : host.domain(),
+                host.areNamesUnregistered(), port.number(), userspace == null ? null : userspace.status(),
+                trust.isEphemeral());
     }
 
     StatusReport.Files files() {

@@ -44,7 +44,7 @@ public final class MeshSockets {
 
     /** A socket that is not connected yet. It looks up an unresolved address by the {@link Resolver}. */
     public Socket socket() throws IOException {
-        return new Socket(new TcpSocketImpl(shared, this::resolve)) {};
+        return new StackSocket(new TcpSocketImpl(shared, this::resolve));
     }
 
     /** Connects to the first address of a host that answers. A timeout of zero means none. */

@@ -40,6 +40,7 @@ final class TcpSocketImpl extends SocketImpl {
     private final ReentrantLock writing = new ReentrantLock();
     private @Nullable TcpConnection connection;
     private @Nullable TcpListener listener;
+    private @Nullable Runnable reader;
     private boolean isInputShut;
     private boolean isOutputShut;
     private boolean isClosed;
@@ -111,7 +112,14 @@ final class TcpSocketImpl extends SocketImpl {
 
     private void attach(TcpConnection made, InetAddress host) {
         connection = made;
-        made.onChange(changed::signalAll);
+        made.onChange(() -> {
+            changed.signalAll();
+            Runnable waiting = reader;
+            if (waiting != null && isReadable(made)) {
+                reader = null;
+                Thread.startVirtualThread(waiting);
+            }
+        });
         address = host;
         port = made.tuple().remotePort();
         localport = made.tuple().localPort();
@@ -193,6 +201,17 @@ final class TcpSocketImpl extends SocketImpl {
                 shared.await(changed, endNanos, "Read");
             }
         }
+    }
+
+    boolean resumeWhenReadable(Runnable next) throws SocketException {
+        try (var _ = shared.locked()) {
+            reader = isReadable(connected()) ? null : next;
+            return reader != null;
+        }
+    }
+
+    private static boolean isReadable(TcpConnection open) {
+        return open.available() > 0 || open.failure() != null || open.read(new byte[1], 0, 1) < 0;
     }
 
     private void send(byte[] from, int at, int length) throws IOException {

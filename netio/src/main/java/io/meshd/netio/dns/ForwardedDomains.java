@@ -23,7 +23,7 @@ public record ForwardedDomains(Map<String, List<InetSocketAddress>> servers, Set
     }
 
     /** The servers of the longest domain that has this name, which is in lower case; empty if there is none. */
-    List<InetSocketAddress> serversOf(String name) {
+    public List<InetSocketAddress> serversOf(String name) {
         for (String domain = name; domain != null; domain = MeshZone.parent(domain)) {
             List<InetSocketAddress> found = servers.get(domain);
             if (found != null) {

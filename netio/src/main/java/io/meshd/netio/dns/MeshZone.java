@@ -131,6 +131,12 @@ public final class MeshZone {
         return domains;
     }
 
+    /** The addresses of a name; null if it does not belong to the mesh. A name without dots needs no domain. */
+    public @Nullable List<IpAddress> addresses(String name) {
+        Entry entry = find(!name.contains(".") && hosts.containsKey(name) ? name + "." + domain : name);
+        return entry == null ? null : entry.addresses();
+    }
+
     /** Finds a name, regardless of case and without a final dot; null if it does not belong to the mesh. */
     @Nullable
     Entry find(String name) {

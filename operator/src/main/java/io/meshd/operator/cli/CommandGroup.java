@@ -26,6 +26,7 @@ record CommandGroup(String title, List<String> daily, List<String> others) {
                             "name remove", "name list", "policy show", "policy apply")),
             new CommandGroup("Ports that peers may reach", List.of(), List.of("service list", "service show",
                     "service allow", "service deny", "service default", "service reset")),
+            new CommandGroup("Without root", List.of(), List.of("proxy", "forward", "connect", "expose")),
             new CommandGroup("The key of this host", List.of(), List.of("identity init", "identity show",
                     "identity fingerprint", "identity export", "identity renew")),
             new CommandGroup("Configuration and daemon", List.of(), List.of("config init", "config validate",

@@ -41,6 +41,7 @@ import io.meshd.operator.cli.trust.ServiceCommand;
 import io.meshd.operator.cli.trust.TrustCommand;
 import io.meshd.operator.cli.trust.TrustListCommand;
 import io.meshd.operator.cli.trust.UntrustCommand;
+import io.meshd.operator.cli.userspace.PortCommand;
 import io.meshd.operator.doctor.HostView;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,6 +80,7 @@ final class Commands {
         commands.add(new DecisionsCommand());
         commands.add(new ClaimCommand(runner));
         commands.add(new ExitCommand());
+        commands.addAll(PortCommand.commands());
         commands.add(new PeerAddCommand(runner));
         commands.add(new PeerConfigCommand());
         commands.addAll(ServiceCommand.commands());

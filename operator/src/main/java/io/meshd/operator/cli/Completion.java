@@ -2,6 +2,7 @@ package io.meshd.operator.cli;
 
 import io.meshd.config.TrustStore;
 import io.meshd.config.files.Home;
+import io.meshd.config.files.UserHome;
 import io.meshd.identity.NodeName;
 import io.meshd.operator.cli.common.CommandEnvironment;
 import io.meshd.operator.cli.common.CommandSpec;
@@ -141,6 +142,8 @@ final class Completion {
         String expanded = home.startsWith("~/")
                 ? environment.variables().getOrDefault("HOME", "") + home.substring(1)
                 : home;
-        return home.isEmpty() ? Home.system() : Home.at(environment.workingDirectory().resolve(expanded));
+        return home.isEmpty()
+                ? UserHome.orSystem(environment.variables(), false)
+                : Home.at(environment.workingDirectory().resolve(expanded));
     }
 }

@@ -112,6 +112,9 @@ final class WebCommand implements Command {
         }
         List<IpAddress> own = node.addresses().stream()
                 .map(address -> IpAddress.parse(address.substring(0, address.indexOf('/'))).orThrow()).toList();
+        if (node.userspace() != null) {
+            throw CommandException.failed("a host in user space shows the page only on loopback: leave out --listen");
+        }
         if (own.isEmpty() || node.interfaceName() == null) {
             throw CommandException.failed("this host has no address in the mesh, so peers cannot reach the page: "
                     + "leave out --listen");

@@ -84,12 +84,25 @@ public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node no
      * @param domain        of the names of the mesh; null if this host does not serve them
      * @param namesUnregistered whether the network namespace has no resolver or hosts file that could get the names
      * @param listenPort    the UDP port that is bound
+     * @param userspace     null unless the daemon runs in user space
      */
     public record Node(String name, String networkId, String peerId,
             @JsonProperty("interface") @Nullable String interfaceName, List<String> addresses, @Nullable String domain,
-            boolean namesUnregistered, int listenPort, boolean ephemeral) {
+            boolean namesUnregistered, int listenPort, @Nullable Userspace userspace, boolean ephemeral) {
         public Node {
             addresses = List.copyOf(addresses);
+        }
+    }
+
+    /**
+    * The open ports of a host in user space.
+    *
+    * @param proxyPort at 127.0.0.1; 0 if there is no proxy
+    */
+    public record Userspace(int proxyPort, List<String> forwarded, List<String> exposed) {
+        public Userspace {
+            forwarded = List.copyOf(forwarded);
+            exposed = List.copyOf(exposed);
         }
     }
 

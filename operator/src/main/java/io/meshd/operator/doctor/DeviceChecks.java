@@ -46,7 +46,10 @@ final class DeviceChecks {
         } else {
             findings.pass(Topic.TUN_DEVICE, "not needed without an interface");
             findings.pass(Topic.RIGHTS, "not needed without an interface");
-            findings.pass(Topic.INTERFACE, "none, because of --no-tun or tun.enabled = false");
+            findings.pass(Topic.INTERFACE,
+                    subject.isInUserspace()
+                            ? "none in user space"
+                            : "none, because of --no-tun or tun.enabled = false");
         }
         offload();
         ciphers();
@@ -82,7 +85,8 @@ final class DeviceChecks {
                     : "; with CAP_SYS_NICE, packets would not wait for other programs on a busy host"));
         } else {
             findings.fail(Topic.RIGHTS, "this user cannot create interfaces, because CAP_NET_ADMIN is missing",
-                    host.isRoot() ? "start this container with --cap-add NET_ADMIN" : GRANT);
+                    (host.isRoot() ? "start this container with --cap-add NET_ADMIN" : GRANT)
+                            + "; or without this right: meshd up --userspace");
         }
     }
 
@@ -199,12 +203,17 @@ final class DeviceChecks {
                 findings.pass(Topic.UDP_PORT, "the daemon uses " + subject.running().node().listenPort());
             } else {
                 findings.warn(Topic.UDP_PORT, "the daemon uses " + subject.running().node().listenPort() + ", but "
-                        + subject.place("node.listen_port") + " says " + port, "meshd reload");
+                        + subject.place("node.listen_port") + " says " + port,
+                        subject.isInUserspace()
+                                ? "if that port was taken at the start, choose another one; then meshd reload"
+                                : "meshd reload");
             }
         } else if (port == 0) {
             findings.pass(Topic.UDP_PORT, "the daemon will choose a free one");
         } else if (host.isPortFree(port)) {
             findings.pass(Topic.UDP_PORT, port + " is unused");
+        } else if (subject.isInUserspace()) {
+            findings.pass(Topic.UDP_PORT, port + " is taken, so the daemon will choose a free one");
         } else {
             String holder = host.portHolder(port);
             findings.fail(Topic.UDP_PORT, port + " is used by " + (holder.isEmpty() ? "another program" : holder),
@@ -226,7 +235,9 @@ final class DeviceChecks {
         }
         List<String> small = Stream.of("rmem_max", "wmem_max").map(name -> "net/core/" + name)
                 .filter(path -> host.number(path) >= 0 && host.number(path) < BUFFER_BYTES).toList();
-        if (!small.isEmpty()) {
+        if (!small.isEmpty() && subject.isInUserspace() && !host.isRoot()) {
+            findings.pass(Topic.SOCKET_BUFFERS, "less than 8 MiB, which only root can change");
+        } else if (!small.isEmpty()) {
             findings.warn(Topic.SOCKET_BUFFERS, Phrases.list(small.stream()
                     .map(path -> path.replace('/', '.') + " allows " + host.number(path) + " bytes").toList())
                     + ", so larger bursts are lost",

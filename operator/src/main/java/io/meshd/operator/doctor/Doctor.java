@@ -144,9 +144,14 @@ public final class Doctor {
             findings.unseen(Topic.LOCAL_NETWORKS, "interfaces and routes: " + e.getMessage());
             return;
         }
-        new NetworkChecks(subject, network, findings).run();
-        if (subject.host().isNative()) {
-            new RoutingChecks(subject, network, findings).run();
+        // In user space, no packet of the mesh meets the routes of the host.
+        if (!subject.isInUserspace()) {
+            new NetworkChecks(subject, network, findings).run();
+            if (subject.host().isNative()) {
+                new RoutingChecks(subject, network, findings).run();
+            }
+        }
+        if (subject.host().isNative() && (!subject.isInUserspace() || subject.host().hasNetAdmin())) {
             new FirewallChecks(subject, network, findings).run();
         }
     }

@@ -59,6 +59,10 @@ record ExaminedNode(HostView host, Home home, Path file, Config config, @Nullabl
                 : running.node().interfaceName();
     }
 
+    boolean isInUserspace() {
+        return running == null ? config.tun().userspace() : running.node().userspace() != null;
+    }
+
     /** Whether packets of the mesh use an interface of this host. */
     boolean hasInterface() {
         return running == null ? config.tun().enabled() : running.node().interfaceName() != null;

@@ -32,6 +32,10 @@ final class MeshNameChecks {
             findings.pass(Topic.MESH_NAMES, "none, because names.enabled is false or there is no interface");
             return;
         }
+        if (subject.isInUserspace()) {
+            findings.pass(Topic.MESH_NAMES, "the proxy and forwarded ports know the names in " + domain);
+            return;
+        }
         for (String warning : running.warnings()) {
             if (warning.startsWith(StatusReport.NO_NAMES)) {
                 findings.warn(Topic.MESH_NAMES, warning.replaceFirst(": see `.*", ""), "ss -lnup sport = :"

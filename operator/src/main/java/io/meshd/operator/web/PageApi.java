@@ -2,6 +2,7 @@ package io.meshd.operator.web;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.ShellText;
+import io.meshd.netio.netlink.SocketOwner;
 import io.meshd.operator.control.AdministratorRequest;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;

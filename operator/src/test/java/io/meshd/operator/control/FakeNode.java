@@ -64,7 +64,7 @@ public final class FakeNode implements NodeControl {
     private static StatusReport status(List<String> warnings, String config) {
         return new StatusReport(new StatusReport.Program("0.1.0", StatusReport.Phase.RUNNING, 4711),
                 new StatusReport.Node("alpha", "home-net", "a".repeat(52), "mesh0", List.of("10.42.0.1/24"), "mesh",
-                        false, 51821, false),
+                        false, 51821, null, false),
                 List.of("198.51.100.1:51821"), new StatusReport.Nat(MappingBehaviour.ENDPOINT_INDEPENDENT, true),
                 new StatusReport.Files(null, config), 93_784, new StatusReport.PeerCounts(3, 2, 1, 1, 0, 0),
                 new StatusReport.RouteCounts(2, 1),

@@ -18,7 +18,7 @@ final class ReportJsonTest {
         assertThat(Json.line(node.status())).isEqualTo("""
                 {"version":"0.1.0","phase":"running","pid":4711,"name":"alpha","network_id":"home-net",\
                 "peer_id":"%s","interface":"mesh0","addresses":["10.42.0.1/24"],"domain":"mesh",\
-                "names_unregistered":false,"listen_port":51821,"ephemeral":false,\
+                "names_unregistered":false,"listen_port":51821,"userspace":null,"ephemeral":false,\
                 "public_endpoints":["198.51.100.1:51821"],"nat":{"mapping":"endpoint_independent",\
                 "port_mapped":true},"home":null,"config_path":"/etc/meshd/meshd.toml","uptime_seconds":93784,\
                 "peers":{"configured":3,"alive":2,"direct":1,"signaling_then_direct":1,"relay":0,"kernel":0},\

@@ -169,7 +169,7 @@ final class HealthyNode {
     private SnapshotReport snapshot() {
         StatusReport status = new StatusReport(new StatusReport.Program(version, StatusReport.Phase.RUNNING, 4711),
                 new StatusReport.Node("alpha", "home-net", peerId, device, List.of("10.42.0.1/24"), "mesh", false,
-                        port, false),
+                        port, null, false),
                 publicEndpoints, new StatusReport.Nat(mapping, mapped), new StatusReport.Files(null, null), 60,
                 new StatusReport.PeerCounts(1, alive, 1, 0, 0, 0), new StatusReport.RouteCounts(1, 1), seeds,
                 ciphers, warnings, null, List.of(), new Overview(List.of(), List.of(), null, offers, List.of()));

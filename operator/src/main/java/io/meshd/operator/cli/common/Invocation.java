@@ -9,6 +9,7 @@ import io.meshd.config.files.FileException;
 import io.meshd.config.files.FileMode;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.HomeCommands;
+import io.meshd.config.files.UserHome;
 import io.meshd.identity.FileText;
 import io.meshd.identity.NodeName;
 import io.meshd.identity.Parsed;
@@ -172,7 +173,10 @@ public final class Invocation {
         String directory = line.hasOption(GlobalOptions.HOME)
                 ? line.getOptionValue(GlobalOptions.HOME)
                 : environment.variables().get(Home.VARIABLE);
-        if (directory == null || (directory.isEmpty() && !line.hasOption(GlobalOptions.HOME))) {
+        if (directory == null) {
+            return UserHome.orSystem(environment.variables(), line.hasOption(GlobalOptions.USERSPACE));
+        }
+        if (directory.isEmpty() && !line.hasOption(GlobalOptions.HOME)) {
             return Home.system();
         }
         if (directory.isEmpty()) {

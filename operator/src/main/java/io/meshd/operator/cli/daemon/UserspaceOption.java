@@ -3,34 +3,78 @@ package io.meshd.operator.cli.daemon;
 import io.meshd.config.Config;
 import io.meshd.config.ConfigEdit;
 import io.meshd.config.ConfigException;
+import io.meshd.config.ConfigLoader;
 import io.meshd.config.ConfigTemplate;
+import io.meshd.config.Overrides;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
+import io.meshd.config.files.Owner;
 import io.meshd.config.files.PidFile;
+import io.meshd.config.ports.PortForward;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.GlobalOptions;
 import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.IntStream;
 import org.apache.commons.cli.Option;
 
 /** The option {@code --userspace}. It is saved in the configuration, so that later commands need not repeat it. */
 public final class UserspaceOption {
 
+    private static final int SOCKS_PORT = 1080;
+    /** Leaves the usual port to a daemon of the system, which may start later. */
+    private static final int USER_UDP_PORT = Config.PORT_DEFAULT + 10;
+    private static final int PORTS_TRIED = 1000;
+
     private UserspaceOption() {}
+
+    /** As {@link #save}; a new further network also takes the mode of the first. */
+    public static void saveOrInherit(Invocation invocation) throws CommandException, ConfigException, IOException {
+        Home home = invocation.home();
+        if (home.network() != null && !Files.exists(home.config())
+                && new ConfigLoader(home.first(), null, Overrides.NONE).load().tun().userspace()) {
+            write(invocation);
+        } else {
+            save(invocation);
+        }
+    }
 
     public static Option option() {
         return CommandSpec.flag(GlobalOptions.USERSPACE, "run without root and interface, from now on");
     }
 
+    /** Offers the option to a user who could not set up the system's host. */
+    private static void requireWritableHome(Invocation invocation) throws CommandException, IOException {
+        Home home = invocation.home();
+        if (home.equals(Home.system()) && invocation.configFile() == null && !Files.isWritable(home.state())
+                && !Owner.ofThisProcess().isRoot()) {
+            throw CommandException.failed(home.state() + ": permission denied: run as root, or add --userspace "
+                    + "for a host of your own, which needs no rights");
+        }
+    }
+
     /** Changes the configuration if the option was given. */
     public static void save(Invocation invocation) throws CommandException, ConfigException, IOException {
-        if (!invocation.has(GlobalOptions.USERSPACE)) {
-            return;
+        if (invocation.has(GlobalOptions.USERSPACE)) {
+            write(invocation);
+        } else {
+            requireWritableHome(invocation);
         }
+    }
+
+    private static String freePort(boolean isUdp, int first) {
+        return Integer.toString(IntStream.range(first, first + PORTS_TRIED)
+                .filter(number -> LoopbackPorts.problem(new PortForward.Port(isUdp, number)) == null).findFirst()
+                .orElse(first));
+    }
+
+    private static void write(Invocation invocation) throws CommandException, ConfigException, IOException {
         Home home = invocation.home();
         Config config = invocation.config();
         if (config.tun().userspace()) {
@@ -41,14 +85,30 @@ public final class UserspaceOption {
         }
         Path file = invocation.usedLoader().file();
         ConfigEdit edit = new ConfigEdit().set("tun", "userspace", "true").remove("tun", "enabled");
-        String edited = edit.apply(Files.exists(file)
+        if (config.userspace().proxyPort() == 0) {
+            edit.set("userspace", "proxy_port", freePort(false, SOCKS_PORT));
+        }
+        boolean exists = Files.exists(file);
+        if (!exists) {
+            // An invitation must be free to set it.
+            edit.remove("node", "network_id");
+            if (home.network() == null && home.directory() != null) {
+                edit.set("node", "listen_port", freePort(true, USER_UDP_PORT));
+            }
+        }
+        String edited = edit.apply(exists
                 ? edit.text(file, "try again")
                 : ConfigTemplate.text(config.node().name(), config.node().networkId(), null, 0, home.identity()));
         if (edited == null) {
             throw CommandException.failed(file + " has a form that this command cannot edit: "
                     + String.join(", ", edit.lines()) + ", and try again");
         }
-        AtomicFile.makeDirectory(file.resolveSibling(""), home.access());
-        AtomicFile.write(file, edited, Access.KEPT);
+        try {
+            AtomicFile.makeDirectory(file.resolveSibling(""), home.access());
+            AtomicFile.write(file, edited, Access.KEPT);
+        } catch (IOException e) {
+            throw CommandException.failed(FileException.line(e) + ". For another directory, set " + Home.VARIABLE);
+        }
+        invocation.note("set tun.userspace in " + file);
     }
 }

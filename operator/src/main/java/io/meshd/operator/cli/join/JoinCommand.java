@@ -110,7 +110,7 @@ public final class JoinCommand implements Command {
         InvitationToken token = input.token();
         Invitation invitation = token.invitation();
         try {
-            UserspaceOption.save(invocation);
+            UserspaceOption.saveOrInherit(invocation);
             Joining joining = prepare(invocation, token, new Joining.JoinOptions(name, invocation.has(FORCE),
                     invocation.has(MERGE), !invocation.has(NO_INTRODUCER)));
             try {

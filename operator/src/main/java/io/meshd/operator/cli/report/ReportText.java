@@ -28,6 +28,7 @@ final class ReportText {
             case STOPPING -> Colour.RED;
         };
         StatusReport.PeerCounts peers = report.peers();
+        StatusReport.Userspace userspace = report.node().userspace();
         TextTable table = new TextTable()
                 .row("host", paint.in(Colour.BOLD, report.node().name()) + " in network " + report.node().networkId()
                         + (report.node().ephemeral() ? ", ephemeral" : ""))
@@ -36,7 +37,8 @@ final class ReportText {
                                 + ", up "
                                 + Texts.duration(report.uptimeSeconds()) + ", version " + report.daemon().version())
                 .row("peer id", report.node().peerId())
-                .row("interface", Texts.orDash(report.node().interfaceName()))
+                .row("interface",
+                        userspace == null ? Texts.orDash(report.node().interfaceName()) : "none, in user space")
                 .row("addresses", Texts.list(report.node().addresses()))
                 .row("names", report.node().domain() == null
                         ? "-"
@@ -52,6 +54,11 @@ final class ReportText {
                 .row("routes", report.routes().installed() + " installed of " + report.routes().total())
                 .row("home", Texts.orDash(report.files().home()))
                 .row("config", Texts.orDash(report.files().configPath()));
+        if (userspace != null) {
+            table.row("proxy", userspace.proxyPort() == 0 ? "-" : "127.0.0.1:" + userspace.proxyPort())
+                    .row("forwarded", Texts.list(userspace.forwarded()))
+                    .row("exposed", Texts.list(userspace.exposed()));
+        }
         StringBuilder text = new StringBuilder(OverviewText.of(report, paint, now));
         text.append(table.wrapping(1).text(paint.columns()));
         if (!report.seeds().isEmpty()) {

@@ -73,6 +73,10 @@ public final class ClaimCommand implements Command {
             claimed = claims.without(given);
             gateway = without(gateway, given);
         } else if (!given.isEmpty()) {
+            if (config.tun().userspace()) {
+                throw CommandException.failed("a host in user space forwards no packets: offer single ports with "
+                        + "`meshd expose PORT HOST:PORT`");
+            }
             claimed = claims.with(given, TrustFiles.of(invocation).side().trust().peers());
             gateway = with(gateway, given.stream().filter(prefix -> !claims.isOwn(prefix)).toList(),
                     !invocation.has(ROUTED));

@@ -114,7 +114,8 @@ public final class ExitCommand implements Command {
             throw CommandException.failed(invocation.peer() + " is a WireGuard device: to use it, add 0.0.0.0/0 to the "
                     + "prefixes in " + found.entries().getFirst().source());
         }
-        String result = "packets to the internet go through " + member.name();
+        String result = (config.tun().userspace() ? "connections of the proxy" : "packets")
+                + " to the internet go through " + member.name();
         PublicKey chosen = config.gateway().exit();
         if (chosen != null && chosen.equals(member.key())) {
             results.accept(result);

@@ -306,7 +306,7 @@ public final class ServiceCommand implements Command {
      *
      * @param result what to print after the file was written
      */
-    static void configure(Invocation invocation, ConfigEdit edit, String result)
+    public static void configure(Invocation invocation, ConfigEdit edit, String result)
             throws CommandException, ConfigException, ControlException, IOException {
         configure(invocation, edit, result, invocation::line);
     }

@@ -183,7 +183,7 @@ final class NarrowTerminalTest {
         StatusReport status = new StatusReport(
                 new StatusReport.Program("0.1.0", StatusReport.Phase.RUNNING, 4711),
                 new StatusReport.Node("berlin-office-gateway-01", "home-net", "a".repeat(52), "mesh0", prefixes(3),
-                        "mesh", false, 51821, false),
+                        "mesh", false, 51821, null, false),
                 List.of(endpoint(0), endpoint(1)), new StatusReport.Nat(MappingBehaviour.ENDPOINT_INDEPENDENT, true),
                 new StatusReport.Files(null, "/etc/meshd/meshd.toml"), 93_784,
                 new StatusReport.PeerCounts(10, 8, 3, 3, 2, 1), new StatusReport.RouteCounts(30, 29), seeds, List.of(),

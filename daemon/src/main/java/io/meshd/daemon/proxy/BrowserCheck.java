@@ -1,0 +1,60 @@
+package io.meshd.daemon.proxy;
+
+import io.meshd.config.ports.PortForward;
+import io.meshd.netio.HttpHead;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.SequenceInputStream;
+import java.net.ProtocolException;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/**
+ * Keeps foreign web pages from a forwarded port, which the user's browser could reach for them: by a request across
+ * sites, or by a name of theirs that leads to loopback (DNS rebinding). Sees only the first request, in plain HTTP.
+ */
+record BrowserCheck(PortForward forward, Runnable onRefusal) implements Splicer.Opening {
+
+    private static final int FIRST_BYTES = 32;
+    private static final Pattern REQUEST = Pattern.compile("[A-Za-z-]{3,} /[!-~]*( .*)?", Pattern.DOTALL);
+    private static final Pattern LOCAL = Pattern.compile("(.*\\.)?localhost|127\\.0\\.0\\.1|\\[::1]");
+
+    @Override
+    public void pass(InputStream in, OutputStream out) throws IOException {
+        byte[] first = new byte[FIRST_BYTES];
+        int count = Math.max(0, in.read(first));
+        InputStream read = new ByteArrayInputStream(first, 0, count);
+        if (REQUEST.matcher(new String(first, 0, count, StandardCharsets.ISO_8859_1)).matches()) {
+            InputStream all = new SequenceInputStream(read, in);
+            String line = HttpHead.line(all);
+            out.write(line.endsWith(" HTTP/1.1\r\n")
+                    ? checked(HttpHead.read(line.strip(), all))
+                    : line.getBytes(StandardCharsets.ISO_8859_1));
+        }
+        read.transferTo(out);
+    }
+
+    private byte[] checked(HttpHead head) throws ProtocolException {
+        String host = head.value("Host");
+        String origin = head.value("Origin");
+        int port = forward.port().number();
+        boolean isRebound = (host.endsWith(":" + port) || port == 80) && !isOwn(host);
+        boolean isLink = head.word(0).equals("GET") && head.value("Sec-Fetch-Dest").equals("document");
+        boolean isForeign = origin.isEmpty()
+                ? head.value("Sec-Fetch-Site").equals("cross-site") && !isLink
+                : !isOwn(origin) && !head.value("Sec-Fetch-Site").equals("same-origin");
+        if (isRebound || isForeign) {
+            onRefusal.run();
+            throw new ProtocolException("a request of a foreign web page");
+        }
+        return head.bytes();
+    }
+
+    private boolean isOwn(String place) {
+        String host = place.toLowerCase(Locale.ROOT).replaceAll("^https?://|:[0-9]+$", "");
+        return LOCAL.matcher(host).matches() || host.equals(forward.target().host());
+    }
+}

@@ -1,0 +1,173 @@
+package io.meshd.daemon.proxy;
+
+import io.meshd.config.ExitGrants;
+import io.meshd.config.UserspaceConfig;
+import io.meshd.config.ports.PortForward;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.sockets.MeshSockets;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.OverlayAddresses;
+import io.meshd.identity.Prefix;
+import io.meshd.netio.dns.AddressQuery;
+import io.meshd.netio.dns.DnsServer;
+import io.meshd.netio.dns.MeshZone;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.net.Socket;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Looks names up for a host in user space, and knows which addresses the mesh carries. Thread-safe. */
+final class MeshResolver implements MeshSockets.Resolver {
+
+    private static final int PATIENCE_MILLIS = 2_000;
+    private static final int ROUNDS = 3;
+    private static final int ANSWER_BYTES = 1_500;
+    private static final int LOOKUPS_MAX = 16;
+
+    private final MeshSockets sockets;
+    private final SecureRandom random = new SecureRandom();
+    private final Semaphore lookups = new Semaphore(LOOKUPS_MAX);
+    private volatile View view = new View(null, Prefix.DEFAULT_ROUTES, List.of());
+
+    /**
+     * The mesh at one moment.
+     *
+     * @param carried     what never leaves by the host's own network, also while its owner is away
+     * @param exitServers those for all other names; null to ask the host's resolver
+     */
+    record View(@Nullable MeshZone zone, List<Prefix> carried, @Nullable List<InetSocketAddress> exitServers) {
+
+        static View of(Snapshot now, @Nullable MeshZone zone) {
+            if (now.exits().equals(ExitGrants.NONE)) {
+                OverlayAddresses ranges = now.config().tun().deriveFrom();
+                return new View(zone,
+                        Stream.of(now.overlayRanges().stream(), Stream.ofNullable(ranges.v4()),
+                                Stream.ofNullable(ranges.v6()),
+                                now.node().grants().stream().flatMap(grant -> grant.prefixes().stream()))
+                                .flatMap(Function.identity()).toList(),
+                        null);
+            }
+            List<InetSocketAddress> servers = now.trust().peers().stream()
+                    .filter(peer -> peer.prefixes().stream().anyMatch(Prefix::isDefaultRoute))
+                    .flatMap(peer -> now.config().addressesOf(peer).stream().limit(1))
+                    .map(address -> new InetSocketAddress(address.toInetAddress(), DnsServer.EXIT_PORT)).toList();
+            return new View(zone, Prefix.DEFAULT_ROUTES, now.config().names().throughExit() ? servers : null);
+        }
+    }
+
+    MeshResolver(MeshSockets sockets) {
+        this.sockets = sockets;
+    }
+
+    void follow(View now) {
+        view = now;
+    }
+
+    boolean isInMesh(InetAddress address) {
+        IpAddress ip = IpAddress.of(address);
+        return view.carried.stream().anyMatch(prefix -> prefix.contains(ip));
+    }
+
+    @Override
+    public List<InetAddress> resolve(String host) throws IOException {
+        String name = host.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
+        View now = view;
+        // A peer can have this name (RFC 6761 section 6.3).
+        if (name.equals(PortForward.LOCALHOST)) {
+            return List.of(UserspaceConfig.LOOPBACK);
+        }
+        if (now.zone != null) {
+            List<IpAddress> own = now.zone.addresses(name);
+            if (own != null) {
+                return own.stream().map(IpAddress::toInetAddress).toList();
+            }
+            List<InetSocketAddress> servers = now.zone.forwarded().serversOf(name);
+            if (!servers.isEmpty()) {
+                return ask(name, servers);
+            }
+        }
+        return now.exitServers == null ? askHost(name) : ask(name, now.exitServers);
+    }
+
+    /** Asks the host's resolver on a platform thread, because it would block the carrier of all connections. */
+    List<InetAddress> askHost(String name) throws IOException {
+        FutureTask<List<InetAddress>> lookup = new FutureTask<>(() -> {
+            try {
+                return List.of(InetAddress.getAllByName(name));
+            } finally {
+                lookups.release();
+            }
+        });
+        try {
+            lookups.acquire();
+            Thread.ofPlatform().daemon().name("meshd-names").start(lookup);
+            return lookup.get();
+        } catch (ExecutionException e) {
+            throw (IOException) new UnknownHostException(name).initCause(e);
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException();
+        }
+    }
+
+    /** IPv4 is enough where it exists: each exit node offers it. */
+    private List<InetAddress> ask(String name, List<InetSocketAddress> servers) throws IOException {
+        List<InetAddress> found = ask(name, servers, false);
+        return found.isEmpty() ? ask(name, servers, true) : found;
+    }
+
+    private List<InetAddress> ask(String name, List<InetSocketAddress> servers, boolean isV6) throws IOException {
+        for (int i = 0; i < ROUNDS * servers.size(); i++) {
+            List<InetAddress> found = exchange(new AddressQuery(random.nextInt(), name, isV6),
+                    servers.get(i % servers.size()));
+            if (found != null) {
+                return found;
+            }
+        }
+        throw new NoRouteToHostException("the exit node or name server for " + name + " does not answer");
+    }
+
+    private @Nullable List<InetAddress> exchange(AddressQuery query, InetSocketAddress server) {
+        byte[] message = query.message();
+        // This host may be in the server's own network.
+        boolean isInMesh = isInMesh(server.getAddress());
+        try (DatagramSocket udp = isInMesh ? sockets.datagrams(0) : new DatagramSocket()) {
+            udp.connect(server);
+            udp.setSoTimeout(PATIENCE_MILLIS);
+            udp.send(new DatagramPacket(message, message.length));
+            DatagramPacket packet = new DatagramPacket(new byte[ANSWER_BYTES], ANSWER_BYTES);
+            udp.receive(packet);
+            byte[] answer = Arrays.copyOf(packet.getData(), packet.getLength());
+            if (!query.isTruncated(answer)) {
+                return query.addresses(answer);
+            }
+            try (Socket tcp = isInMesh ? sockets.socket() : new Socket()) {
+                tcp.connect(server, PATIENCE_MILLIS);
+                tcp.setSoTimeout(PATIENCE_MILLIS);
+                tcp.getOutputStream().write(
+                        ByteBuffer.allocate(2 + message.length).putChar((char) message.length).put(message).array());
+                DataInputStream in = new DataInputStream(tcp.getInputStream());
+                return query.addresses(in.readNBytes(in.readUnsignedShort()));
+            }
+        } catch (IOException _) {
+            return null;
+        }
+    }
+}

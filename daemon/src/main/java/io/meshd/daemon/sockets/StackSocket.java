@@ -1,0 +1,21 @@
+package io.meshd.daemon.sockets;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketException;
+
+/** A socket on the mesh. Its reader can wait without a thread, whose stack is larger than an idle connection. */
+public final class StackSocket extends Socket {
+
+    private final TcpSocketImpl implementation;
+
+    StackSocket(TcpSocketImpl implementation) throws SocketException {
+        super(implementation);
+        this.implementation = implementation;
+    }
+
+    /** If a read would wait, returns true, and starts {@code reader} on a virtual thread once it would not. */
+    public boolean resumeWhenReadable(Runnable reader) throws IOException {
+        return implementation.resumeWhenReadable(reader);
+    }
+}

@@ -1,0 +1,206 @@
+package io.meshd.daemon.it;
+
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.NatKind;
+import io.meshd.daemon.lab.Postgres;
+import io.meshd.daemon.lab.Router;
+import io.meshd.operator.demo.NamespaceCall;
+import io.meshd.operator.demo.SystemCommands;
+import io.meshd.operator.docs.Page;
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/**
+ * The user nobody, behind a NAT and without /dev/net/tun, types the manual and runs real programs. db is an ordinary
+ * host, the gateway to a LAN, and an exit node.
+ */
+@NeedsLab
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class UserspaceIT {
+
+    private static final Duration SOON = Duration.ofSeconds(15);
+    private static final int NOBODY = 65_534;
+    private static final int OTHER = 65_533;
+    private static final String CURL = "curl -fsS -m 60 -x socks5h://127.0.0.1:1081 ";
+
+    private final Lab lab = Lab.open();
+    private final LabHost world = lab.host("world");
+    private final Router office = lab.router("office", NatKind.PORT_RESTRICTED);
+    private final MeshdHost db = new MeshdHost(office.host("db"), "");
+    private final LabHost printer = office.host("printer");
+    private final LabHost laptop = lab.router("cafe", NatKind.PORT_RESTRICTED).host("laptop");
+    private final Path home = lab.folder().resolve("nobody");
+    private String hash = "";
+
+    @BeforeAll
+    void build() throws IOException {
+        Files.createDirectories(home.resolve("bin"));
+        Files.createSymbolicLink(home.resolve("bin/meshd"), Path.of(db.command().getFirst()).toAbsolutePath());
+        laptop.run("chmod", "go+x", lab.folder().toString()).orThrow();
+        laptop.run("chown", "-hR", NOBODY + ":" + NOBODY, home.toString()).orThrow();
+        hash = type("head -c 5000000 /dev/urandom | tee file | sha256sum");
+        for (LabHost host : List.of(world, db.host(), printer)) {
+            site(host, "listen 80; listen [::]:80;");
+            host.start("dns.log", "dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--no-resolv",
+                    "--no-hosts", "--user=root", "--pid-file=", "--local=/example/",
+                    "--host-record=www." + host.name() + ".example," + host.address());
+        }
+        // Another user has the usual port of the proxy.
+        site(laptop, "listen 127.0.0.1:8080; listen 127.0.0.1:1080;");
+        db.host().resolvConf("nameserver " + world.address());
+        laptop.resolvConf("nameserver 127.0.0.1");
+        Postgres.start(db.host());
+        office.forward(51821, db.host(), 51821);
+        db.up();
+        String token = db.meshd("invite", "--name", "laptop", "--endpoint", office.address() + ":51821").orThrow().out()
+                .strip();
+        assertThat(as(NOBODY, "meshd join " + token).err()).contains("add --userspace");
+        for (Page.Command command : Page.of("docs/userspace.md").commands()) {
+            if (command.host().equals("laptop")) {
+                type(command.line().replace("TOKEN", token));
+            }
+        }
+    }
+
+    @AfterAll
+    void end() {
+        lab.close();
+    }
+
+    private void site(LabHost host, String listen) throws IOException {
+        WebServer.run(host, "server { %s root %s; location = / { return 200 \"%s sees $remote_addr\"; } }"
+                .formatted(listen, home, host.name()));
+    }
+
+    private SystemCommands.Result as(int user, String line) {
+        return laptop.run(Duration.ofMinutes(2), "unshare", "--mount", "sh", "-ec", """
+                mount -t tmpfs none /dev/net
+                cd "$1"
+                exec setpriv --reuid $0 --regid $0 --clear-groups --bounding-set -all --no-new-privs env -i HOME="$1" \
+                    PATH="$1/bin:/usr/bin:/bin" JAVA_HOME="$2" MESHD_NO_BUILD=1 bash -o pipefail -ec "$3"
+                """, Integer.toString(user), home.toString(), System.getProperty("java.home"), line);
+    }
+
+    private String type(String line) {
+        return as(NOBODY, line).orThrow().out().strip();
+    }
+
+    private SystemCommands.Result fetchOnDb(int port) {
+        String address = db.json("peers").at("/peers/0/addresses/0").asText();
+        return db.host().run("sh", "-c",
+                "curl -fsS -m 60 --noproxy '*' http://" + address + ":" + port + "/file | sha256sum");
+    }
+
+    @Test
+    @Order(1)
+    void programsGetTheSameBytesInBothDirections() {
+        for (String line : List.of(CURL + "db/file", CURL + "-g http://[" + db.overlay(true) + "]/file",
+                "curl -fsS -x 127.0.0.1:1081 db.mesh/file", "curl -fsS -p -x 127.0.0.1:1081 db.mesh/file")) {
+            assertThat(type(line + " | sha256sum")).as(line).isEqualTo(hash);
+        }
+        assertThat(type("psql -h 127.0.0.1 -U postgres -Atc 'select generate_series(1, 99999)' | sha256sum"))
+                .isEqualTo(type("seq 99999 | sha256sum"));
+        assertThat(type("chromium --headless --no-sandbox --disable-gpu --disable-background-networking "
+                + "--proxy-server=$(meshd proxy) --dump-dom http://db.mesh/")).contains("db sees");
+        assertThat(fetchOnDb(8080).out()).startsWith(hash);
+        assertThat(fetchOnDb(1080).err()).contains("(7)");
+    }
+
+    @Test
+    @Order(2)
+    void rsyncRunsOverSsh() {
+        type("ssh-keygen -q -t ed25519 -N '' -f key");
+        db.host().start("sshd.log", "unshare", "--mount", "sh", "-ec", """
+                mount -t tmpfs -o mode=700 none /root
+                install -Dm 600 $0.pub /root/.ssh/authorized_keys
+                dropbearkey -t ed25519 -f /root/key
+                exec dropbear -FEs -r /root/key -P /root/pid
+                """, home.resolve("key").toString());
+        await(SOON, () -> assertThat(db.host().log("sshd.log")).contains("Not backgrounding"));
+        String ssh = "ssh -i key -o StrictHostKeyChecking=no -o UserKnownHostsFile=known "
+                + "-o 'ProxyCommand meshd connect %h %p'";
+        assertThat(type(ssh + " root@db.mesh sha256sum <file")).isEqualTo(hash);
+        assertThat(type("rsync -e \"" + ssh + "\" root@db.mesh:$HOME/file copy; sha256sum <copy")).isEqualTo(hash);
+        assertThat(as(NOBODY, "meshd connect db 23").err()).contains("cannot reach db:23: Connection refused");
+    }
+
+    @Test
+    @Order(3)
+    void reportsFindNothingWrong() {
+        assertThat(type("meshd status; meshd why db; meshd routes"))
+                .contains("in user space", "127.0.0.1:1081", "tcp/5432=db:5432", home + "/.local/state/meshd")
+                .doesNotContain("warning", "no interface");
+        assertSucceeds(as(NOBODY, "meshd doctor"));
+        assertThat(as(NOBODY, "meshd forward 8080 db:80").err()).contains("cannot listen at tcp/8080");
+        assertThat(as(NOBODY, "meshd expose 1081").err()).contains("proxy");
+    }
+
+    @Test
+    @Order(4)
+    void otherUsersNeedThePasswordOrAnOption() {
+        assertThat(as(OTHER, CURL + "db").err()).contains("authentication");
+        assertThat(as(OTHER, "curl -fsS -x a:b@127.0.0.1:1081 db").err()).contains("407");
+        assertThat(as(OTHER, CURL + "-U a:b db").err()).contains("rejected");
+        String url = type("meshd proxy --password");
+        for (String proxy : List.of(url, url.replace("http", "socks5h"))) {
+            assertThat(as(OTHER, "curl -fsS -x " + proxy + " db").out()).contains("db sees");
+        }
+        assertThat(as(OTHER, "pg_isready -h 127.0.0.1 -U postgres").out()).contains("no response");
+        String dig = "dig +short +time=1 +tries=2 -p 5300 @127.0.0.1 www.db.example";
+        assertThat(type("meshd forward udp/5300 db:53; " + dig)).endsWith(db.host().address());
+        assertThat(as(OTHER, dig).out()).contains("timed out");
+        type("meshd forward udp/5300 db:53 --all-users");
+        assertThat(as(OTHER, dig).out()).contains(db.host().address());
+    }
+
+    @Test
+    @Order(5)
+    void portsStayAfterARestartAtWhichTheUdpPortIsTaken() throws IOException {
+        type("meshd down");
+        try (var _ = NamespaceCall.in(laptop.namespace(), () -> new DatagramSocket(51831))) {
+            assertThat(type("meshd up --detach; pg_isready -t 30 -h 127.0.0.1")).contains("in user space")
+                    .doesNotContain("51831");
+            assertThat(fetchOnDb(8080).out()).startsWith(hash);
+            type("meshd expose --remove 8080");
+            assertThat(fetchOnDb(8080).err()).contains("(7)");
+        }
+    }
+
+    @Test
+    @Order(6)
+    void theProxyKnowsNamesGatewaysAndTheExit() {
+        assertThat(type(CURL + world.address())).startsWith("world sees").doesNotEndWith(office.address());
+        db.meshd("claim", printer.address().replaceFirst("[0-9]+$", "0/24"), "0.0.0.0/0").orThrow();
+        db.meshd("name", "add", "wiki", "db").orThrow();
+        db.meshd("name", "forward", "printer.example", printer.address()).orThrow();
+        await(SOON, () -> type("meshd status; meshd routes"),
+                () -> assertThat(as(NOBODY, CURL + "wiki www.printer.example").toString()).contains("db sees",
+                        "printer sees"));
+        type("meshd exit db");
+        await(SOON, () -> assertThat(as(NOBODY, CURL + "www.world.example").out())
+                .isEqualTo("world sees " + office.address()));
+        assertSucceeds(as(NOBODY, "meshd doctor"));
+        db.meshd("down").orThrow();
+        assertThat(as(NOBODY, CURL + "-m 2 " + world.address()).out()).isEmpty();
+        assertThat(type("meshd exit off; " + CURL + world.address())).contains("world sees");
+        assertThat(type("meshd leave --yes; meshd forward")).endsWith("no ports");
+    }
+}
