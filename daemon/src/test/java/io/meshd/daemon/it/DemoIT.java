@@ -7,6 +7,7 @@ import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,6 +79,29 @@ class DemoIT {
         assertThat(removal.find()).as(text).isTrue();
         SystemCommands.run(List.of("sh", "-c", removal.group())).orThrow();
         assertThat(belongings(demo)).isEmpty();
+    }
+
+    @Test
+    void withoutRootHostsOnLoopbackSharePagesAndNothingStays() throws IOException {
+        Files.setPosixFilePermissions(scratch, PosixFilePermissions.fromString("rwxr-xr-x"));
+        // The checkout may be closed to others, so they get what the portable archive has.
+        SystemCommands.Result demo = SystemCommands.run(List.of("unshare", "--net", "sh", "-ec", """
+                ip link set lo up
+                cd "$1" && mkdir bin && mkdir -m 1777 tmp
+                cp -r "$0/daemon/target/dist/lib" .
+                cp "$0/packaging/portable/meshd" bin
+                cp "$0/packaging/portable/java.options" lib
+                chmod -R a+rX bin lib
+                export JAVA_HOME="$2" JDK_JAVA_OPTIONS="-Djava.io.tmpdir=$1/tmp"
+                exec setpriv --reuid 65534 --regid 65534 --clear-groups --bounding-set -all bin/meshd demo
+                """, LAUNCHER.toAbsolutePath().resolveSibling("").toString(), scratch.toString(),
+                System.getProperty("java.home")), PATIENCE).orThrow();
+
+        assertThat(demo.out()).containsSubsequence("gamma gets no page", "gamma gets \"Hello from beta",
+                "beta gets \"Hello from gamma", "untrust gamma", "gamma gets no page", "Everything above worked.");
+        assertThat(scratch.resolve("tmp")).isEmptyDirectory();
+        assertThat(ProcessHandle.allProcesses().flatMap(process -> process.info().commandLine().stream()))
+                .noneMatch(line -> line.contains(scratch.toString()));
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.meshd.operator.cli;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.daemon.DetachedDaemon;
 import io.meshd.operator.demo.Demo;
 
 /** Runs a demonstration mesh on this machine. */
@@ -11,17 +12,23 @@ final class DemoCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return CommandSpec.of("demo", "Show a mesh of four hosts on this machine, in network namespaces.")
-                .saying("The mesh has a public relay, alpha behind a router that maps its port, and beta and gamma",
-                        "behind NATs. The demo shows how they connect, and how many packets are lost when a path is",
-                        "cut and restored. It takes about a minute, needs root, and removes everything at the end.")
+        return CommandSpec.of("demo", "Show a mesh on this machine.")
+                .saying("Without root, three hosts in user space join by invitation and fetch a page from each other,",
+                        "and one is removed.",
+                        "",
+                        "With root, four hosts run in network namespaces: a public relay, alpha behind a router that",
+                        "maps its port, and beta and gamma behind NATs. The demo shows how they connect, and how many",
+                        "packets are lost when a path is cut and restored. That takes about a minute.",
+                        "",
+                        "The demo removes everything at the end.")
                 .with(CommandSpec.flag(KEEP, "keep the mesh running at the end"))
-                .example("sudo ./meshd demo", "run the demo")
+                .example("./meshd demo", "run the demo in user space")
+                .example("sudo ./meshd demo", "run the demo with NATs")
                 .example("sudo ./meshd demo --keep", "keep the hosts, to try commands on them");
     }
 
     @Override
-    public int run(Invocation invocation) {
-        return Demo.run(invocation.out(), invocation.isColoured(), invocation.has(KEEP));
+    public int run(Invocation invocation) throws InterruptedException {
+        return Demo.run(invocation.out(), invocation.isColoured(), invocation.has(KEEP), DetachedDaemon.program());
     }
 }

@@ -2,6 +2,7 @@ package io.meshd.operator.demo;
 
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,22 +25,32 @@ public final class Demo {
      *
      * @param isTerminal whether {@code out} is a terminal
      * @param keep       whether the mesh keeps running afterwards, for experiments
+     * @param program    the command that starts meshd
      * @return 0 if every step worked, else 1
      */
-    public static int run(PrintStream out, boolean isTerminal, boolean keep) {
-        if (!Namespaces.arePossible()) {
-            out.println("meshd demo needs root, /dev/net/tun, network namespaces and the program ip");
-            return 1;
-        }
+    public static int run(PrintStream out, boolean isTerminal, boolean keep, List<String> program)
+            throws InterruptedException {
         long begunNanos = System.nanoTime();
         DemoScreen screen = new DemoScreen(out, isTerminal);
-        try (Namespaces namespaces = new Namespaces()) {
-            boolean worked = new Demo(screen, namespaces).run(keep);
-            screen.say("%s (%.0f s)".formatted(worked
-                    ? screen.paint(DemoScreen.Ink.GOOD, "Everything above worked.")
-                    : screen.paint(DemoScreen.Ink.BAD, "At least one step failed."),
-                    (System.nanoTime() - begunNanos) / 1e9));
-            return worked ? 0 : 1;
+        boolean worked;
+        try (Namespaces namespaces = namespaces()) {
+            worked = namespaces == null
+                    ? LoopbackDemo.run(screen, program, keep)
+                    : new Demo(screen, namespaces).run(keep);
+        }
+        screen.say("%s (%.0f s)".formatted(worked
+                ? screen.paint(DemoScreen.Ink.GOOD, "Everything above worked.")
+                : screen.paint(DemoScreen.Ink.BAD, "At least one step failed."),
+                (System.nanoTime() - begunNanos) / 1e9));
+        return worked ? 0 : 1;
+    }
+
+    /** Null without root, and for root in a container that lacks the right or the program ip. */
+    private static @Nullable Namespaces namespaces() {
+        try {
+            return Namespaces.arePossible() ? new Namespaces() : null;
+        } catch (IllegalStateException | UncheckedIOException _) {
+            return null;
         }
     }
 

@@ -103,6 +103,11 @@ public final class Namespaces implements AutoCloseable {
                             .ifPresent(ProcessHandle::destroyForcibly));
             SystemCommands.run(List.of("ip", "netns", "delete", name));
         }
+        remove(folder);
+    }
+
+    /** Deletes a folder with all that is in it. */
+    static void remove(Path folder) {
         try (Stream<Path> files = Files.walk(folder)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);

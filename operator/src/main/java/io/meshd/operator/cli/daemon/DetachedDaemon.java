@@ -125,13 +125,9 @@ public final class DetachedDaemon {
                 .asText();
     }
 
-    private static List<String> command(Home home, @Nullable Path config, List<String> arguments) {
+    /** The command that starts this program again. */
+    public static List<String> program() {
         List<String> command = new ArrayList<>();
-        // In its own session, the daemon gets no signal when this terminal closes.
-        // On Windows this path is relative to a drive, where every user may create it.
-        if (SETSID.isAbsolute() && Files.isExecutable(SETSID)) {
-            command.add(SETSID.toString());
-        }
         String launcher = System.getProperty(LAUNCHER_PROPERTY);
         if (launcher != null) {
             command.add(launcher);
@@ -142,6 +138,17 @@ public final class DetachedDaemon {
                     .filter(option -> !option.startsWith("-agent")).forEach(command::add);
             command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
         }
+        return command;
+    }
+
+    private static List<String> command(Home home, @Nullable Path config, List<String> arguments) {
+        List<String> command = new ArrayList<>();
+        // In its own session, the daemon gets no signal when this terminal closes.
+        // On Windows this path is relative to a drive, where every user may create it.
+        if (SETSID.isAbsolute() && Files.isExecutable(SETSID)) {
+            command.add(SETSID.toString());
+        }
+        command.addAll(program());
         command.addAll(arguments);
         if (home.directory() != null) {
             command.addAll(List.of("--" + GlobalOptions.HOME, home.directory().toString()));
