@@ -18,7 +18,13 @@ public final class PromptThreads {
 
     private final BootClock clock = new BootClock();
     private final Collection<Member> members = new CopyOnWriteArrayList<>();
+    private final boolean isWanted;
     private long checkedNanos;
+
+    /** Unless {@code isWanted}, the threads stay as they are. */
+    public PromptThreads(boolean isWanted) {
+        this.isWanted = isWanted;
+    }
 
     /** A thread, with what {@link #check} knew last. */
     private static final class Member {
@@ -38,7 +44,7 @@ public final class PromptThreads {
 
     /** Runs the work of a thread that carries packets. */
     public void run(Runnable work) {
-        if (!NativeAccess.isAvailable()) {
+        if (!isWanted || !NativeAccess.isAvailable()) {
             work.run();
             return;
         }

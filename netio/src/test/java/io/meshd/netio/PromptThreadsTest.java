@@ -30,7 +30,7 @@ class PromptThreadsTest {
 
     @Test
     void threadThatNeedsTheWholeProcessorRunsLikeOthersUntilItIsIdleAgain() throws Exception {
-        PromptThreads threads = new PromptThreads();
+        PromptThreads threads = new PromptThreads(true);
         AtomicInteger thread = new AtomicInteger();
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch spins = new CountDownLatch(1);

@@ -25,4 +25,9 @@ public record DaemonContext(Home home, InstantSource clock, BootClock bootClock,
                 new ConfigurationSources(home, loader, clock), new StateFiles(home.state(), log), notifier,
                 new CleanupStack(), new CountDownLatch(1));
     }
+
+    /** Whether the process belongs to another program, whose log, heap and scheduling the daemon must leave alone. */
+    public boolean isEmbedded() {
+        return logging.isEmbedded();
+    }
 }

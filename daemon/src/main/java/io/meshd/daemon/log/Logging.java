@@ -4,6 +4,8 @@ import io.meshd.config.Config;
 import io.meshd.identity.SecretText;
 import io.meshd.operator.control.LogLine;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -42,6 +44,7 @@ public final class Logging implements AutoCloseable {
     private static final InheritableThreadLocal<@Nullable String> NETWORK = new InheritableThreadLocal<>();
 
     private final LogOutput output;
+    private final boolean isEmbedded;
     private final LongSupplier clock;
     private final LogBuffer logBuffer = new LogBuffer();
     private final Suppression suppression = new Suppression();
@@ -56,8 +59,22 @@ public final class Logging implements AutoCloseable {
      * @param clock  a monotonic clock in nanoseconds
      */
     public Logging(LogOutput output, LongSupplier clock) {
+        this(output, clock, false);
+    }
+
+    private Logging(LogOutput output, LongSupplier clock, boolean isEmbedded) {
         this.output = output;
         this.clock = clock;
+        this.isEmbedded = isEmbedded;
+    }
+
+    /** Creates a log that stays empty, because all records go to the logging of the program around the daemon. */
+    public static Logging embedded() {
+        return new Logging(LogOutput.lines(new PrintStream(OutputStream.nullOutputStream())), System::nanoTime, true);
+    }
+
+    public boolean isEmbedded() {
+        return isEmbedded;
     }
 
     /** Returns the logger for the reports that {@code SIGUSR1} requests. */
@@ -90,6 +107,9 @@ public final class Logging implements AutoCloseable {
 
     /** Applies the configuration, at the start and at each reload. */
     public void configure(Config.Log log) {
+        if (isEmbedded) {
+            return;
+        }
         synchronized (this) {
             least = log.level();
             writer = writer(log.format());

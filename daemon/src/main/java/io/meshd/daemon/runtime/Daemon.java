@@ -72,6 +72,12 @@ final class Daemon {
         this.cleanup = context.cleanup();
     }
 
+    /** Creates a daemon inside another program. */
+    static Daemon embedded(Home home, ConfigLoader loader) {
+        return new Daemon(DaemonContext.of(home, loader, InstantSource.system(), new BootClock(), Logging.embedded(),
+                SystemdNotifier.NOBODY, new Inbox()), null);
+    }
+
     /** Creates a further network of the same process. */
     static Daemon further(DaemonContext first, SharedPort shared, Home home, ConfigLoader loader) {
         return new Daemon(DaemonContext.of(home, loader, first.clock(), first.bootClock(), first.logging(),
@@ -91,7 +97,7 @@ final class Daemon {
             for (long turn = 1; !context.stopping().await(HOUSEKEEPING_MILLIS, TimeUnit.MILLISECONDS); turn++) {
                 boolean saves = turn % SAVE_EVERY == 0;
                 context.faults().guarded("the daemon did its regular work", () -> made.retry(saves)).run();
-                if (saves) {
+                if (saves && !context.isEmbedded()) {
                     garbage.look();
                     log.follow();
                 }
@@ -194,7 +200,7 @@ final class Daemon {
         return made().control().status();
     }
 
-    private RunningDaemon made() throws ControlException {
+    RunningDaemon made() throws ControlException {
         RunningDaemon made = running;
         if (made == null) {
             throw new ControlException(ControlException.Code.BUSY, "still starting: try again");

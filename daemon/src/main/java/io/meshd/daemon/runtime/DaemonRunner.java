@@ -102,6 +102,10 @@ public final class DaemonRunner implements NodeRunner {
 
     @Override
     public List<Prefix> hostNetworks(Collection<IpAddress> own) {
+        return networksBeside(own);
+    }
+
+    static List<Prefix> networksBeside(Collection<IpAddress> own) {
         try {
             return HostNetworks.ofThisHost(own);
         } catch (IOException _) {

@@ -111,7 +111,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private final NewcomerPolicy newcomers;
     private final TrustUpdates updates;
     private final LanSockets lan;
-    private final PromptThreads prompt = new PromptThreads();
+    private final PromptThreads prompt;
     private final OverloadWarning overload;
     private final TrustService trust;
     private final InvitationHandler invitations;
@@ -144,6 +144,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
             throws IOException {
         this.context = context;
         this.snapshot = first;
+        this.prompt = new PromptThreads(!context.isEmbedded());
         this.port = port;
         this.host = host;
         this.device = host.device();
