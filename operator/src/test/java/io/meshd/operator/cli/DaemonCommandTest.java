@@ -207,10 +207,11 @@ final class DaemonCommandTest {
                 "relay beta: open", "relay delta: refused, quota", "NAT here: address dependent; there: unknown",
                 "gamma may connect to: tcp/22; refused: tcp/80 (2 packets). To allow it, run `meshd service allow "
                         + "--peer gamma RULES`",
+                "the policy of the mesh has refused gamma: udp/53 (1 packet). See `meshd policy show`",
                 "gamma sent to addresses that this host does not claim: 192.168.50.30 (3 packets). To give all peers "
                         + "access, run `meshd claim PREFIX`, for the internet `meshd claim 0.0.0.0/0`",
                 "");
-        assertThat(text.lines().skip(12)).hasSize(2).first().asString()
+        assertThat(text.lines().skip(13)).hasSize(2).first().asString()
                 .endsWith(" ago  none -> beta: the session began there (via beta)");
         assertThat(text).endsWith(" ago  asked for hole punching [beta], 3 times (round 3)\n");
         assertThat(shell.run("why", "gamma", "--json").done().json())
