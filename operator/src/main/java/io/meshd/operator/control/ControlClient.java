@@ -136,7 +136,8 @@ public final class ControlClient {
 
     private byte[] exchange(byte[] line, Duration time) throws IOException {
         long deadlineNanos = System.nanoTime() + time.toNanos();
-        try (SocketChannel channel = connect(); Selector selector = Selector.open()) {
+        // The daemon waits only briefly for the request, and the first selector can take seconds on Windows.
+        try (Selector selector = Selector.open(); SocketChannel channel = connect()) {
             ByteBuffer request = ByteBuffer.wrap(line);
             while (request.hasRemaining()) {
                 channel.write(request);
