@@ -4,6 +4,7 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.daemon.lab.JdkAlone;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -33,8 +35,7 @@ class JdkAloneIT {
     private final Path launcher;
 
     JdkAloneIT() throws IOException {
-        launcher = JdkAlone.launcher(lab.folder().resolve("jdk"),
-                Path.of(relay.command().getFirst()).resolveSibling("daemon/target/dist/lib"));
+        launcher = JdkAlone.launcher(lab.folder().resolve("jdk"), true);
     }
 
     @AfterEach
@@ -63,7 +64,8 @@ class JdkAloneIT {
         beta.up();
         assertSucceeds(meshd("join", relay.json("invite", "--name", "alpha").get("token").asText(), "--userspace"));
         await(SOON, this::log,
-                () -> assertThat(beta.pathTo(MeshdHost.onBareHost(alpha)).pathClass()).isEqualTo(PathClass.SIGNALING_THEN_DIRECT));
+                () -> assertThat(beta.pathTo(MeshdHost.onBareHost(alpha)).pathClass())
+                        .isEqualTo(PathClass.SIGNALING_THEN_DIRECT));
 
         String pid = Files.readString(alpha.home().resolve("run/meshd.pid")).strip();
         assertThat(Files.readString(Path.of("/proc", pid, "maps"))).doesNotContain("jnidispatch", "libnetty",
@@ -77,8 +79,10 @@ class JdkAloneIT {
         assertThat(alpha.run("curl", "-fsS", "--noproxy", "*", "http://127.0.0.1:8821/").orThrow().out())
                 .contains("app.js");
 
+        carriesFilesInBothDirections();
+
         alpha.renumber();
-        await(SOON, this::log, () -> assertThat(meshd("netcheck", "--json").out()).contains(alpha.address() + ":"));
+        await(SOON, this::log, () -> assertThat(meshd("netcheck").out()).contains("addresses  " + alpha.address()));
 
         office.machine().nft(
                 "table inet office { chain filtered { type filter hook forward priority -10; meta l4proto udp drop; }; }\n");
@@ -88,5 +92,27 @@ class JdkAloneIT {
         assertSucceeds(meshd("down"));
         assertThat(alpha.home().resolve("run")).isEmptyDirectory();
         assertThat(log()).doesNotContain("Exception", "ERROR", "WARNING: ");
+    }
+
+    /** Without /proc, the daemon cannot tell its user from others. */
+    private void carriesFilesInBothDirections() throws IOException {
+        String hash = alpha
+                .run("sh", "-c", "head -c 5000000 /dev/urandom | tee $0/file | sha256sum", lab.folder().toString())
+                .orThrow().out();
+        for (LabHost host : List.of(alpha, beta.host())) {
+            WebServer.run(host, "server { listen 8080; root %s; }".formatted(lab.folder()));
+        }
+        assertThat(fetch(alpha, "-x " + meshd("proxy").orThrow().out().strip() + " beta:8080").out()).isEqualTo(hash);
+        assertThat(fetch(alpha, "-x 127.0.0.1:1080 beta:8080").err()).contains("407");
+        assertThat(meshd("forward", "8081", "beta:8080").err()).contains("--all-users");
+        assertSucceeds(meshd("forward", "8081", "beta:8080", "--all-users"));
+        assertThat(fetch(alpha, "localhost:8081").out()).isEqualTo(hash);
+        assertSucceeds(meshd("expose", "8080"));
+        String address = new ObjectMapper().readTree(meshd("status", "--json").out()).at("/addresses/0").asText();
+        assertThat(fetch(beta.host(), address.replaceFirst("/.*", ":8080")).out()).isEqualTo(hash);
+    }
+
+    private static SystemCommands.Result fetch(LabHost host, String from) {
+        return host.run(Duration.ofMinutes(1), "sh", "-c", "env -i curl -fsS " + from + "/file | sha256sum");
     }
 }

@@ -53,7 +53,7 @@ class UserspaceIT {
     @BeforeAll
     void build() throws IOException {
         Files.createDirectories(home.resolve("bin"));
-        Files.createSymbolicLink(home.resolve("bin/meshd"), Path.of(db.command().getFirst()).toAbsolutePath());
+        Files.createSymbolicLink(home.resolve("bin/meshd"), launcher(lab.folder()));
         laptop.run("chmod", "go+x", lab.folder().toString()).orThrow();
         laptop.run("chown", "-hR", NOBODY + ":" + NOBODY, home.toString()).orThrow();
         hash = type("head -c 5000000 /dev/urandom | tee file | sha256sum");
@@ -78,6 +78,10 @@ class UserspaceIT {
                 type(command.line().replace("TOKEN", token));
             }
         }
+    }
+
+    Path launcher(Path folder) throws IOException {
+        return Path.of(db.command().getFirst()).toAbsolutePath();
     }
 
     @AfterAll

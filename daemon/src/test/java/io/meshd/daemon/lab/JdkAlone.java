@@ -7,12 +7,16 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 
-/** Starts meshd in a JVM that denies native access, on {@link PlainFiles}. */
+/** Starts meshd in a JVM that denies native access, on {@link PlainFiles} or on the usual file system. */
 public final class JdkAlone {
     private JdkAlone() {}
 
-    /** Writes a launcher into a directory, for the jars in {@code lib}. Each user who can read both can run it. */
-    public static Path launcher(Path directory, Path lib) throws IOException {
+    /** Writes a launcher into a directory. */
+    public static Path launcher(Path directory, boolean hasPlainFiles) throws IOException {
+        Path lib = MeshdHost.launcher().toAbsolutePath().resolveSibling("daemon/target/dist/lib");
+        String files = hasPlainFiles
+                ? "-Djava.nio.file.spi.DefaultFileSystemProvider=" + PlainFiles.class.getName()
+                : "";
         String folder = PlainFiles.class.getPackageName().replace('.', '/');
         Files.createDirectories(directory.resolve(folder));
         for (Class<?> type : PlainFiles.class.getNestMembers()) {
@@ -24,9 +28,9 @@ public final class JdkAlone {
         Path launcher = Files.writeString(directory.resolve("meshd"), """
                 #!/bin/sh
                 exec '%s/bin/java' --illegal-native-access=deny --sun-misc-unsafe-memory-access=deny \\
-                    -Djava.nio.file.spi.DefaultFileSystemProvider=%s "-Dmeshd.launcher=$0" \\
+                    %s "-Dmeshd.launcher=$0" \\
                     -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '%s:%s/*' io.meshd.daemon.Main "$@"
-                """.formatted(System.getProperty("java.home"), PlainFiles.class.getName(), directory, lib));
+                """.formatted(System.getProperty("java.home"), files, directory, lib));
         return Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 }

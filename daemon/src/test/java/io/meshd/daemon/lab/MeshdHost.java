@@ -101,7 +101,7 @@ public final class MeshdHost {
     }
 
     /** The launcher of the running program or, in a test, that of the checkout. */
-    private static Path launcher() {
+    static Path launcher() {
         String running = System.getProperty("meshd.launcher");
         return running != null ? Path.of(running) : Path.of(System.getProperty("meshd.root", "..")).resolve("meshd");
     }
