@@ -14,7 +14,9 @@ public final class SystemName {
         try {
             Path file = Path.of("/proc/sys/kernel/hostname");
             // The JDK also looks the name up, which can take seconds or fail.
-            return file.isAbsolute() && Files.exists(file) ? Files.readString(file).strip() : InetAddress.getLocalHost().getHostName();
+            return file.isAbsolute() && Files.exists(file)
+                    ? Files.readString(file).strip()
+                    : InetAddress.getLocalHost().getHostName();
         } catch (IOException _) {
             return "";
         }

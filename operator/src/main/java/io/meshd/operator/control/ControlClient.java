@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.FilePlatform;
 import io.meshd.config.files.MeshdGroup;
+import io.meshd.operator.control.loopback.ControlPort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -170,7 +171,11 @@ public final class ControlClient {
 
     private SocketChannel connect() throws IOException {
         if (Files.isRegularFile(socket) || !FilePlatform.isUnix(socket)) {
-            return ControlPort.connect(socket);
+            try {
+                return ControlPort.connect(socket, (int) ControlProtocol.TIME_MAX.toMillis());
+            } catch (SocketException e) {
+                throw (NotRunningException) new NotRunningException().initCause(e);
+            }
         }
         SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
         try {

@@ -1,6 +1,6 @@
 package io.meshd.operator.control.server;
 
-import io.meshd.operator.control.ControlPort;
+import io.meshd.operator.control.loopback.ControlPort;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

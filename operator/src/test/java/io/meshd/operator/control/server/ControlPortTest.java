@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.operator.control.ControlClient;
-import io.meshd.operator.control.ControlPort;
 import io.meshd.operator.control.FakeNode;
 import io.meshd.operator.control.Json;
 import io.meshd.operator.control.NotRunningException;
+import io.meshd.operator.control.loopback.ControlPort;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.meshd.operator.control;
+package io.meshd.operator.control.loopback;
 
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
@@ -54,34 +54,33 @@ public final class ControlPort {
         return MessageDigest.isEqual(shown, ofClient) ? ofDaemon.clone() : null;
     }
 
-    /** Connects to the daemon that has written this file. */
-    static SocketChannel connect(Path file) throws IOException {
+    /** Connects to the daemon that has written this file. Without it, a {@link SocketException} results. */
+    public static SocketChannel connect(Path file, int patienceMillis) throws IOException {
         SocketChannel channel = SocketChannel.open();
         try {
-            greet(channel.socket(), ByteBuffer.wrap(StateFileReader.read(file, FILE_BYTES)));
+            greet(channel.socket(), ByteBuffer.wrap(StateFileReader.read(file, FILE_BYTES)), patienceMillis);
             return channel;
         } catch (IOException e) {
             channel.close();
             throw switch (e) {
-                case SocketException _,NoSuchFileException _ -> (IOException) new NotRunningException().initCause(e);
+                case NoSuchFileException _ -> new SocketException(e);
                 case SocketTimeoutException _ -> new SocketTimeoutException("the daemon does not answer: see its log");
                 default -> e;
             };
         }
     }
 
-    private static void greet(Socket socket, ByteBuffer file) throws IOException {
+    private static void greet(Socket socket, ByteBuffer file, int patienceMillis) throws IOException {
         if (file.remaining() != FILE_BYTES) {
-            throw new NotRunningException();
+            throw new SocketException("no daemon is at this port");
         }
-        int patience = (int) ControlProtocol.TIME_MAX.toMillis();
-        socket.connect(new InetSocketAddress(ADDRESS, file.getChar()), patience);
-        socket.setSoTimeout(patience);
+        socket.connect(new InetSocketAddress(ADDRESS, file.getChar()), patienceMillis);
+        socket.setSoTimeout(patienceMillis);
         ControlPort secrets = new ControlPort();
         file.get(secrets.ofClient).get(secrets.ofDaemon);
         socket.getOutputStream().write(secrets.ofClient);
         if (!MessageDigest.isEqual(socket.getInputStream().readNBytes(SECRET_BYTES), secrets.ofDaemon)) {
-            throw new NotRunningException();
+            throw new SocketException("no daemon is at this port");
         }
     }
 }
