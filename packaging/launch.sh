@@ -24,7 +24,7 @@ compiler_flags=
 # The classes that every packet passes, and the digest that every handshake message passes.
 packet_classes="io.meshd.daemon.packets.ReaderThreads* io.meshd.daemon.packets.InboundBatch
     io.meshd.daemon.packets.OutboundBatch io.meshd.node.forwarding.PacketForwarder
-    io.meshd.node.forwarding.ServiceFilter io.meshd.node.forwarding.FlowTable* io.meshd.node.forwarding.AccessTable
+    io.meshd.node.forwarding.ServiceFilter io.meshd.node.forwarding.FlowTable* io.meshd.node.forwarding.AccessTable*
     io.meshd.tunnel.DataPath io.meshd.tunnel.Keypair*
     io.meshd.netio.tun.TunDevice io.meshd.netio.tun.TunWriter io.meshd.netio.UdpSocket io.meshd.netio.UdpSender
     io.meshd.netio.Datagram* io.meshd.netio.DescriptorPoll io.meshd.netio.PacketIo io.meshd.netio.tun.Packet*

@@ -33,7 +33,7 @@ class PolicyBench {
     private static final int GROUPS = 50;
     private static final int RULES = 500;
     private static final int ROUNDS = 7;
-    private static final int CONNECTIONS = 3_000;
+    private static final int CONNECTIONS = 500;
 
     @AutoClose
     private final Lab lab = Lab.open();

@@ -2,12 +2,15 @@ package io.meshd.node.forwarding;
 
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TunnelKey;
+import io.meshd.protocol.ip.IpPacket;
 import io.meshd.trust.policy.AccessPlan;
 import io.meshd.trust.policy.Ports;
 import io.meshd.tunnel.Routes;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides by the policy of the mesh whether a packet may begin a flow. Immutable, so any thread may use it. A lookup
@@ -56,5 +59,28 @@ public final class AccessTable {
     /** Whether the policy does not apply to this peer. */
     public boolean isExempt(TunnelKey peer) {
         return !plan.exempt().isEmpty() && plan.exempt().contains(peer);
+    }
+
+    /** Remembers one result, because the packets of a transfer come in runs. Belongs to one thread. */
+    static final class LastLookup {
+        private final byte[] addresses = new byte[IpPacket.V6_HEADER_BYTES - IpPacket.V6_SOURCE_AT];
+        private @Nullable AccessTable table;
+        private int length;
+        private int port;
+        private boolean isAllowed;
+
+        boolean allows(AccessTable present, byte[] packet, int offset, int toPort) {
+            boolean isV6 = IpPacket.isV6(packet, offset);
+            int from = offset + (isV6 ? IpPacket.V6_SOURCE_AT : IpPacket.V4_SOURCE_AT);
+            int to = offset + (isV6 ? IpPacket.V6_HEADER_BYTES : IpPacket.V4_HEADER_BYTES_MIN);
+            if (present != table || toPort != port || !Arrays.equals(packet, from, to, addresses, 0, length)) {
+                isAllowed = present.allows(packet, offset, toPort);
+                table = present;
+                port = toPort;
+                length = to - from;
+                System.arraycopy(packet, from, addresses, 0, length);
+            }
+            return isAllowed;
+        }
     }
 }

@@ -24,6 +24,7 @@ final class ServiceFilter {
 
     private final FlowTable flows;
     private final PacketFlow flow = new PacketFlow();
+    private final AccessTable.LastLookup lastAccess = new AccessTable.LastLookup();
     /** If the packet that was read last is refused: whether by the policy. */
     private boolean isByPolicy;
 
@@ -83,7 +84,7 @@ final class ServiceFilter {
     }
 
     private boolean isAllowed(AccessTable access, byte[] buffer, int offset) {
-        return access.allows(buffer, offset, Ports.number(protocol(), flow.destinationPort()));
+        return lastAccess.allows(access, buffer, offset, Ports.number(protocol(), flow.destinationPort()));
     }
 
     /** Notes a small packet that a WireGuard device sent, for {@link #maySend}. */
