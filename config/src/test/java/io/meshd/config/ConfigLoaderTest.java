@@ -49,7 +49,8 @@ final class ConfigLoaderTest {
         assertThat(config.node().fingerprint()).isNull();
         assertThat(config.node().listenPort()).isEqualTo(51821);
         assertThat(config.node().prefixes()).isEmpty();
-        assertThat(config.tun()).isEqualTo(new Config.Tun("mesh0", List.of(), OverlayAddresses.DEFAULT, 1420, true, false));
+        assertThat(config.tun())
+                .isEqualTo(new Config.Tun("mesh0", List.of(), OverlayAddresses.DEFAULT, 1420, true, false));
         assertThat(config.bootstrapPeers()).isEmpty();
         assertThat(config.allowedPeers()).isEmpty();
         assertThat(config.policy()).isEqualTo(new Config.Policy(true, true, true, ServiceRules.ALL));
@@ -522,7 +523,8 @@ final class ConfigLoaderTest {
 
         assertThat(plain.warnings()).isEmpty();
         assertThat(plain.node().name()).isEqualTo("alpha");
-        assertThat(plain.tun()).isEqualTo(new Config.Tun("mesh0", List.of(), OverlayAddresses.DEFAULT, 1420, true, false));
+        assertThat(plain.tun())
+                .isEqualTo(new Config.Tun("mesh0", List.of(), OverlayAddresses.DEFAULT, 1420, true, false));
         assertThat(addressed.tun().addresses()).map(InterfaceAddress::toString).containsExactly("10.42.0.1/20");
     }
 
