@@ -42,7 +42,7 @@ public final class ForeignWords {
                     "`meshd join TOKEN --name NAME` names a new host, and `meshd rename NAME NEW` on an "
                             + "administrator renames one"),
             new Advice("acl, acls, tag, --advertise-tags",
-                    "`meshd group add` and `meshd allow` on an administrator make groups and rules"),
+                    "run `meshd group add GROUP NAME` and `meshd allow GROUP NAME tcp/22` on an administrator"),
             new Advice("--shields-up, --block-inbound", "`meshd service default deny` refuses connections from peers"),
             new Advice("--accept-dns, --disable-dns",
                     "set names.enabled in the configuration, which `meshd config show` prints"),

@@ -131,7 +131,7 @@ final class InviteCommandTest {
         shell.run("invite", "--for", "7d").done();
         assertThat(daemon.node.asked().take()).contains("expiresSeconds=86400,", "trustSeconds=604800,");
         shell.run("invite").done();
-        assertThat(daemon.node.asked().take()).contains("trustSeconds=0]");
+        assertThat(daemon.node.asked().take()).contains("trustSeconds=0,");
 
         for (String wrong : List.of("soon", "never", "2027-01-01", "0d", "30000d")) {
             assertThat(shell.run("invite", "--for", wrong).failed(2)).contains("--for", "a duration");
