@@ -250,10 +250,12 @@ final class OpenCases {
                     && model.accepts(host, step.number(), Standing.IN, true) && !at.names.containsKey(step.number())
                     && mesh.values(step.number(), Fact.NAME).equals(Set.of(0));
             case APPROVE -> hasFile && !(decides && isAdministrator) && !mesh.values(subject, Fact.GRANT).contains(1);
-            case ALLOW, DISALLOW -> mesh.standing(subject) == Standing.IN && model.views(host).stream().allMatch(
-                    view -> step.kind() == Kind.ALLOW
-                            ? !view.hasRule(subject, step.number(), false)
-                            : view.hasRule(subject, step.number(), true));
+            // Before the first admission, the first host may have no log yet.
+            case ALLOW, DISALLOW -> model.decided.stream().anyMatch(one -> one.subject() != 0)
+                    && mesh.standing(subject) == Standing.IN && model.views(host).stream().allMatch(
+                            view -> step.kind() == Kind.ALLOW
+                                    ? !view.hasRule(subject, step.number(), false)
+                                    : view.hasRule(subject, step.number(), true));
             case INVITE_MANY, JOIN_MANY, CANCEL_MANY, REMOVE_MANY ->
                 at.sure.equals(at.maybe) && at.untrusted.isEmpty() && allowsFleet(step, at, mesh);
             case SEED -> hasFile;
