@@ -53,6 +53,7 @@ class ComingFromIT {
     private static final String DEVICE = "/O/zvkUBNzRZYnZjrT9OVpYwpVFLZNVHWCXWLQAmlz4=";
     /** Must run in the network namespace of its host. */
     private static final String DOCTOR = "doctor";
+    private static final String GROUP = "staff";
 
     @AutoClose
     private final Lab lab = Lab.open();
@@ -129,11 +130,27 @@ class ComingFromIT {
             real.set(real.size() - 1, Files.writeString(fresh().resolve("other.toml"),
                     "[node]\nidentity_path = \"" + home.resolve("identity") + "\"\n").toString());
         }
+        if (words.getFirst().equals("allow") || line.startsWith("policy apply")) {
+            closeAndReopen(line, real, home);
+            return;
+        }
         if (words.getFirst().equals(DOCTOR)) {
             note(line, alpha.meshd(real.toArray(String[]::new)));
             return;
         }
         note(line, call(real, home, words.contains("-") ? line("peer" + ++made) + "\n" : ""));
+    }
+
+    /** Runs and confirms a line that closes the mesh. The other lines need an open one. */
+    private void closeAndReopen(String line, List<String> words, Path home) throws IOException {
+        String open = written(fresh().resolve("open.toml"), call(List.of("policy", "show"), home, "").orThrow().out());
+        call(List.of("group", "add", GROUP, "alpha"), home, "").orThrow();
+        if (line.endsWith("FILE")) {
+            Files.writeString(Path.of(words.getLast()), "default = \"deny\"\n");
+        }
+        note(line, call(Stream.concat(words.stream(), Stream.of("--yes")).toList(), home, ""));
+        call(List.of("policy", "apply", open, "--yes"), home, "").orThrow();
+        await(FORMATION, () -> assertEchoes(alpha, beta));
     }
 
     /** Runs the program in this process. */
@@ -171,6 +188,7 @@ class ComingFromIT {
             case "CIDR" -> "10.77." + ++made + ".0/24";
             case "HOST:PORT" -> beta.seed();
             case "ID" -> "home-net";
+            case "GROUP" -> GROUP;
             default -> words.get(at);
         };
     }

@@ -63,7 +63,9 @@ class NetworksIT {
             assertSucceeds(alpha.ping(inNas));
             assertSucceeds(alpha.ping(inDesk));
         });
-        assertThat(desk.pings(office.get("addresses").get(0).asText().replaceFirst("/.*", ""))).isTrue();
+        // A host that has just joined accepts nothing until it has the decisions.
+        String inOffice = office.get("addresses").get(0).asText().replaceFirst("/.*", "");
+        await(SOON, () -> log(alpha), () -> assertSucceeds(desk.ping(inOffice)));
         assertThat(nas.pings(inDesk)).as("alpha is no router").isFalse();
 
         // Changes in one network must not affect the other.

@@ -294,6 +294,11 @@ class ReloadIT {
                 () -> assertThat(log(beta)).contains("\"message\":\"log.format: text -> json\"")));
         all.put("metrics.listen", new Change(beta, node + "[metrics]\nlisten = \"127.0.0.1:9000\"\n",
                 () -> assertThat(beta.host().run("ss", "-Hltn").out().replace("]", "")).contains("127.0.0.1:9000")));
+        Map.of("proxy_port", "1080", "forward", "[\"tcp/5432=db:5432\"]", "expose", "[\"tcp/80=localhost:8080\"]",
+                "all_users", "[\"tcp/1080\"]")
+                .forEach((key, value) -> all.put("userspace." + key,
+                        new Change(beta, node + "[userspace]\n" + key + " = " + value + "\n",
+                                () -> assertThat(log(beta)).contains("userspace." + key + ": "))));
         return all;
     }
 
@@ -327,7 +332,7 @@ class ReloadIT {
     private String restarting(String key) {
         String value = switch (key) {
             case "tun.enabled" -> "false";
-            case "tunnel.kernel" -> "true";
+            case "tunnel.kernel", "tun.userspace" -> "true";
             case "tun.derive_from" -> "[\"10.98.0.0/16\", \"fd98::/64\"]";
             case "node.identity_path" -> "\"/nowhere/identity\"";
             default -> "\"other\"";
