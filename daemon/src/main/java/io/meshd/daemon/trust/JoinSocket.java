@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
+import java.nio.channels.UnsupportedAddressTypeException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -220,7 +221,7 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
         }
         try {
             channel.send(ByteBuffer.wrap(datagram), to.address());
-        } catch (IOException | UnsupportedOperationException _) {
+        } catch (IOException | UnsupportedAddressTypeException _) {
             // This host has no route there, or none for this address family: another endpoint may work.
             if (!asksNat64 && to.address().getAddress() instanceof Inet4Address) {
                 asksNat64 = true;

@@ -135,6 +135,16 @@ class JoinIT {
     }
 
     @Test
+    void hostWithoutIpv6JoinsByATokenThatHasSuchAnAddress() {
+        MeshdHost alpha = host("alpha");
+        MeshdHost beta = host("beta");
+        beta.host().run("sysctl", "-qw", "net.ipv6.conf.all.disable_ipv6=1").orThrow();
+        alpha.up();
+
+        joinAndPing(beta, alpha, invite(alpha, "--name", "beta", "--endpoint", "[2001:db8::1]:51821"));
+    }
+
+    @Test
     void hostOfAMeshJoinsAnotherOnlyBesideItOrByAMerge() {
         MeshdHost nas = new MeshdHost(lab.host("nas"), "");
         MeshdHost desk = new MeshdHost(lab.host("desk"), "");
