@@ -78,6 +78,8 @@ class FleetIT {
         assertThat(alpha.meshd("group", "remove", "ci", "job").err()).contains("job is in ci by its invitation");
         assertThat(alpha.meshd("group", "remove", "servers").err()).contains("is in servers by its invitation");
         assertThat(job.meshd("invite").err()).contains("this host is ephemeral");
+        assertThat(job.meshd("claim", "192.168.50.0/24").err()).contains("this host is ephemeral");
+        assertThat(job.meshd("claim").orThrow().out()).doesNotContain("192.168.50.");
         assertThat(job.meshd("identity", "renew").err()).contains("this host is ephemeral");
         assertThat(job.meshd("status").out()).contains("job in network default, ephemeral");
     }

@@ -26,6 +26,7 @@ import io.meshd.operator.control.StatusReport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -76,6 +77,9 @@ public final class ClaimCommand implements Command {
             if (config.tun().userspace()) {
                 throw CommandException.failed("a host in user space forwards no packets: offer single ports with "
                         + "`meshd expose PORT HOST:PORT`");
+            }
+            if (status(invocation).filter(status -> status.node().ephemeral()).isPresent()) {
+                throw CommandException.failed("this host is ephemeral, so it cannot be a gateway or an exit node");
             }
             claimed = claims.with(given, TrustFiles.of(invocation).side().trust().peers());
             gateway = with(gateway, given.stream().filter(prefix -> !claims.isOwn(prefix)).toList(),
@@ -167,11 +171,17 @@ public final class ClaimCommand implements Command {
 
     /** Repeats what the running daemon could not change on this host. */
     private static void warnOfObstacles(Invocation invocation) throws CommandException, ControlException, IOException {
+        status(invocation).stream().flatMap(status -> status.warnings().stream())
+                .filter(warning -> warning.startsWith(StatusReport.NOT_FORWARDED)).forEach(invocation::warn);
+    }
+
+    /** Empty if no daemon runs. */
+    private static Optional<StatusReport> status(Invocation invocation)
+            throws CommandException, ControlException, IOException {
         try {
-            invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).warnings().stream()
-                    .filter(warning -> warning.startsWith(StatusReport.NOT_FORWARDED)).forEach(invocation::warn);
+            return Optional.of(invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class));
         } catch (NotRunningException _) {
-            // The daemon changes it when it starts.
+            return Optional.empty();
         }
     }
 
