@@ -32,7 +32,7 @@ class PolicyBench {
     private static final int HOSTS = 1_000;
     private static final int GROUPS = 50;
     private static final int RULES = 500;
-    private static final int ROUNDS = 7;
+    private static final int ROUNDS = 31;
     private static final int CONNECTIONS = 500;
 
     @AutoClose
