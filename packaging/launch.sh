@@ -10,7 +10,7 @@ within=
 # selectors are named so that no other is looked for, in every jar.
 command_flags="-Xmx64m -XX:TieredStopAtLevel=1 -Djdk.reflect.useNativeAccessorOnly=true
     -Djava.nio.channels.spi.SelectorProvider=sun.nio.ch.EPollSelectorProvider"
-# What the compiler and the start needed goes back to the system (docs/performance.md, "Memory"). Packets leave next to nothing
+# What the compiler and the start needed goes back to the system. Packets leave next to nothing
 # on the heap, so its young part is small. After a full collection, it has no gaps and shrinks at once (OldGarbage).
 # The JVM looks for monitors and interned strings to clean up every 5 and 10 s, not four times a second and once: there are
 # few, and an idle daemon sleeps. Another Java may not know these two options.
@@ -18,91 +18,6 @@ command_flags="-Xmx64m -XX:TieredStopAtLevel=1 -Djdk.reflect.useNativeAccessorOn
 daemon_flags="-Xms16m -Xmn4m -Xmx256m -XX:MinHeapFreeRatio=5 -XX:MaxHeapFreeRatio=10 -XX:-ShrinkHeapInSteps
     -XX:MarkSweepDeadRatio=0 -XX:TrimNativeHeapInterval=10000 -XX:+IgnoreUnrecognizedVMOptions
     -XX:AsyncDeflationInterval=5000 -XX:ServiceThreadCleanupInterval=10000 -XX:ErrorFile=meshd-crash.log"
-
-# Set by choose_compiler. docs/architecture.md, "The compiler", has the reasons.
-compiler_flags=
-# The classes that every packet passes, and the digest that every handshake message passes.
-packet_classes="io.meshd.daemon.packets.ReaderThreads* io.meshd.daemon.packets.InboundBatch
-    io.meshd.daemon.packets.OutboundBatch io.meshd.node.forwarding.PacketForwarder
-    io.meshd.node.forwarding.ServiceFilter io.meshd.node.forwarding.FlowTable* io.meshd.node.forwarding.AccessTable*
-    io.meshd.tunnel.DataPath io.meshd.tunnel.Keypair*
-    io.meshd.netio.tun.TunDevice io.meshd.netio.tun.TunWriter io.meshd.netio.LinuxUdpSocket io.meshd.netio.LinuxUdpSender
-    io.meshd.netio.Datagram* io.meshd.netio.DescriptorPoll io.meshd.netio.PacketIo io.meshd.netio.tun.Packet*
-    io.meshd.netio.BootClock io.meshd.netio.NativeCipher io.meshd.netio.OpenSsl* io.meshd.netio.tun.Segmenter
-    io.meshd.netio.tun.Coalescer org.bouncycastle.crypto.digests.Blake2sDigest io.meshd.stack.*"
-# Their methods that run once for a session, a socket or a thread, and those for the node's own messages. C2 takes them
-# after some dozen joins, and would need up to 12 MB. A pattern that ends in a star also matches the classes of lambdas.
-# The last two are for packets that a transfer has few of, so that C2 would take them at any time.
-rare_methods="*::lambda* *\$\$Lambda*::* *::new* *::close io.meshd.daemon.packets.ReaderThreads::run
-    io.meshd.daemon.packets.ReaderThreads::startExtras io.meshd.daemon.packets.ReaderThreads::readExtras
-    io.meshd.daemon.packets.InboundBatch::handshake io.meshd.daemon.packets.InboundBatch::frames
-    io.meshd.daemon.packets.InboundBatch::stun io.meshd.node.forwarding.PacketForwarder::admit
-    io.meshd.node.forwarding.PacketForwarder::stun io.meshd.tunnel.Keypairs::* io.meshd.netio.LinuxUdpSocket::configure
-    io.meshd.netio.LinuxUdpSocket::owning io.meshd.netio.OpenSsl*::function* io.meshd.netio.tun.Coalescer::writeSingle
-    io.meshd.netio.tun.Segmenter::emitWhole"
-# Methods of other classes that run for each packet, and that C2 does not always inline.
-packet_helpers="io.meshd.tunnel.Peer::note* io.meshd.tunnel.Activity::* io.meshd.protocol.Endpoint\$Direct::equals
-    io.meshd.protocol.Endpoint\$Direct::hashCode io.meshd.daemon.packets.StickySources::heard
-    io.meshd.daemon.packets.StickySources::to io.meshd.daemon.packets.NetworkDemultiplexer::*
-    io.meshd.daemon.packets.PortSender::send io.meshd.daemon.core.NodeThread::dataPlane
-    io.meshd.node.forwarding.DataPlane::note io.meshd.node.forwarding.DataPlane::wantsCollect
-    io.meshd.protocol.ip.PacketFlow::* io.meshd.protocol.ip.UpperLayer::find io.meshd.protocol.ip.TcpMss::clamp
-    io.meshd.protocol.ip.IcmpQuote::find io.meshd.netio.ControlMessages::* io.meshd.netio.tun.SuperPacket::*
-    io.meshd.netio.NativeFd::acquire io.meshd.netio.NativeFd::release java.util.concurrent.ConcurrentHashMap::get
-    java.nio.DirectByteBuffer::put* java.nio.ByteBuffer::putArray java.nio.ByteBuffer::getArray"
-
-# compile_packets_at SHARE: C2 takes a method after 131,072 calls and may use 1 MB for it. It takes those of packet_classes
-# after this share of the calls, and without a limit except for rare_methods.
-compile_packets_at() {
-    compiler_flags="-XX:Tier2InvokeNotifyFreqLog=17 -XX:Tier3InvokeNotifyFreqLog=17 -XX:Tier2BackedgeNotifyFreqLog=20
-        -XX:Tier3BackedgeNotifyFreqLog=20 -XX:PerMethodTrapLimit=0 -XX:C1MaxInlineSize=12
-        -XX:CompileCommand=quiet -XX:CompileCommand=MemLimit,*::*,1m
-        -XX:CompileCommand=dontinline,java.util.concurrent.locks.*::*
-        -XX:CompileCommand=dontinline,org.bouncycastle.crypto.digests.Blake2sDigest::compress"
-    set -f
-    for classes in $packet_classes; do
-        compiler_flags="$compiler_flags -XX:CompileCommand=CompileThresholdScaling,$classes::*,$1
-            -XX:CompileCommand=MemLimit,$classes::*,0"
-    done
-    for methods in $packet_helpers; do
-        compiler_flags="$compiler_flags -XX:CompileCommand=CompileThresholdScaling,$methods,$1
-            -XX:CompileCommand=MemLimit,$methods,3m"
-    done
-    # The later option counts.
-    for methods in $rare_methods; do
-        compiler_flags="$compiler_flags -XX:CompileCommand=MemLimit,$methods,1m"
-    done
-    set +f
-    compiler_flags="$compiler_flags -XX:CompileCommand=CompileThresholdScaling,*::<init>,1.0"
-}
-
-# The JVM must first watch some thousand packets.
-compile_without_profiles() {
-    compile_packets_at 0.03
-}
-
-# The cache tells what runs often, and how. C1 takes other methods only after 50,000 calls, except those that the JVM
-# generates for foreign functions, of which no cache knows.
-compile_by_profiles() {
-    compile_packets_at 0.0004
-    compiler_flags="$compiler_flags -XX:Tier0ProfileDelayFactor=0.01 -XX:Tier2ProfileDelayFactor=5
-        -XX:Tier3InvocationThreshold=50000 -XX:Tier3MinInvocationThreshold=25000 -XX:Tier3CompileThreshold=120000
-        -XX:CompileCommand=CompileThresholdScaling,jdk.internal.foreign.*::*,0.01
-        -XX:CompileCommand=CompileThresholdScaling,java.lang.invoke.LambdaForm\$*::*,0.01"
-}
-
-# The thresholds assume both compilers, so they are left out where own_flags turn one off.
-choose_compiler() {
-    case ${own_flags:-} in *TieredStopAtLevel*) return ;; esac
-    if [ -n "${MESHD_IN_DEMO:-}" ]; then
-        # Four daemons share the processors for a minute, half of which C2 would take.
-        compiler_flags=-XX:TieredStopAtLevel=1
-    elif [ -e "$caches/meshd.aot" ] && [ -e "$caches/meshd.profiled" ]; then
-        compile_by_profiles
-    else
-        compile_without_profiles
-    fi
-}
 
 # Java takes arguments and file names for text in the encoding of the locale. In one without UTF-8, or that is not installed,
 # it knows no umlauts, and does not even start from a folder that has one. Every musl and nearly every glibc has this one.
@@ -130,14 +45,12 @@ run_java() {
             *) class_path=$class_path${class_path:+:}$jar ;;
         esac
     done
-    # The patterns in compiler_flags name no files.
-    set -f
     # No performance counters, so that nothing is written to /tmp; native libraries are unpacked already. The cache of
     # classes is used where it was made to lie: moving it would mean a private copy of every page of it. It holds no
     # machine code, which Java before 25.0.5 would also run on a processor that lacks its instructions (JDK-8388703).
     # shellcheck disable=SC2086
     ${replace:-} ${within:-} "$java_home/bin/java" ${own_flags:-} -XX:+UseSerialGC -XX:-UsePerfData \
-        -Xlog:disable -Xlog:all=error:stderr -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $compiler_flags \
+        -Xlog:disable -Xlog:all=error:stderr -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 \
         -XX:-AOTAdapterCaching -XX:-AOTStubCaching \
         --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
         "-Djava.library.path=$program/native/META-INF/native" \
@@ -157,7 +70,8 @@ start_java() {
             __complete) break ;;
             up | run)
                 cache=$caches/meshd.aot flags=$daemon_flags
-                choose_compiler
+                # The four daemons of a demo share the processors for a minute, half of which C2 would take.
+                [ -z "${MESHD_IN_DEMO:-}" ] || flags="$flags -XX:TieredStopAtLevel=1"
                 ;;
         esac
     done
@@ -191,20 +105,16 @@ make_caches() (
 
 # The notes of a daemon also tell which code runs most, for the compiler to begin with. That takes real traffic, so a
 # network of its own, and the compiler that a daemon has. Notes without either would have it compile less than it should, so
-# where no such network can be made they tell of classes alone. The empty file meshd.profiled marks the first kind.
+# where no such network can be made they tell of classes alone.
 daemon_notes() {
-    profiled=${1%.aot}.profiled
-    rm -f "$profiled"
-    compile_without_profiles
     for within in "unshare --net" "unshare --map-root-user --net"; do
         # shellcheck disable=SC2086
         if $within ip tuntap add mode tun name mesh0 >/dev/null 2>&1 \
             && take_notes "$1" $daemon_flags io.meshd.daemon.TrainingRun "$2" traffic; then
-            : >"$profiled"
             return
         fi
     done
-    within= compiler_flags=
+    within=
     take_notes "$1" -XX:-AOTRecordTraining -XX:TieredStopAtLevel=1 io.meshd.daemon.TrainingRun "$2" || true
 }
 

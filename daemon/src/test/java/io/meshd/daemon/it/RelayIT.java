@@ -68,7 +68,7 @@ class RelayIT {
     }
 
     /** Drops all packets from the other host. */
-    private static void block(LabHost at, LabHost other) {
+    static void block(LabHost at, LabHost other) {
         at.run("nft", "add table inet wall").orThrow();
         at.run("nft", "add chain inet wall in { type filter hook input priority 0; }").orThrow();
         at.run("nft", "add rule inet wall in ip saddr " + other.address() + " drop").orThrow();
