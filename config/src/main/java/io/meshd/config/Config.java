@@ -368,17 +368,19 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
      * @param allowsAes whether packets may be encrypted with AES-256-GCM
      * @param kernel    whether the kernel's WireGuard carries packets where possible
      * @param repeats   whether small packets are sent again on paths that lose some
+     * @param shapes    whether packets wait in the daemon when they fill a line
      */
-    public record Tunnel(boolean allowsAes, boolean kernel, boolean repeats) {
+    public record Tunnel(boolean allowsAes, boolean kernel, boolean repeats, boolean shapes) {
         static Tunnel read(Section section, Overrides overrides, ConfigDraft draft) {
             String cipher = section.read(KeySpecs.CIPHER);
             boolean kernel = section.read(KeySpecs.KERNEL);
             boolean repeats = section.read(KeySpecs.REPEATS);
+            boolean shapes = section.read(KeySpecs.SHAPES);
             section.close();
             if (overrides.kernel()) {
                 draft.setting(new Setting("tunnel.kernel", true, new Origin.Option("--kernel")));
             }
-            return new Tunnel(cipher.equals("auto"), kernel || overrides.kernel(), repeats);
+            return new Tunnel(cipher.equals("auto"), kernel || overrides.kernel(), repeats, shapes);
         }
     }
 

@@ -247,6 +247,10 @@ public final class KeySpecs {
             "On paths that lose packets, send small ones of slow flows again some milliseconds later, such as typed "
                     + "keys and calls.");
 
+    static final KeySpec.One<Boolean> SHAPES = one("tunnel.shape", ValueType.flag(), true,
+            "When a transfer fills the line to or from a peer, send no faster than the line carries, and let calls and "
+                    + "typed keys go first.");
+
     static final KeySpec.One<Boolean> ANSWERS_NAMES = one("names.enabled", ValueType.flag(), true,
             "Answer DNS queries of this host for names of the mesh.");
     static final KeySpec.One<String> DOMAIN = one("names.domain",
@@ -290,7 +294,7 @@ public final class KeySpecs {
             ALLOWED_ACCEPT, ALLOWED_RELAY, ALLOWED_EXPIRES, ALLOWED_SEED, STRICT,
             ALLOW_RELAY, ALLOW_SIGNALING, ACCEPT, SERVE, MAX_PEERS, MAX_RATE, LISTEN_TCP, TCP_ADDRESS,
             TLS_CERTIFICATE, TLS_KEY, STUN_SERVERS, PORT_MAPPING, LAN_DISCOVERY, PROXY,
-            CIPHER, KERNEL, REPEATS, ANSWERS_NAMES, DOMAIN, THROUGH_EXIT, LEVEL, FORMAT, LISTEN);
+            CIPHER, KERNEL, REPEATS, SHAPES, ANSWERS_NAMES, DOMAIN, THROUGH_EXIT, LEVEL, FORMAT, LISTEN);
 
     private KeySpecs() {}
 

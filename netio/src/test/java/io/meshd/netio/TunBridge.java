@@ -56,7 +56,7 @@ public final class TunBridge implements AutoCloseable {
         TunWriter writer = to.newWriter();
         try {
             int count;
-            while ((count = from.read(batch, () -> {})) >= 0) {
+            while ((count = from.read(batch, () -> {}, -1)) >= 0) {
                 packets.add(count);
                 reads.increment();
                 writer.write(batch);

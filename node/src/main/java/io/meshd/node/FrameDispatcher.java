@@ -28,6 +28,7 @@ final class FrameDispatcher {
     private final Neighbours neighbours;
     private final Guests guests;
     private final Contacts contacts;
+    private final DelayProbes delays;
     private final FrameTransport frameTransport;
     private final PeerDiscovery discovery;
     private final RecordExchange records;
@@ -47,7 +48,8 @@ final class FrameDispatcher {
             PeerDiscovery discovery, RecordExchange records, NatTraversal traversal, Relaying relaying,
             Introductions introductions, DecisionExchange decisions, LogExchange logs, KeyRenewals renewals,
             TicketExchange tickets, SlowPath slowPath,
-            InputFaults faults, NodeEnvironment environment, Counters counters, Contacts contacts) {
+            InputFaults faults, NodeEnvironment environment, Counters counters, Contacts contacts, DelayProbes delays) {
+        this.delays = delays;
         this.tunnel = tunnel;
         this.neighbours = neighbours;
         this.guests = guests;
@@ -76,6 +78,8 @@ final class FrameDispatcher {
         Neighbour neighbour = neighbours.of(from.key());
         if (neighbour == null) {
             guests.handle(nowNanos, from, via, packet, outbox);
+        } else if (from.isStock()) {
+            delays.echoed(nowNanos, arrivedNanos, neighbour, packet);
         } else if (neighbour.key() != null) {
             for (Frame frame : frameTransport.read(nowNanos, neighbour, packet,
                     whole -> slowPath.takeWhole(whole, from, via))) {
@@ -158,6 +162,8 @@ final class FrameDispatcher {
                     outbox.send(key, new Frame.LossReport(report.session(), List.of()));
                 }
             }
+            case Frame.DelayProbe probe -> delays.answer(nowNanos, arrivedNanos, neighbour, probe, outbox);
+            case Frame.DelayReport report -> delays.handle(nowNanos, arrivedNanos, neighbour, report);
             case Frame.HybridOffer offer -> countUnless(tunnel.handle(nowNanos, neighbour.tunnel, offer, outbox));
             case Frame.HybridAnswer answer -> countUnless(tunnel.handle(nowNanos, neighbour.tunnel, answer, outbox));
             case Frame.ForContacts forContacts -> contacts.handle(nowNanos, neighbour, key, forContacts, outbox);

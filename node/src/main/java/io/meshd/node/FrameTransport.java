@@ -75,6 +75,14 @@ public final class FrameTransport {
         }
     }
 
+    /** Sends an IP packet of the node itself. Drops it without a session or path. */
+    void sendPacket(long nowNanos, Neighbour to, byte[] packet, Outbox outbox) {
+        Endpoint endpoint = to.tunnel.endpoint();
+        if (endpoint != null) {
+            boolean _ = send(nowNanos, to, endpoint, false, packet, to.tunnel.mtuBytes(), Ecn.NOT_ECT, outbox);
+        }
+    }
+
     /**
      * Encrypts and sends a packet; returns false without a session.
      *

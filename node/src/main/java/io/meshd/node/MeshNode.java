@@ -92,6 +92,7 @@ public final class MeshNode {
     private final DataPlane dataPlane;
     private final SlowPath slowPath;
     private final TrafficCollector traffic;
+    private final DelayProbes delays;
     private final RouteTable routes;
     // Dispatch of input and events, and reports on all parts.
     private final InputFaults faults;
@@ -134,7 +135,8 @@ public final class MeshNode {
         this.sessions = new Sessions(tunnel, neighbours, frameTransport, discovery, counters);
         this.dataPlane = new DataPlane(tunnel, counters, random);
         this.slowPath = new SlowPath(dataPlane.newForwarder(), outbox, environment, () -> now);
-        this.traffic = new TrafficCollector(dataPlane, discovery, environment);
+        this.delays = new DelayProbes(now, origin.epochOffsetNanos(), own, frameTransport);
+        this.traffic = new TrafficCollector(dataPlane, discovery, delays, environment);
         this.routes = new RouteTable(own, neighbours, dataPlane, environment);
         routes.access(plan.access());
         this.decisions = new DecisionExchange(identity.publicKey(), () -> own.settings().networkId(),
@@ -154,7 +156,7 @@ public final class MeshNode {
         this.faults = new InputFaults(tunnel, environment, outbox, this::perform);
         this.frames = new FrameDispatcher(tunnel, neighbours, guests, frameTransport, discovery, records, traversal,
                 relaying, introductions, decisions, logs, renewals, tickets, slowPath, faults, environment, counters,
-                contacts);
+                contacts, delays);
         this.events = new EventDispatcher(neighbours, sessions, records, routes, traversal, counters);
         this.inspection = new NodeInspection(faults, paths, discovery, guests, traversal, neighbours,
                 new PathDiagnosis(own, neighbours, traversal.reachability().endpoints(), traversal.signalling(),
@@ -507,6 +509,7 @@ public final class MeshNode {
     public void clockSet(long nowNanos, long epochOffsetNanos) {
         tunnel.setWallClockOffsetNanos(epochOffsetNanos);
         logPeers.epochOffsetNanos = epochOffsetNanos;
+        delays.epochOffsetNanos = epochOffsetNanos;
         act(nowNanos, () -> discovery.retryNow(now));
     }
 
@@ -651,6 +654,7 @@ public final class MeshNode {
      */
     public void handleTimeout(long nowNanos) {
         act(nowNanos, () -> {
+            slowPath.sendDue();
             if (traffic.isDue(now)) {
                 collect();
                 if (!Deadlines.isDue(nextDeadlineNanos(), now)) {
@@ -683,7 +687,7 @@ public final class MeshNode {
                 renewals.nextDeadlineNanos(), records.nextDeadlineNanos(), discovery.nextDeadlineNanos(),
                 relaying.nextDeadlineNanos(), traversal.nextDeadlineNanos(), traffic.nextDeadlineNanos(),
                 routes.nextDeadlineNanos(), sessions.nextDeadlineNanos(), contacts.nextDeadlineNanos(),
-                tickets.nextDeadlineNanos());
+                tickets.nextDeadlineNanos(), slowPath.nextDeadlineNanos());
     }
 
     // Communication between the parts.

@@ -9,6 +9,7 @@ import io.meshd.node.forwarding.PathLoss;
 import io.meshd.node.forwarding.Refusals;
 import io.meshd.node.forwarding.RelayHop;
 import io.meshd.node.forwarding.RepeatBudget;
+import io.meshd.node.shaping.Line;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MemberState;
@@ -80,6 +81,8 @@ public final class Neighbour {
 
     /** Whether packets to it are lost. */
     public final PathLoss loss = new PathLoss();
+    /** Whether packets to it fill the line. */
+    public final Line line = new Line();
     final PingTimes pings = new PingTimes();
     public final RepeatBudget repeatBudget = new RepeatBudget();
     /** Finds its lost messages. Used only by {@link TrafficCollector}. */

@@ -15,6 +15,7 @@ import io.meshd.nat.stun.StunServerView;
 import io.meshd.node.diagnosis.PathDiagnosis;
 import io.meshd.node.diagnosis.Verdict;
 import io.meshd.node.guests.Guests;
+import io.meshd.node.shaping.LineView;
 import io.meshd.protocol.time.Deadlines;
 import java.util.List;
 import java.util.Map;
@@ -68,6 +69,12 @@ public final class NodeInspection {
     public Map<String, Long> refusedByPolicy(NeighbourView peer) {
         Neighbour neighbour = neighbours.of(peer.grant().tunnelKey());
         return neighbour == null ? Map.of() : neighbour.refusedByPolicy.counts();
+    }
+
+    /** Returns the last measurement of the line to a peer, or null. */
+    public @Nullable LineView line(NeighbourView peer) {
+        Neighbour neighbour = neighbours.of(peer.grant().tunnelKey());
+        return neighbour == null ? null : neighbour.line.view();
     }
 
     /** Returns whether a peer sent to such addresses within the last minutes. */

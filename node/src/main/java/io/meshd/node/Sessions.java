@@ -358,6 +358,7 @@ final class Sessions {
             return;
         }
         neighbour.loss.pathChanged(nowNanos);
+        neighbour.line.reset();
         neighbour.pings.pathChanged();
         // While the path changes, there may be none for a moment.
         if (to != null) {

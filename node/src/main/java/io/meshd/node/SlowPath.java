@@ -49,6 +49,16 @@ final class SlowPath implements OutboundSink, InboundSink {
     /** Handles an inner packet from the host. */
     void outbound(byte[] packet) {
         forwarder.outbound(nowNanos.getAsLong(), packet, 0, packet.length, this);
+        sendDue();
+    }
+
+    /** Sends the packets that have waited for a full line. */
+    void sendDue() {
+        forwarder.sendDue(nowNanos.getAsLong(), this);
+    }
+
+    long nextDeadlineNanos() {
+        return forwarder.nextDeadlineNanos();
     }
 
     /** Forwards relay data, or handles it if it is for this node. Returns false if the channel is unknown. */

@@ -25,10 +25,12 @@ final class TrafficCollector {
     private final DataPlane dataPlane;
     private final PeerDiscovery discovery;
     private final NodeEnvironment environment;
+    private final DelayProbes delays;
     private long nextNanos = Deadlines.NEVER;
     private long collectedNanos = Deadlines.NEVER;
 
-    TrafficCollector(DataPlane dataPlane, PeerDiscovery discovery, NodeEnvironment environment) {
+    TrafficCollector(DataPlane dataPlane, PeerDiscovery discovery, DelayProbes delays, NodeEnvironment environment) {
+        this.delays = delays;
         this.discovery = discovery;
         this.dataPlane = dataPlane;
         this.environment = environment;
@@ -101,6 +103,9 @@ final class TrafficCollector {
         }
         neighbour.collectedPackets = packets;
         reportLoss(nowNanos, neighbour, outbox);
+        if (sent > 0) {
+            delays.follow(nowNanos, neighbour, outbox);
+        }
         PeerPaths paths = neighbour.paths;
         if (paths == null) {
             return (long) sent + received;

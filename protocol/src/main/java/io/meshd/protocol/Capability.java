@@ -29,5 +29,8 @@ public final class Capability {
     /** The node enforces the policy of its mesh, and knows reusable invitations and ephemeral hosts. */
     public static final long POLICY = 1 << 9;
 
+    /** The node answers {@link Frame.DelayProbe}s, and wants peers to send no faster than the line to it carries. */
+    public static final long SHAPES = 1 << 10;
+
     private Capability() {}
 }

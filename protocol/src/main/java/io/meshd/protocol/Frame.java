@@ -449,6 +449,18 @@ public sealed interface Frame {
         }
     }
 
+    /** Travels among the host's packets, to measure the queue in which they wait. */
+    record DelayProbe(int id) implements Probe {}
+
+    /**
+     * Answers a {@link DelayProbe}.
+     *
+     * @param arrivedNanos when it arrived, on a clock of the sender with any origin
+     * @param heldMicros   the time from then until this answer
+     * @param receivedBytes from the receiver until this answer, with headers; 0 if unknown
+     */
+    record DelayReport(int id, long arrivedNanos, int heldMicros, long receivedBytes) implements Probe {}
+
     /** Spreads the tickets of ephemeral hosts. */
     sealed interface OfTickets extends Frame {}
 

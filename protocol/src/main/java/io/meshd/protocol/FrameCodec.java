@@ -75,6 +75,8 @@ public final class FrameCodec {
     private static final int TICKET_STATE = 42;
     private static final int TICKETS_HELD = 43;
     private static final int TICKET_TOLD = 44;
+    private static final int DELAY_PROBE = 45;
+    private static final int DELAY_REPORT = 46;
     private static final int HAS_FORMER = 0x80;
 
     private static final int PADDING = 0;
@@ -145,6 +147,8 @@ public final class FrameCodec {
             case Frame.KeyRenewed _ -> KEY_RENEWED;
             case Frame.KeyRenewalKnown _ -> KEY_RENEWAL_KNOWN;
             case Frame.LossReport _ -> LOSS_REPORT;
+            case Frame.DelayProbe _ -> DELAY_PROBE;
+            case Frame.DelayReport _ -> DELAY_REPORT;
             case Frame.GuestsExpected _ -> GUESTS_EXPECTED;
             case Frame.GuestsKnown _ -> GUESTS_KNOWN;
             case Frame.ForwardedJoin _ -> FORWARDED_JOIN;
@@ -270,6 +274,9 @@ public final class FrameCodec {
             case Frame.OfTickets tickets -> LogFrameCodec.write(tickets, writer);
             case Frame.KeyRenewed(var renewal) -> renewal.write(writer);
             case Frame.KeyRenewalKnown(var former) -> writer.array(former.bytes());
+            case Frame.DelayProbe(var id) -> writer.i32(id);
+            case Frame.DelayReport(var id, var arrived, var held, var received) ->
+                writer.i32(id).i64(arrived).i32(held).i64(received);
             case Frame.LossReport(var session, var counters) -> {
                 require(counters.size() <= Frame.LossReport.COUNTERS_MAX, "too many counters");
                 writer.i32(session).u8(counters.size());
@@ -371,6 +378,8 @@ public final class FrameCodec {
             case TICKETS_HELD -> LogFrameCodec.readHeld(body);
             case TICKET_TOLD -> new Frame.TicketTold(body.u8(), body.bytes(body.u16()));
             case LOSS_REPORT -> readLossReport(body);
+            case DELAY_PROBE -> new Frame.DelayProbe(body.i32());
+            case DELAY_REPORT -> new Frame.DelayReport(body.i32(), body.i64(), body.i32(), body.i64());
             case GUESTS_EXPECTED -> ContactCodec.readExpected(body);
             case GUESTS_KNOWN -> new Frame.GuestsKnown(body.i32());
             case FORWARDED_JOIN -> ContactCodec.readJoin(body);

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 
 /** Random messages for tests. */
 public final class Samples {
-    private static final int KINDS = 40;
+    private static final int KINDS = 42;
 
     private Samples() {}
 
@@ -149,6 +149,8 @@ public final class Samples {
             case 36 -> new Frame.TicketState(random.nextLong());
             case 37 -> new Frame.TicketsHeld(random.longs(random.nextInt(100)).boxed().toList(), random.nextBoolean());
             case 38 -> new Frame.TicketTold(random.nextInt(256), bytes(random, 0, 400));
+            case 39 -> new Frame.DelayProbe(random.nextInt());
+            case 40 -> new Frame.DelayReport(random.nextInt(), random.nextLong(), random.nextInt(), random.nextLong());
             case 35 -> new Frame.LogTold(random.nextLong(), random.nextInt(), random.nextInt(),
                     IntStream.range(0, random.nextInt(Frame.LogTold.DECISIONS_MAX + 1))
                             .mapToObj(_ -> bytes(random, 0, 100)).toList());

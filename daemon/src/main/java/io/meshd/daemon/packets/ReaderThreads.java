@@ -64,8 +64,8 @@ public final class ReaderThreads {
 
     /** Where the packets of this host come from. */
     private interface PacketSource {
-        /** Waits for packets, and returns false at the end. {@code flush} must run before any wait. */
-        boolean read(PacketBatch batch, Runnable flush) throws IOException;
+        /** Waits for packets or the timeout, and returns false at the end. {@code flush} must run before any wait. */
+        boolean read(PacketBatch batch, Runnable flush, int timeoutMillis) throws IOException;
     }
 
     /** {@code plane} returns the data plane of the present node, which changes when a node that failed is replaced. */
@@ -104,9 +104,9 @@ public final class ReaderThreads {
             run("meshd-tun", () -> readInterface(MeshInterface.newBatch(), new TunSource(device)));
         } else if (stack != null) {
             SharedStack own = stack;
-            run("meshd-stack", () -> readInterface(SharedStack.newView(), (batch, flush) -> {
+            run("meshd-stack", () -> readInterface(SharedStack.newView(), (batch, flush, timeoutMillis) -> {
                 flush.run();
-                return own.read(batch);
+                return own.read(batch, timeoutMillis);
             }));
         }
     }
@@ -246,7 +246,7 @@ public final class ReaderThreads {
         DataPlane current = plane.get();
         PacketForwarder forwarder = current.newForwarder();
         Runnable flush = sealed::flush;
-        while (source.read(batch, flush)) {
+        while (source.read(batch, flush, timeoutMillis(forwarder.nextDeadlineNanos()))) {
             DataPlane now = plane.get();
             if (now != current) {
                 current = now;
@@ -274,12 +274,12 @@ public final class ReaderThreads {
         }
 
         @Override
-        public boolean read(PacketBatch batch, Runnable flush) throws IOException {
+        public boolean read(PacketBatch batch, Runnable flush, int timeoutMillis) throws IOException {
             while (!device.isClosed()) {
                 TunDevice current = device.device();
                 boolean isGone;
                 try {
-                    if (current.read(batch, flush) >= 0) {
+                    if (current.read(batch, flush, timeoutMillis) >= 0) {
                         return true;
                     }
                     // The device is closed but the interface is not: the last attempt to replace the device failed.
@@ -309,6 +309,11 @@ public final class ReaderThreads {
                 // Only this packet is lost.
                 faults.caught("a packet of this host was sent", e);
             }
+        }
+        try {
+            forwarder.sendDue(now, sealed);
+        } catch (RuntimeException | Error e) {
+            faults.caught("a packet of this host was sent", e);
         }
     }
 

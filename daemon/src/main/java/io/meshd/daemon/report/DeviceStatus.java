@@ -57,7 +57,7 @@ public final class DeviceStatus {
                         : "This host has no route to " + device.name() + ": run `meshd approve " + home.peer()
                                 + "` on an administrator, or else here."),
                 home.pathClass(), home.endpoint(), home.relay(), home.relayedAt(), home.mtuBytes(), home.nat(),
-                home.candidates(), home.relays(), home.decisions(), home.services());
+                home.candidates(), home.relays(), home.decisions(), home.services(), home.queue());
     }
 
     /** What the operator must do for this host's own devices. */

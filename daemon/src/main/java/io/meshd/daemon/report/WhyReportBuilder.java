@@ -11,6 +11,7 @@ import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.diagnosis.Cause;
 import io.meshd.node.diagnosis.Verdict;
+import io.meshd.node.shaping.LineView;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.control.WhyReport;
 import io.meshd.protocol.Endpoint;
@@ -74,7 +75,17 @@ public final class WhyReportBuilder {
                                 .map(entry -> new WhyReport.RefusedAddress(entry.getKey(), entry.getValue()))
                                 .toList(),
                         node.inspection().refusedByPolicy(view).entrySet().stream()
-                                .map(entry -> new WhyReport.Refusal(entry.getKey(), entry.getValue())).toList()));
+                                .map(entry -> new WhyReport.Refusal(entry.getKey(), entry.getValue())).toList()),
+                queue(node.inspection().line(view)));
+    }
+
+    private WhyReport.@Nullable Queue queue(@Nullable LineView line) {
+        return line == null
+                ? null
+                : new WhyReport.Queue(line.state().name().toLowerCase(Locale.ROOT),
+                        Objects.requireNonNull(reportBuilder.time(line.measuredNanos())),
+                        line.bytesPerSecond() == 0 ? null : line.bytesPerSecond() * Byte.SIZE,
+                        Math.round(line.queueNanos() / 1e5) / 10.0, line.dropped(), line.marked());
     }
 
     private WhyReport.Verdict verdict(NeighbourView view) {

@@ -176,15 +176,18 @@ public final class SharedStack implements Part {
     /**
      * Waits for packets to other hosts, and lets a view refer to them until the next call. For one thread.
      *
+     * @param timeoutMillis -1 for no limit
      * @return false after {@link #close}
      */
-    public boolean read(PacketBatch view) throws InterruptedIOException {
+    public boolean read(PacketBatch view, int timeoutMillis) throws InterruptedIOException {
+        long endNanos = timeoutMillis < 0 ? Deadlines.NEVER : System.nanoTime() + timeoutMillis * 1_000_000L;
         try (Locked _ = locked()) {
-            while (!stack.hasOutput() && !Deadlines.isDue(stack.nextDeadlineNanos(), System.nanoTime())) {
+            while (!stack.hasOutput()
+                    && !Deadlines.isDue(Deadlines.earlier(endNanos, stack.nextDeadlineNanos()), System.nanoTime())) {
                 if (isClosed) {
                     return false;
                 }
-                wakeNanos = stack.nextDeadlineNanos();
+                wakeNanos = Deadlines.earlier(endNanos, stack.nextDeadlineNanos());
                 awaitUntil(work, wakeNanos);
             }
             long now = System.nanoTime();

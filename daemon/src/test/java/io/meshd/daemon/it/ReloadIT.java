@@ -275,6 +275,8 @@ class ReloadIT {
                         .isEqualTo(List.of("chacha20-poly1305"))));
         all.put("tunnel.repeat", new Change(beta, node + "[tunnel]\nrepeat = false\n",
                 () -> assertThat(log(beta)).contains("tunnel.repeat: true -> false")));
+        all.put("tunnel.shape", new Change(beta, node + "[tunnel]\nshape = false\n",
+                () -> assertThat(log(beta)).contains("tunnel.shape: true -> false")));
         all.put("names.enabled", new Change(beta, node + "[names]\nenabled = false\n",
                 () -> {
                     assertThat(beta.host().run("ss", "-Huln").out()).doesNotContain(":53 ");

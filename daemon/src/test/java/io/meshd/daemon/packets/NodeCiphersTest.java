@@ -31,11 +31,11 @@ class NodeCiphersTest {
                                 && cipher.source().equals("JDK " + Runtime.version().feature()))));
         assertThat(chosen.ciphers().offered()).hasSize(hasAes ? 2 : 1).contains(CHACHA20);
 
-        chosen.want(new Config.Tunnel(false, false, true));
+        chosen.want(new Config.Tunnel(false, false, true, true));
         assertThat(chosen.ciphers().offered()).containsExactly(CHACHA20);
         assertThat(chosen.report()).extracting(StatusReport.Cipher::name).containsExactly("chacha20-poly1305");
 
-        chosen.want(new Config.Tunnel(true, false, true));
+        chosen.want(new Config.Tunnel(true, false, true, true));
         assertThat(chosen.ciphers().offered()).hasSize(hasAes ? 2 : 1);
     }
 

@@ -74,7 +74,7 @@ class UserspacePortsTest {
     private static Future<?> wire(SharedStack from, SharedStack to) {
         FutureTask<Boolean> task = new FutureTask<>(() -> {
             PacketBatch view = SharedStack.newView();
-            while (from.read(view)) {
+            while (from.read(view, -1)) {
                 to.write(view);
                 view.clear();
             }

@@ -38,7 +38,7 @@ class MeshSocketsTest {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Future<?> sender = threads.submit(() -> {
         PacketBatch view = SharedStack.newView();
-        while (stack.read(view)) {
+        while (stack.read(view, -1)) {
             view.clear();
         }
         return null;

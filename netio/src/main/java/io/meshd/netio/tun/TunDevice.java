@@ -182,10 +182,11 @@ public final class TunDevice implements AutoCloseable {
      * super-packet. The next call returns what does not fit.
      *
      * @param beforeWait runs when no packet is ready, before this method waits for one
-     * @return the number of packets; -1 if the device is closed
+     * @param timeoutMillis -1 for no limit
+     * @return the number of packets, 0 after the timeout; -1 if the device is closed
      * @throws TunException if the interface was removed
      */
-    public int read(PacketBatch batch, Runnable beforeWait) throws IOException {
+    public int read(PacketBatch batch, Runnable beforeWait, int timeoutMillis) throws IOException {
         batch.clear();
         if (segmenter.isPending()) {
             emit(batch);
@@ -197,7 +198,7 @@ public final class TunDevice implements AutoCloseable {
             return -1;
         }
         try {
-            return fill(batch, beforeWait);
+            return fill(batch, beforeWait, timeoutMillis);
         } catch (ClosedChannelException e) {
             return -1;
         } finally {
@@ -205,12 +206,12 @@ public final class TunDevice implements AutoCloseable {
         }
     }
 
-    private int fill(PacketBatch batch, Runnable beforeWait) throws IOException {
+    private int fill(PacketBatch batch, Runnable beforeWait, int timeoutMillis) throws IOException {
         if (isDrained) {
             beforeWait.run();
         }
-        if (isQuiet && !descriptorPoll.await(-1)) {
-            return -1;
+        if (isQuiet && !descriptorPoll.await(timeoutMillis)) {
+            return isClosed() ? -1 : 0;
         }
         isDrained = false;
         isQuiet = false;
@@ -227,8 +228,8 @@ public final class TunDevice implements AutoCloseable {
                 if (!hasWaited) {
                     // Almost always because nothing is ready.
                     beforeWait.run();
-                    if (!descriptorPoll.await(-1)) {
-                        return -1;
+                    if (!descriptorPoll.await(timeoutMillis)) {
+                        return isClosed() ? -1 : 0;
                     }
                     hasWaited = true;
                     continue;
@@ -252,8 +253,8 @@ public final class TunDevice implements AutoCloseable {
                     continue;
                 }
                 case Errno.EAGAIN -> {
-                    if (!descriptorPoll.await(-1)) {
-                        return -1;
+                    if (!descriptorPoll.await(timeoutMillis)) {
+                        return isClosed() ? -1 : 0;
                     }
                 }
                 case Errno.EBADFD -> throw TunException.gone(name);

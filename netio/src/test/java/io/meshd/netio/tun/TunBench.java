@@ -162,7 +162,7 @@ final class TunBench {
                 long start = System.nanoTime();
                 int count = 0;
                 while (count < 100 * segments) {
-                    count += device.read(batch, () -> {});
+                    count += device.read(batch, () -> {}, -1);
                 }
                 best = Math.min(best, System.nanoTime() - start);
             }

@@ -202,7 +202,7 @@ class TunDeviceIT {
         CompletableFuture<Integer> reader = new CompletableFuture<>();
         Thread thread = Thread.ofPlatform().start(() -> {
             try {
-                reader.complete(device.read(batch, () -> {}));
+                reader.complete(device.read(batch, () -> {}, -1));
             } catch (IOException e) {
                 reader.completeExceptionally(e);
             }
@@ -224,7 +224,7 @@ class TunDeviceIT {
             CompletableFuture<Throwable> reader = new CompletableFuture<>();
             Thread.ofPlatform().daemon().start(() -> {
                 try {
-                    device.read(PacketBatch.forReading(), () -> {});
+                    device.read(PacketBatch.forReading(), () -> {}, -1);
                     reader.complete(new AssertionError("returned"));
                 } catch (IOException e) {
                     reader.complete(e);
@@ -281,7 +281,7 @@ class TunDeviceIT {
             PacketBatch two = new PacketBatch(2, 3000);
             int seen = 0;
             while (seen < 5) {
-                int count = device.read(two, () -> {});
+                int count = device.read(two, () -> {}, -1);
                 for (int i = 0; i < count; i++) {
                     byte[] packet = two.packet(i);
                     if (packet.length == 29 && packet[28] == seen) {

@@ -25,7 +25,10 @@ public interface InboundSink {
     /** Takes an IP packet of this length, which is in {@link #room}. */
     void opened(int length);
 
-    /** Takes frames; the array then belongs to the sink. Returns false when the sink has no room for them. */
+    /**
+     * Takes frames, or a device's answer to a delay probe; the array then belongs to the sink. Returns false when the
+     * sink has no room for them.
+     */
     boolean frames(Peer from, Endpoint via, byte[] packet);
 
     /** Returns whether so many handshakes wait for the node thread that senders must prove their addresses. */

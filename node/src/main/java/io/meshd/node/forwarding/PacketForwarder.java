@@ -4,16 +4,19 @@ import io.meshd.identity.IpAddress;
 import io.meshd.nat.stun.StunCodec;
 import io.meshd.node.Counters;
 import io.meshd.node.Neighbour;
+import io.meshd.node.shaping.Shaper;
 import io.meshd.protocol.DatagramKind;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.ip.AddressMapping;
 import io.meshd.protocol.ip.DeferredChecksum;
+import io.meshd.protocol.ip.DelayEcho;
 import io.meshd.protocol.ip.Ecn;
 import io.meshd.protocol.ip.IcmpQuote;
 import io.meshd.protocol.ip.IpPacket;
 import io.meshd.protocol.ip.TcpMss;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.DataPath;
 import io.meshd.tunnel.HandshakeFilter;
 import io.meshd.tunnel.Peer;
@@ -36,6 +39,7 @@ public final class PacketForwarder {
     private final Counters counters;
     private final RelayForwarder forwarder;
     private final SlowFlows slowFlows = new SlowFlows();
+    private final Shaper<Neighbour> shaper = new Shaper<>();
 
     PacketForwarder(DataPlane plane, DataPath path, HandshakeFilter handshakeFilter, ServiceFilter services,
             Counters counters) {
@@ -47,8 +51,23 @@ public final class PacketForwarder {
         this.forwarder = new RelayForwarder(plane, path, counters);
     }
 
-    /** Handles an inner packet from the host. */
+    /** Handles an inner packet from the host. If its line is full, it waits for {@link #sendDue}. */
     public void outbound(long nowNanos, byte[] buffer, int offset, int length, OutboundSink sink) {
+        route(nowNanos, buffer, offset, length, true, sink);
+    }
+
+    /** Sends the packets that have waited for a full line. Must follow each batch, and {@link #nextDeadlineNanos}. */
+    public void sendDue(long nowNanos, OutboundSink sink) {
+        if (Deadlines.isDue(shaper.nextDeadlineNanos(), nowNanos)) {
+            shaper.release(nowNanos, (owner, packet, length) -> send(nowNanos, owner, packet, 0, length, sink));
+        }
+    }
+
+    public long nextDeadlineNanos() {
+        return shaper.nextDeadlineNanos();
+    }
+
+    private void route(long nowNanos, byte[] buffer, int offset, int length, boolean mayWait, OutboundSink sink) {
         int exact = IpPacket.check(buffer, offset, length);
         if (exact < 0) {
             counters.dropped(DropReason.MALFORMED);
@@ -79,6 +98,15 @@ public final class PacketForwarder {
             return;
         }
 
+        if (!mayWait || !shaper.holds(nowNanos, owner, owner.line, buffer, offset, exact)) {
+            send(nowNanos, owner, buffer, offset, exact, sink);
+        }
+    }
+
+    private void send(long nowNanos, Neighbour owner, byte[] buffer, int offset, int exact, OutboundSink sink) {
+        Peer peer = owner.tunnel;
+        int mtu = peer.mtuBytes();
+        owner.line.sent(exact, mtu);
         counters.packetsSent.increment();
         counters.bytesSent.add(exact);
         owner.packetsOut.increment();
@@ -290,6 +318,10 @@ public final class PacketForwarder {
             counters.claimsWrongNetwork.increment();
             return;
         }
+        if (sender.isStock() && DelayEcho.isReply(inner, at, exact)) {
+            countLost(sink.frames(sender, from, Arrays.copyOfRange(inner, at, at + exact)));
+            return;
+        }
         if (!Ecn.decapsulate(trafficClass, inner, at)) {
             counters.dropped(DropReason.MALFORMED);
             return;
@@ -369,7 +401,8 @@ public final class PacketForwarder {
         }
         byte[] answer = plane.mayAnswerRefusal(nowNanos) ? services.refusal(inner, at, length) : null;
         if (answer != null) {
-            outbound(nowNanos, answer, 0, answer.length, sink.onward());
+            // This thread reads a socket, and would not come back for a packet that waits.
+            route(nowNanos, answer, 0, answer.length, false, sink.onward());
         }
     }
 }

@@ -20,7 +20,6 @@ final class SlowFlows {
     /** A fast flow counts as slow again after at most this pause. */
     private static final long FORGOTTEN_NANOS = 2_000_000_000L;
     private static final int ENTRIES = 256;
-    private static final long MIX = 0x9e37_79b9_7f4a_7c15L;
 
     /** When the packets of each entry so far would have been sent at the highest rate of a slow flow. */
     private final long[] sentNanos = new long[ENTRIES];
@@ -32,16 +31,11 @@ final class SlowFlows {
      */
     boolean isWorthRepeating(long nowNanos, byte[] buffer, int offset, int length) {
         PacketFlow.Kind kind = flow.read(buffer, offset, length);
-        int entry = entry();
+        int entry = Math.floorMod(flow.hash(0), ENTRIES);
         long ahead = Math.clamp(sentNanos[entry] - nowNanos, 0, FORGOTTEN_NANOS);
         sentNanos[entry] = nowNanos + ahead + (length + PACKET_BYTES) * BYTE_NANOS;
         return length <= SMALL_BYTES_MAX && ahead <= AHEAD_NANOS && kind != PacketFlow.Kind.CUT_SHORT
                 && !flow.isAcknowledgement();
     }
 
-    private int entry() {
-        long hash = flow.sourceLow() * MIX + flow.destinationLow();
-        hash = hash * MIX + (((long) flow.sourcePort() << Short.SIZE) | flow.destinationPort());
-        return (int) ((hash * MIX) >>> (Long.SIZE - Byte.SIZE));
-    }
 }

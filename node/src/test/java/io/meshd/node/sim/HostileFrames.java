@@ -111,6 +111,9 @@ final class HostileFrames {
         makers.put(Frame.DecisionsTold.class, this::decisionsTold);
         makers.put(Frame.KeyRenewed.class, this::keyRenewed);
         makers.put(Frame.KeyRenewalKnown.class, () -> new Frame.KeyRenewalKnown(key()));
+        makers.put(Frame.DelayProbe.class, () -> new Frame.DelayProbe(any.word()));
+        makers.put(Frame.DelayReport.class,
+                () -> new Frame.DelayReport(any.word(), any.number(), any.word(), any.number()));
         makers.put(Frame.LossReport.class, () -> new Frame.LossReport(any.word(),
                 IntStream.range(0, any.between(0, Frame.LossReport.COUNTERS_MAX)).mapToObj(_ -> any.number())
                         .toList()));

@@ -152,7 +152,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
         this.wallSkewNanos = random.nextLong(-60, 60) * SimulatedNetwork.SECOND;
         List<IpAddress> overlay = OverlayAddresses.DEFAULT.of(key);
         this.settings = new NodeSettings(name, "home-net", overlay, overlay.stream().map(Prefix::host).toList(), 1420,
-                Capability.REPEATS, RelaySettings.GUEST);
+                Capability.REPEATS | Capability.SHAPES, RelaySettings.GUEST);
     }
 
     // Configuration, which survives all faults.
@@ -243,7 +243,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
                 settings.mtu(),
                 (relaying.serves() ? Capability.RELAY : 0) | (relaying.allowed() ? 0 : Capability.NO_RELAYED)
                         | (signals ? 0 : Capability.NO_SIGNALS) | (exchangesDecisions ? Capability.DECISIONS : 0)
-                        | (repeats ? Capability.REPEATS : 0),
+                        | Capability.SHAPES | (repeats ? Capability.REPEATS : 0),
                 relaying));
     }
 

@@ -24,12 +24,13 @@ import org.jspecify.annotations.Nullable;
  * @param relays     the relays that were asked, and their answers
  * @param decisions  about its paths, newest last
  * @param services   the connections that it may open to this host; null from a daemon of version 0.1.0
+ * @param queue      on the line to the peer; null if no transfer was measured on this path
  */
 public record WhyReport(String peer, @Nullable String peerId, Verdict verdict,
         @JsonProperty("class") PathClass pathClass, @Nullable String endpoint, @Nullable String relay,
         @Nullable Instant relayedAt, @Nullable Integer mtuBytes, Nats nat, List<Candidate> candidates,
         List<Relay> relays, List<Decision> decisions,
-        @Nullable Services services) {
+        @Nullable Services services, @Nullable Queue queue) {
     public WhyReport {
         candidates = List.copyOf(candidates);
         relays = List.copyOf(relays);
@@ -44,6 +45,18 @@ public record WhyReport(String peer, @Nullable String peerId, Verdict verdict,
      * @param remedy what would improve this; null if nothing needs to change
      */
     public record Verdict(String cause, String text, @Nullable String remedy) {}
+
+    /**
+     * The line to the peer during the last transfer.
+     *
+     * @param state         "free", "shaped", or "contested" if other traffic keeps it full
+     * @param bitsPerSecond what it carried for this peer when it was last full; null if it never was
+     * @param delayMs       how long packets waited on the line
+     * @param dropped       packets that the daemon's own queue has dropped
+     * @param marked        packets that it has marked by ECN instead
+     */
+    public record Queue(String state, Instant measuredAt, @Nullable Long bitsPerSecond, double delayMs, long dropped,
+            long marked) {}
 
     /**
      * The mapping behaviour of the NATs of both ends.

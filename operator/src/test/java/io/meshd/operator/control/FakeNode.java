@@ -349,7 +349,8 @@ public final class FakeNode implements NodeControl {
                                 3)),
                 new WhyReport.Services("tcp/22", List.of(new WhyReport.Refusal("tcp/80", 2)),
                         List.of(new WhyReport.RefusedAddress("192.168.50.30", 3)),
-                        List.of(new WhyReport.Refusal("udp/53", 1))));
+                        List.of(new WhyReport.Refusal("udp/53", 1))),
+                new WhyReport.Queue("shaped", THEN, 9_950_000L, 4.2, 17, 0));
     }
 
     /** One reply, unless this node is silent. */

@@ -64,8 +64,8 @@ public final class IcmpPackets {
             return null;
         }
         return IpPacket.isV6(buffer, offset)
-                ? v6Error(V6_UNREACHABLE, reason.v6Code, 0, buffer, offset, total, from)
-                : v4Error(V4_UNREACHABLE, reason.v4Code, 0, buffer, offset, total, from);
+                ? error(V6_UNREACHABLE, reason.v6Code, 0, buffer, offset, total, from)
+                : error(V4_UNREACHABLE, reason.v4Code, 0, buffer, offset, total, from);
     }
 
     /**
@@ -82,52 +82,47 @@ public final class IcmpPackets {
             return null;
         }
         return IpPacket.isV6(buffer, offset)
-                ? v6Error(V6_PACKET_TOO_BIG, 0, Math.max(mtu, V6_MTU_MIN), buffer, offset, total, from)
-                : v4Error(V4_UNREACHABLE, V4_FRAGMENTATION_NEEDED, mtu & WireFormat.U16_MAX, buffer, offset, total,
+                ? error(V6_PACKET_TOO_BIG, 0, Math.max(mtu, V6_MTU_MIN), buffer, offset, total, from)
+                : error(V4_UNREACHABLE, V4_FRAGMENTATION_NEEDED, mtu & WireFormat.U16_MAX, buffer, offset, total,
                         from);
     }
 
     /** {@code parameter} is the second word of the ICMP header: unused, or the MTU of the next hop (RFC 1191). */
-    private static byte[] v4Error(int type, int code, int parameter, byte[] buffer, int offset, int total,
+    private static byte[] error(int type, int code, int parameter, byte[] buffer, int offset, int total,
             IpAddress from) {
-        requireFamily(from, false);
-        int icmpAt = IpPacket.V4_HEADER_BYTES_MIN;
-        int quoted = Math.min(total, V4_ANSWER_BYTES_MAX - icmpAt - ICMP_HEADER_BYTES);
-        byte[] answer = new byte[icmpAt + ICMP_HEADER_BYTES + quoted];
-        ByteBuffer.wrap(answer)
-                .put((byte) 0x45).put((byte) V4_TRAFFIC_CLASS).putShort((short) answer.length)
-                .putShort((short) 0).putShort((short) IpPacket.V4_DONT_FRAGMENT)
-                .put((byte) HOP_LIMIT).put((byte) IpPacket.ICMP).putShort((short) 0)
-                .put(from.bytes()).put(buffer, offset + IpPacket.V4_SOURCE_AT, WireFormat.V4_BYTES)
-                .put((byte) type).put((byte) code).putShort((short) 0).putInt(parameter)
-                .put(buffer, offset, quoted);
-        InternetChecksum.setWordAt(answer, IpPacket.V4_CHECKSUM_AT, InternetChecksum.of(answer, 0, icmpAt));
-        InternetChecksum.setWordAt(answer, icmpAt + ICMP_CHECKSUM_AT,
-                InternetChecksum.of(answer, icmpAt, answer.length - icmpAt));
-        return answer;
-    }
-
-    private static byte[] v6Error(int type, int code, int parameter, byte[] buffer, int offset, int total,
-            IpAddress from) {
-        requireFamily(from, true);
-        int icmpAt = IpPacket.V6_HEADER_BYTES;
-        int quoted = Math.min(total, V6_ANSWER_BYTES_MAX - icmpAt - ICMP_HEADER_BYTES);
-        byte[] answer = new byte[icmpAt + ICMP_HEADER_BYTES + quoted];
-        int icmpBytes = answer.length - icmpAt;
-        ByteBuffer.wrap(answer)
-                .putInt(0x6000_0000).putShort((short) icmpBytes).put((byte) IpPacket.ICMPV6).put((byte) HOP_LIMIT)
-                .put(from.bytes()).put(buffer, offset + IpPacket.V6_SOURCE_AT, WireFormat.V6_BYTES)
-                .put((byte) type).put((byte) code).putShort((short) 0).putInt(parameter)
-                .put(buffer, offset, quoted);
-        long pseudoHeader = InternetChecksum.pseudoHeader(answer, 0, IpPacket.ICMPV6, icmpBytes);
-        InternetChecksum.setWordAt(answer, icmpAt + ICMP_CHECKSUM_AT,
-                InternetChecksum.of(InternetChecksum.add(pseudoHeader, answer, icmpAt, icmpBytes)));
-        return answer;
-    }
-
-    private static void requireFamily(IpAddress from, boolean v6) {
-        if (from.isV6() != v6) {
+        if (from.isV6() != IpPacket.isV6(buffer, offset)) {
             throw new IllegalArgumentException("an answer from " + from + " to another address family");
         }
+        int room = from.isV6()
+                ? V6_ANSWER_BYTES_MAX - IpPacket.V6_HEADER_BYTES
+                : V4_ANSWER_BYTES_MAX - IpPacket.V4_HEADER_BYTES_MIN;
+        return message(from, IpPacket.source(buffer, offset), type, code, parameter,
+                ByteBuffer.wrap(buffer, offset, Math.min(total, room - ICMP_HEADER_BYTES)));
+    }
+
+    /** An IP packet with any ICMP message. */
+    static byte[] message(IpAddress from, IpAddress to, int type, int code, int parameter, ByteBuffer data) {
+        int icmpAt = from.isV6() ? IpPacket.V6_HEADER_BYTES : IpPacket.V4_HEADER_BYTES_MIN;
+        int icmpBytes = ICMP_HEADER_BYTES + data.remaining();
+        byte[] packet = new byte[icmpAt + icmpBytes];
+        ByteBuffer out = ByteBuffer.wrap(packet);
+        if (from.isV6()) {
+            out.putInt(0x6000_0000).putShort((short) icmpBytes).put((byte) IpPacket.ICMPV6).put((byte) HOP_LIMIT);
+        } else {
+            out.put((byte) 0x45).put((byte) V4_TRAFFIC_CLASS).putShort((short) packet.length)
+                    .putShort((short) 0).putShort((short) IpPacket.V4_DONT_FRAGMENT)
+                    .put((byte) HOP_LIMIT).put((byte) IpPacket.ICMP).putShort((short) 0);
+        }
+        out.put(from.bytes()).put(to.bytes()).put((byte) type).put((byte) code).putShort((short) 0).putInt(parameter)
+                .put(data);
+        long pseudoHeader = 0;
+        if (from.isV6()) {
+            pseudoHeader = InternetChecksum.pseudoHeader(packet, 0, IpPacket.ICMPV6, icmpBytes);
+        } else {
+            InternetChecksum.setWordAt(packet, IpPacket.V4_CHECKSUM_AT, InternetChecksum.of(packet, 0, icmpAt));
+        }
+        InternetChecksum.setWordAt(packet, icmpAt + ICMP_CHECKSUM_AT,
+                InternetChecksum.of(InternetChecksum.add(pseudoHeader, packet, icmpAt, icmpBytes)));
+        return packet;
     }
 }

@@ -15,6 +15,7 @@ public final class PacketFlow {
     private static final int RST = 0x04;
     private static final int ACK = 0x10;
     private static final int NOT_TCP = -1;
+    private static final long MIX = 0x9e37_79b9_7f4a_7c15L;
 
     /** What a packet means for a filter that checks who began a flow. */
     public enum Kind {
@@ -103,6 +104,16 @@ public final class PacketFlow {
         sourcePort = InternetChecksum.wordAt(buffer, at + ICMP_ID_AT);
         destinationPort = sourcePort;
         return Kind.ICMP_QUERY;
+    }
+
+    /** A hash of addresses and ports. Somebody who knows the seed can find two flows with one hash. */
+    public int hash(long seed) {
+        long hash = mix(mix(mix(mix(seed, sourceHigh), sourceLow), destinationHigh), destinationLow);
+        return (int) mix(hash, ((long) sourcePort << Short.SIZE) | destinationPort);
+    }
+
+    private static long mix(long hash, long value) {
+        return Long.rotateLeft((hash ^ value) * MIX, Integer.SIZE);
     }
 
     /** The kind of the packet. */

@@ -87,8 +87,23 @@ public final class WhyCommand implements Command {
         }
         text.append("NAT here: ").append(mapping(report.nat().here())).append("; there: ")
                 .append(mapping(report.nat().there())).append('\n');
-        text.append(services(report));
+        text.append(queue(report.queue(), now)).append(services(report));
         return text.append('\n').append(decisions(report, now)).toString();
+    }
+
+    private static String queue(WhyReport.@Nullable Queue queue, Instant now) {
+        if (queue == null) {
+            return "";
+        }
+        String state = switch (queue.state()) {
+            case "shaped" ->
+                String.format(Locale.ROOT, "full at %.1f Mbit/s, so transfers wait here and small flows go first",
+                        Objects.requireNonNullElse(queue.bitsPerSecond(), 0L) / 1e6);
+            case "contested" -> "kept full by other traffic, which only the router can slow down";
+            default -> "not limited";
+        };
+        return "line, " + ago(queue.measuredAt(), now) + ": " + state + "; queue on the line "
+                + Texts.ms(queue.delayMs()) + "\n";
     }
 
     private static String services(WhyReport report) {

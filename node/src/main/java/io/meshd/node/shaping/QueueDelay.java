@@ -1,0 +1,108 @@
+package io.meshd.node.shaping;
+
+import io.meshd.protocol.time.Deadlines;
+
+/**
+ * Estimates how long packets wait in queues on their way to a peer: the one-way delay above its minimum, as in LEDBAT
+ * (RFC 6817). A queue on the way back does not count.
+ *
+ * <p>The clocks of two hosts differ, drift and jump. But no queue is longer than the rise of the round trip, which needs
+ * one clock only, so that rise corrects the minimum.
+ */
+final class QueueDelay {
+    /** The least round trip is that of this time and the one before, because routes change. */
+    private static final long PERIOD_NANOS = 300_000_000_000L;
+    private static final int JITTER_SAMPLES = 16;
+    /** A single stall of a host or a radio is no jitter. */
+    private static final long JITTER_SAMPLE_NANOS_MAX = 30_000_000L;
+
+    private final LastThree oneWay = new LastThree();
+    private final LastThree roundTrip = new LastThree();
+    private int samples;
+    private long periodNanos;
+    private long leastNanos;
+    private long leastBeforeNanos = Deadlines.NEVER;
+    private long oneWayBaseNanos = Long.MIN_VALUE;
+    private long queueNanos;
+    private long loweredNanos;
+    private long jitterNanos;
+
+    /** Their median ignores a single probe that was late, or has overtaken others. */
+    private static final class LastThree {
+        long first;
+        long second;
+        long third;
+
+        void add(long value) {
+            first = second;
+            second = third;
+            third = value;
+        }
+
+        long median() {
+            return Math.clamp(third, Math.min(first, second), Math.max(first, second));
+        }
+
+        /** How far the second lies from the line between the others; 0 for a queue that grows evenly. */
+        long deviation() {
+            return Math.abs((second - first) - (third - second)) / 2;
+        }
+    }
+
+    /** {@code idleRoundTripNanos} is what the path had before, or {@link Deadlines#NEVER}. */
+    QueueDelay(long nowNanos, long idleRoundTripNanos) {
+        periodNanos = nowNanos;
+        leastNanos = idleRoundTripNanos;
+    }
+
+    /** Forgets the last samples after a pause, and keeps the minimum. */
+    void resume() {
+        samples = 0;
+    }
+
+    /**
+     * Adds a sample, and returns whether there are enough for an estimate.
+     *
+     * @param oneWayNanos includes the difference between the clocks
+     */
+    boolean add(long nowNanos, long oneWayNanos, long roundTripNanos) {
+        oneWay.add(oneWayNanos);
+        roundTrip.add(roundTripNanos);
+        samples = Math.min(3, samples + 1);
+        if (samples < 3) {
+            return false;
+        }
+        if (nowNanos - periodNanos > PERIOD_NANOS) {
+            periodNanos = nowNanos;
+            leastBeforeNanos = leastNanos;
+            leastNanos = Deadlines.NEVER;
+        }
+        loweredNanos = baseNanos() == Deadlines.NEVER ? 0 : Math.max(0, baseNanos() - roundTrip.median());
+        leastNanos = Math.min(leastNanos, roundTrip.median());
+        long riseNanos = roundTrip.median() - baseNanos();
+        queueNanos = oneWayBaseNanos == Long.MIN_VALUE
+                ? riseNanos
+                : Math.clamp(oneWay.median() - oneWayBaseNanos, 0, riseNanos);
+        oneWayBaseNanos = oneWay.median() - queueNanos;
+        jitterNanos += (Math.clamp(oneWay.deviation(), 0, JITTER_SAMPLE_NANOS_MAX) - jitterNanos) / JITTER_SAMPLES;
+        return true;
+    }
+
+    long queueNanos() {
+        return queueNanos;
+    }
+
+    /** The round trip without queues. */
+    long baseNanos() {
+        return Math.min(leastNanos, leastBeforeNanos);
+    }
+
+    /** By how much the last sample has lowered {@link #baseNanos}. */
+    long loweredNanos() {
+        return loweredNanos;
+    }
+
+    long jitterNanos() {
+        return jitterNanos;
+    }
+}

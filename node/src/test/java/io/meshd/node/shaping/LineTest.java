@@ -1,0 +1,241 @@
+package io.meshd.node.shaping;
+
+import static io.meshd.node.shaping.Uplink.MILLI;
+import static io.meshd.node.shaping.Uplink.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.protocol.Frame;
+import io.meshd.protocol.time.Deadlines;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class LineTest {
+    private final Uplink uplink = new Uplink(10);
+
+    private Uplink.Host uploading(boolean shapes) {
+        Uplink.Host host = uplink.host(shapes);
+        var _ = host.upload();
+        return host;
+    }
+
+    private void assertShaped(Uplink.Host host) {
+        uplink.run(20);
+        assertFigures(host, 0.95 * uplink.megabits, 20, 40);
+    }
+
+    private static void assertFigures(Uplink.Host host, double megabits, long medianMillis, long mostMillis) {
+        assertThat(host.megabits()).isGreaterThan(megabits);
+        assertThat(host.waitMillis(0.5)).as("median").isLessThanOrEqualTo(medianMillis);
+        assertThat(host.waitMillis(0.95)).as("95 %").isLessThanOrEqualTo(mostMillis);
+    }
+
+    @Test
+    void withoutALimitPingsWaitBehindAnUpload() {
+        Uplink.Host host = uploading(false);
+        uplink.run(20);
+        assertThat(host.waitMillis(0.5)).isGreaterThan(300);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0.5, 10, 80", "2, 1, 25", "2, 20, 25", "10, 1, 20", "10, 20, 20", "10, 80, 25", "50, 5, 20",
+            "100, 40, 20"})
+    void anUploadFillsTheLineButNotItsBuffer(double megabits, int delayMillis, int medianMillis) {
+        uplink.megabits = megabits;
+        uplink.delayNanos = delayMillis * MILLI;
+        uplink.returnNanos = delayMillis * MILLI;
+        Uplink.Host host = uploading(true);
+        uplink.run(5);
+        uplink.run(20);
+        assertFigures(host, 0.92 * megabits, medianMillis, 2L * medianMillis);
+        assertThat(host.line.view().bytesPerSecond() * 8e-6).isBetween(0.85 * megabits, 1.1 * megabits);
+    }
+
+    @ParameterizedTest
+    @ValueSource(doubles = {0.2, 0.5, 2, 10})
+    void theLimitFollowsTheLine(double factor) {
+        Uplink.Host host = uploading(true);
+        uplink.run(10);
+        uplink.megabits *= factor;
+        uplink.run(factor > 2 ? 10 : 3);
+        assertShaped(host);
+    }
+
+    @Test
+    void aMobileLineThatChangesEverySecondStaysBusy() {
+        Random random = new Random(2);
+        uplink.delayNanos = 20 * MILLI;
+        uplink.jitterNanos = 15 * MILLI;
+        uplink.every(SECOND, () -> uplink.megabits = random.nextDouble(7, 13));
+        Uplink.Host host = uploading(true);
+        uplink.run(5);
+        uplink.run(60);
+        assertFigures(host, 8.5, 40, 120);
+    }
+
+    @Test
+    void stallsOfARadioCostLittleMoreThanTheirTime() {
+        uplink.jitterNanos = 8 * MILLI;
+        uplink.every(2_100 * MILLI, () -> uplink.stall(105 * MILLI));
+        Uplink.Host host = uploading(true);
+        uplink.run(5);
+        uplink.run(60);
+        assertFigures(host, 8.7, 25, 130);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 50})
+    void threePeersShareOneUplink(int megabits) {
+        uplink.megabits = megabits;
+        List<Uplink.Host> hosts = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            hosts.add(uploading(true));
+            // The later ones have never seen the line without a queue.
+            hosts.getLast().idleRoundTripNanos += i * 15L * MILLI;
+            uplink.run(10);
+        }
+        uplink.run(30);
+        hosts.forEach(host -> assertFigures(host, 0.2 * megabits, 20, 40));
+        assertThat(hosts.stream().mapToDouble(Uplink.Host::megabits).sum()).isGreaterThan(0.95 * megabits);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"500, 0", "500, 10", "100, 0", "100, 10", "40, 10"})
+    void aRivalGetsNoMoreThanTwoThirdsAndTheLimitReturnsAfterIt(int bufferMillis, int lateSeconds) {
+        uplink.bufferNanos = bufferMillis * MILLI;
+        uplink.jitterNanos = 3 * MILLI;
+        Uplink.Host host = uploading(true);
+        uplink.run(lateSeconds);
+        Uplink.Upload rival = uplink.host(false).upload();
+        uplink.run(120);
+        assertFigures(host, 3.3, 600, 600);
+
+        rival.isOver = true;
+        uplink.run(45);
+        assertShaped(host);
+    }
+
+    @Test
+    void hostsThatAllGaveUpForARivalBeginAgainTogether() {
+        Uplink.Upload rival = uplink.host(false).upload();
+        Uplink.Host first = uploading(true);
+        uplink.run(7);
+        Uplink.Host second = uploading(true);
+        uplink.run(23);
+        assertThat(List.of(first, second)).allMatch(host -> host.line.view().state() == LineState.CONTESTED);
+
+        rival.isOver = true;
+        uplink.run(20);
+        uplink.run(30);
+        assertFigures(first, 3, 20, 40);
+        assertFigures(second, 3, 20, 40);
+    }
+
+    @Test
+    void aCallIsNeverHeldForTheQueueOfOthers() {
+        Uplink.Host host = uplink.host(true);
+        host.stream(2, 1_200);
+        host.stream(0.5, Uplink.MTU);
+        var _ = uploading(false);
+        uplink.run(30);
+        assertThat(host.waitMillis(0.5)).isGreaterThan(300);
+        assertThat(host.held).isZero();
+    }
+
+    @Test
+    void aLineThatIsNotFullGetsNoLimit() {
+        uplink.jitterNanos = 20 * MILLI;
+        Uplink.Host caller = uplink.host(true);
+        caller.stream(1, 1_200);
+        Uplink.Host host = uplink.host(true);
+        host.stream(7, Uplink.MTU);
+        uplink.run(60);
+        assertThat(caller.probes).isZero();
+        assertThat(host.probes).isBetween(1, 60 * 20);
+        assertThat(host.held).isZero();
+    }
+
+    @Test
+    void aFloodThatIgnoresLossDelaysOnlyItself() {
+        Uplink.Host host = uplink.host(true);
+        host.stream(40, Uplink.MTU);
+        uplink.run(15);
+        assertShaped(host);
+    }
+
+    @Test
+    void aQueueOnTheWayBackIsNotTheSenders() {
+        Uplink.Host host = uplink.host(true);
+        host.stream(7, Uplink.MTU);
+        uplink.run(2);
+        uplink.every(10 * MILLI, () -> uplink.returnNanos += MILLI / 5);
+        uplink.run(20);
+        assertThat(host.held).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 1})
+    void thePeersClockMayDriftAndJump(int sign) {
+        uplink.clock = time -> time + sign * (time / 2_000 + (time > 30 * SECOND ? 3_600 * SECOND : 0));
+        Uplink.Host host = uploading(true);
+        uplink.run(60);
+        assertShaped(host);
+    }
+
+    @Test
+    void theMinimumIsFoundThoughTheFirstProbeMeetsAFullQueue() {
+        Uplink.Host host = uploading(true);
+        host.idleRoundTripNanos = Deadlines.NEVER;
+        host.isAnswered = false;
+        uplink.run(10);
+        host.isAnswered = true;
+        uplink.run(15);
+        assertShaped(host);
+    }
+
+    @Test
+    void aLongerRouteCostsLittleAndIsLearned() {
+        Uplink.Host host = uploading(true);
+        uplink.run(10);
+        uplink.delayNanos += 40 * MILLI;
+        uplink.run(660);
+        assertThat(host.megabits()).isGreaterThan(9.3);
+        assertShaped(host);
+    }
+
+    @Test
+    void theLimitAndTheProbesEndWithTheAnswers() {
+        Uplink.Host host = uploading(true);
+        uplink.run(10);
+        host.isAnswered = false;
+        uplink.run(30);
+        uplink.run(10);
+        assertThat(host.held).isZero();
+        assertThat(host.probes).isBetween(1, 5);
+    }
+
+    @Test
+    void absurdReportsGiveNoAbsurdLimit() {
+        Random random = new Random(3);
+        Line line = new Line();
+        int limits = 0;
+        for (long now = 0; now < 5_000 * SECOND; now += 50 * MILLI) {
+            line.sent(20_000, Uplink.MTU);
+            Frame.DelayProbe probe = line.probe(now, MILLI);
+            long arrived = now + random.nextLong(SECOND);
+            line.handle(now, now, arrived, new Frame.DelayReport(probe.id() + random.nextInt(-1, 2),
+                    random.nextLong() >> random.nextInt(64), random.nextInt() >> random.nextInt(32),
+                    random.nextLong() >> random.nextInt(64)));
+            SendLimit limit = line.limit(now);
+            if (limit != null) {
+                limits++;
+                assertThat((double) limit.bytesPerSecond()).isBetween(RateControl.RATE_MIN / 2, RateControl.RATE_MAX);
+            }
+        }
+        assertThat(limits).isPositive();
+    }
+}
