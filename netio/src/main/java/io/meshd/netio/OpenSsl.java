@@ -12,8 +12,10 @@ import java.lang.invoke.MethodHandle;
  * Calls OpenSSL 3 of the host. If the host has no libcrypto.so.3, or one that lacks a function, this class does not
  * initialise.
  *
- * <p>It uses the JDK's foreign functions, which, unlike JNA, can pass an array of the heap to the library without
- * copying it ({@link Linker.Option#critical}). All functions are called with one signature, because each further one
+ * <p>It uses the JDK's foreign functions, which are faster than JNA. Pointers are passed as numbers: each
+ * {@link MemorySegment} in a call is checked by much code, which only the optimising compiler removes.
+ *
+ * <p>All functions are called with one signature, because each further one
  * costs 15 ms at the start. This is possible because x86_64 and aarch64 pass six arguments in registers, an int in the
  * low half of one, and a function with fewer parameters ignores the other registers.
  */
@@ -21,8 +23,8 @@ import java.lang.invoke.MethodHandle;
 final class OpenSsl {
     private static final String NAME = "libcrypto.so.3";
     private static final MethodHandle CALL = Linker.nativeLinker().downcallHandle(FunctionDescriptor.of(
-            ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.ADDRESS, ValueLayout.JAVA_LONG,
-            ValueLayout.JAVA_LONG, ValueLayout.ADDRESS, ValueLayout.JAVA_LONG), Linker.Option.critical(true));
+            ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG,
+            ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG), Linker.Option.critical(false));
     private static final SymbolLookup LIBRARY = SymbolLookup.libraryLookup(NAME, Arena.global());
     private static final int TEXT_BYTES_MAX = 256;
 
@@ -38,8 +40,8 @@ final class OpenSsl {
         return LIBRARY.find(function).orElseThrow(() -> new UnsatisfiedLinkError(NAME + " has no " + function));
     }
 
-    private static long call(MemorySegment function, long first, MemorySegment second, long third, long fourth,
-            MemorySegment fifth, long sixth) {
+    private static long call(MemorySegment function, long first, long second, long third, long fourth,
+            long fifth, long sixth) {
         try {
             return (long) CALL.invokeExact(function, first, second, third, fourth, fifth, sixth);
         } catch (Throwable e) {
@@ -48,8 +50,8 @@ final class OpenSsl {
         }
     }
 
-    private static long call(MemorySegment function, long first, MemorySegment second) {
-        return call(function, first, second, 0, 0, MemorySegment.NULL, 0);
+    private static long call(MemorySegment function, long first, long second) {
+        return call(function, first, second, 0, 0, 0, 0);
     }
 
     private static MemorySegment memory(long address, long bytes) {
@@ -58,7 +60,7 @@ final class OpenSsl {
 
     /** The name and version that the library reports. */
     static String version() {
-        return memory(call(VERSION, 0, MemorySegment.NULL), TEXT_BYTES_MAX).getString(0);
+        return memory(call(VERSION, 0, 0), TEXT_BYTES_MAX).getString(0);
     }
 
     /**
@@ -66,7 +68,7 @@ final class OpenSsl {
      * programs, EVP, would add 0.1 µs for each packet, because it looks parameters up by name.
      */
     static final class Cipher {
-        private static final MemorySegment OSSL_OP_CIPHER = MemorySegment.ofAddress(2);
+        private static final int OSSL_OP_CIPHER = 2;
         private static final int ALGORITHMS_MAX = 1_000;
         private static final int ALGORITHM_BYTES = 32;
         private static final int IMPLEMENTATION_AT = 16;
@@ -103,11 +105,11 @@ final class OpenSsl {
             long cipher;
             try (Arena arena = Arena.ofConfined()) {
                 // Never freed, so that the functions remain.
-                cipher = call(FETCH, 0, arena.allocateFrom(algorithm));
+                cipher = call(FETCH, 0, arena.allocateFrom(algorithm).address());
             }
-            long provider = cipher == 0 ? 0 : call(PROVIDER, cipher, MemorySegment.NULL);
+            long provider = cipher == 0 ? 0 : call(PROVIDER, cipher, 0);
             MemorySegment functions = provider == 0 ? MemorySegment.NULL : functions(provider, algorithm);
-            providerContext = provider == 0 ? 0 : call(PROVIDER_CONTEXT, provider, MemorySegment.NULL);
+            providerContext = provider == 0 ? 0 : call(PROVIDER_CONTEXT, provider, 0);
             newContext = function(functions, NEW_CONTEXT, algorithm);
             encryptInit = function(functions, ENCRYPT_INIT, algorithm);
             decryptInit = function(functions, DECRYPT_INIT, algorithm);
@@ -121,8 +123,7 @@ final class OpenSsl {
         /** The OSSL_DISPATCH table of an algorithm; NULL if the provider does not have it. */
         private static MemorySegment functions(long provider, String algorithm) {
             try (Arena arena = Arena.ofConfined()) {
-                long all = call(QUERY, provider, OSSL_OP_CIPHER, arena.allocate(Integer.BYTES).address(), 0,
-                        MemorySegment.NULL, 0);
+                long all = call(QUERY, provider, OSSL_OP_CIPHER, arena.allocate(Integer.BYTES).address(), 0, 0, 0);
                 for (int i = 0; all != 0 && i < ALGORITHMS_MAX; i++) {
                     MemorySegment next = memory(all + (long) i * ALGORITHM_BYTES, ALGORITHM_BYTES);
                     long names = next.get(ValueLayout.JAVA_LONG, 0);
@@ -155,33 +156,32 @@ final class OpenSsl {
         /** Creates a context, which is freed when it is no longer reachable. */
         MemorySegment newContext() {
             MemorySegment free = freeContext;
-            return memory(call(newContext, providerContext, MemorySegment.NULL), 1).reinterpret(Arena.ofAuto(),
-                    context -> call(free, context.address(), MemorySegment.NULL));
+            return memory(call(newContext, providerContext, 0), 1).reinterpret(Arena.ofAuto(),
+                    context -> call(free, context.address(), 0));
         }
 
         /** Sets the nonce and the key. If the key is a null pointer, the previous one remains. */
-        boolean init(boolean sealing, long context, MemorySegment key, long keyBytes, long nonce, long nonceBytes) {
-            return isDone(call(sealing ? encryptInit : decryptInit, context, key, keyBytes, nonce,
-                    MemorySegment.ofAddress(nonceBytes), 0));
+        boolean init(boolean sealing, long context, long key, long keyBytes, long nonce, long nonceBytes) {
+            return isDone(call(sealing ? encryptInit : decryptInit, context, key, keyBytes, nonce, nonceBytes, 0));
         }
 
-        /** Encrypts or decrypts bytes; the function writes their number to the long at {@code done}. */
-        boolean update(long context, MemorySegment out, long done, MemorySegment in, long length) {
-            return isDone(call(update, context, out, done, length, in, length));
+        /** Encrypts or decrypts bytes in place; the function writes their number to the long at {@code done}. */
+        boolean update(long context, long bytes, long length, long done) {
+            return isDone(call(update, context, bytes, done, length, bytes, length));
         }
 
         /** Ends a message. Returns false if a decrypted one does not have the tag that was set. */
-        boolean finish(long context, MemorySegment out, long done) {
-            return isDone(call(finish, context, out, done, out.byteSize(), MemorySegment.NULL, 0));
+        boolean finish(long context, long out, long room, long done) {
+            return isDone(call(finish, context, out, done, room, 0, 0));
         }
 
         /** Reads the parameters that an array of OSSL_PARAM names. */
-        boolean get(long context, MemorySegment parameters) {
+        boolean get(long context, long parameters) {
             return isDone(call(getParameters, context, parameters));
         }
 
         /** Sets the parameters in an array of OSSL_PARAM. */
-        boolean set(long context, MemorySegment parameters) {
+        boolean set(long context, long parameters) {
             return isDone(call(setParameters, context, parameters));
         }
 

@@ -10,7 +10,7 @@ import java.lang.invoke.MethodHandle;
  * error number, if nothing else is said.
  *
  * <p>Bound by the JDK's foreign functions, because JNA needs 0.3 µs for each call. They share one signature, for the
- * reason that {@link NativeCipher} gives. The JDK allocates an object to catch the error number of a call. So a failed
+ * reason that {@link OpenSsl} gives. The JDK allocates an object to catch the error number of a call. So a failed
  * call is repeated by {@link Libc} to learn the reason, which does no harm.
  */
 @SuppressWarnings("restricted")

@@ -86,6 +86,43 @@ class NativeCipherTest {
         assertThat(cipher.open(key, 1, sealed, 0, sealed.length, new byte[100], 0)).isEqualTo(100);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"ChaCha20-Poly1305", "AES-256-GCM"})
+    void usesTheRightKeyWhileKeysAlternateAndEnd(String algorithm) throws GeneralSecurityException {
+        NativeCipher cipher = new NativeCipher(algorithm);
+        SecretKey[] keys = {key(algorithm), key(algorithm), key(algorithm)};
+        byte[] plain = new byte[40];
+        byte[] sealed = new byte[plain.length + TAG];
+        for (int counter = 0; counter < 300; counter++) {
+            if (random.nextInt(4) == 0) {
+                Wiped ended = new Wiped();
+                cipher.seal(ended, counter, plain, 0, plain.length, 0, sealed, 0);
+                cipher.open(ended, counter, sealed, 0, sealed.length, plain, 0);
+                ended.destroy();
+            }
+            int sealing = random.nextInt(keys.length);
+            int opening = random.nextInt(keys.length);
+
+            cipher.seal(keys[sealing], counter, plain, 0, plain.length, 0, sealed, 0);
+
+            assertThat(sealed).isEqualTo(byJdk(algorithm, keys[sealing], counter, plain));
+            assertThat(cipher.open(keys[opening], counter, sealed, 0, sealed.length, plain, 0))
+                    .isEqualTo(opening == sealing ? plain.length : -1);
+        }
+    }
+
+    @Test
+    void setsTheTwoKeysOfRelayedPacketsOnce() {
+        NativeCipher cipher = new NativeCipher("AES-256-GCM");
+        Wiped[] keys = {new Wiped(), new Wiped()};
+
+        for (int counter = 0; counter < 10; counter++) {
+            cipher.seal(keys[counter % 2], counter, new byte[16], 0, 16, 0, new byte[32], 0);
+        }
+
+        assertThat(keys).extracting(key -> key.reads).containsExactly(1, 1);
+    }
+
     @Test
     void usesNoKeyThatWasDestroyed() {
         NativeCipher cipher = new NativeCipher("ChaCha20-Poly1305");
@@ -103,6 +140,7 @@ class NativeCipherTest {
     private static final class Wiped implements SecretKey {
         private static final long serialVersionUID = 1;
         private boolean destroyed;
+        private int reads;
 
         @Override
         public String getAlgorithm() {
@@ -116,6 +154,7 @@ class NativeCipherTest {
 
         @Override
         public byte[] getEncoded() {
+            reads++;
             return new byte[32];
         }
 
