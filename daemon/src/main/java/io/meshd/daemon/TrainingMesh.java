@@ -14,21 +14,25 @@ import io.meshd.node.NodeStartState;
 import io.meshd.node.PeerGrant;
 import io.meshd.node.RelaySettings;
 import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.ip.IpPacket;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /**
- * Three nodes that exchange nothing but what keeps a mesh together, for half an hour of simulated time.
+ * Three nodes that keep a mesh together for half an hour of simulated time. In the last minutes, two of them also
+ * exchange single packets, for which they watch their paths.
  *
- * <p>An idle daemon does this three times a second. That is too seldom for the JVM to compile the code, unless it has
- * run often here.
+ * <p>A daemon does this a few times a second. That is too seldom for the JVM to compile the code soon, unless it has run
+ * often here.
  */
 final class TrainingMesh {
     private static final int NODES = 3;
@@ -36,10 +40,17 @@ final class TrainingMesh {
     private static final int PORT = 51_821;
     private static final long EPOCH_MILLIS = 1_800_000_000_000L;
     private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(30);
+    private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(25);
+    private static final long PACKET_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** With a second path to a peer, a node samples the loss of the first. */
+    private static final int LINKS = 2;
+    /** For experiments (RFC 3692). */
+    private static final byte PROTOCOL = (byte) 253;
 
     private final List<Identity> identities = new ArrayList<>();
     private final List<MeshNode> nodes = new ArrayList<>();
     private final Queue<Datagram> sent = new ArrayDeque<>();
+    private long delivered;
 
     private record Datagram(int from, InetSocketAddress to, Bytes content) {}
 
@@ -53,8 +64,9 @@ final class TrainingMesh {
         }
     }
 
-    private static InetSocketAddress address(int number) {
-        return new InetSocketAddress("198.18.0." + (number + 1), PORT);
+    private static List<InetSocketAddress> addresses(int number) {
+        return IntStream.range(0, LINKS)
+                .mapToObj(link -> new InetSocketAddress("198.18." + link + "." + (number + 1), PORT)).toList();
     }
 
     private MeshNode node(int number, SplittableRandom random) {
@@ -65,7 +77,7 @@ final class TrainingMesh {
             if (i != number) {
                 PublicKey key = identities.get(i).publicKey();
                 grants.add(new PeerGrant("node-" + i, key, key.tunnelKey(), own(key), false, null, null, 0));
-                known.add(new KnownPeer(key, List.of(address(i)), null));
+                known.add(new KnownPeer(key, addresses(i), null));
             }
         }
         NodeSettings settings = new NodeSettings("node-" + number, "default",
@@ -78,13 +90,15 @@ final class TrainingMesh {
         return OverlayAddresses.DEFAULT.of(key).stream().map(Prefix::host).toList();
     }
 
-    /** A host that only sends datagrams, and ignores all other requests. */
+    /** A host that only sends datagrams and counts packets, and ignores all other requests. */
     private NodeEnvironment environment(int number) {
         return (NodeEnvironment) Proxy.newProxyInstance(NodeEnvironment.class.getClassLoader(),
                 new Class<?>[]{NodeEnvironment.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("transmit")) {
                         sent.add(new Datagram(number, ((Endpoint.Direct) arguments[0]).address(),
                                 Bytes.copyOf((byte[]) arguments[1])));
+                    } else if (method.getName().equals("deliver")) {
+                        delivered++;
                     }
                     return method.isDefault()
                             ? InvocationHandler.invokeDefault(proxy, method, arguments)
@@ -92,16 +106,43 @@ final class TrainingMesh {
                 });
     }
 
+    private void sendPacket(long now, int from, int to) {
+        nodes.get(from).send(now, ByteBuffer.allocate(IpPacket.V4_HEADER_BYTES_MIN).put((byte) 0x45)
+                .putShort(IpPacket.V4_TOTAL_LENGTH_AT, (short) IpPacket.V4_HEADER_BYTES_MIN)
+                .put(IpPacket.V4_PROTOCOL_AT, PROTOCOL).put(IpPacket.V4_SOURCE_AT, overlay(from))
+                .put(IpPacket.V4_DESTINATION_AT, overlay(to)).array());
+    }
+
+    private byte[] overlay(int number) {
+        return nodes.get(number).plan().settings().addresses().getFirst().toInetAddress().getAddress();
+    }
+
+    /** The number of packets that have reached their hosts. */
+    long delivered() {
+        return delivered;
+    }
+
     /** Returns the number of datagrams that the nodes have exchanged. */
     long run() {
-        nodes.forEach(node -> node.start(0));
+        List<List<InetSocketAddress>> addresses = IntStream.range(0, NODES).mapToObj(TrainingMesh::addresses).toList();
+        for (int i = 0; i < NODES; i++) {
+            nodes.get(i).endpoints(0, addresses.get(i));
+            nodes.get(i).start(0);
+        }
+        long packetNanos = IDLE_NANOS;
         long count = 0;
         long now = 0;
         while (now < PERIOD_NANOS) {
+            if (now >= packetNanos) {
+                sendPacket(now, 0, 1);
+                sendPacket(now, 1, 0);
+                packetNanos += PACKET_NANOS;
+            }
             for (Datagram next = sent.poll(); next != null; next = sent.poll()) {
                 for (int i = 0; i < NODES; i++) {
-                    if (next.to.equals(address(i))) {
-                        nodes.get(i).receive(now, next.content.toArray(), new Endpoint.Direct(address(next.from)), 0);
+                    int link = addresses.get(i).indexOf(next.to);
+                    if (link >= 0) {
+                        nodes.get(i).receive(now, next.content.toArray(), new Endpoint.Direct(addresses.get(next.from).get(link)), 0);
                         count++;
                     }
                 }
@@ -109,7 +150,7 @@ final class TrainingMesh {
             for (MeshNode node : nodes) {
                 node.handleTimeout(now);
             }
-            long next = nodes.stream().mapToLong(MeshNode::nextDeadlineNanos).min().orElse(PERIOD_NANOS);
+            long next = nodes.stream().mapToLong(MeshNode::nextDeadlineNanos).reduce(packetNanos, Math::min);
             now = sent.isEmpty() ? Math.max(now + 1, next) : now;
         }
         nodes.forEach(MeshNode::shutdown);

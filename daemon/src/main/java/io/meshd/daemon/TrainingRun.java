@@ -1,5 +1,6 @@
 package io.meshd.daemon;
 
+import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
 import io.meshd.daemon.log.LogOutput;
 import io.meshd.daemon.runtime.DaemonRunner;
@@ -34,7 +35,7 @@ import org.bouncycastle.crypto.params.MLKEMPrivateKeyParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs each command once, and two daemons from start to end, while the JVM records which classes and code they use for
+ * Runs each command once, and daemons from start to end, while the JVM records which classes and code they use for
  * its ahead-of-time cache (JEP 514). The launcher runs this after a build. Later starts are several times faster, and a
  * daemon needs less memory, because it uses the classes directly from the cache.
  *
@@ -96,9 +97,8 @@ public final class TrainingRun {
             TrainingHost beta = new TrainingHost(Files.createDirectory(home.resolve("beta")), detaches);
             if (!hasNetwork) {
                 meet(alpha, beta);
-            } else if (!TrainingTraffic.flows(alpha, beta)) {
-                throw new IOException("no packets flow on this host");
             } else {
+                TrainingTraffic.flow(alpha, beta, new TrainingHost(Files.createDirectory(home.resolve("gamma")), false));
                 agreeOnSecrets();
                 long _ = new TrainingMesh().run();
             }
@@ -145,11 +145,20 @@ public final class TrainingRun {
         }
     }
 
-    /** Creates both identities, and lets each host trust the other. */
-    static void addTrust(TrainingHost alpha, TrainingHost beta) throws IOException, InterruptedException {
-        String trusted = beta.exported();
-        beta.run(List.of("trust", alpha.exported(), "--name", "alpha"));
-        alpha.run(List.of("trust", trusted, "--name", "beta"));
+    /** Creates the identities, and lets each host trust the others, the first one as a relay. */
+    static void addTrust(TrainingHost... hosts) throws IOException, InterruptedException {
+        for (TrainingHost host : hosts) {
+            String entry = (host.equals(hosts[0]) ? "relay " : "") + host.exported() + "\n";
+            for (TrainingHost other : hosts) {
+                if (!other.equals(host)) {
+                    // A command would take more than a second.
+                    Home files = Home.at(other.home);
+                    AtomicFile.makeDirectory(files.operatorTrust(), files.access());
+                    AtomicFile.write(files.operatorTrust().resolve(host.home.getFileName() + ".pub"), entry,
+                            files.access());
+                }
+            }
+        }
     }
 
     /** Sends all kinds of requests to a daemon that is connected to another. */

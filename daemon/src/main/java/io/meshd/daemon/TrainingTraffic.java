@@ -8,7 +8,6 @@ import java.io.OutputStream;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.concurrent.Callable;
@@ -19,17 +18,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * The part of the training run in which two daemons carry single packets, and then TCP data as fast as they can in both
- * directions. One daemon runs in the network namespace of this process, which must be a separate one. The other runs in
- * a new one, connected to the first by a veth pair.
+ * The part of the training run in which daemons carry single packets, and then TCP data as fast as they can in both
+ * directions, directly and through a relay. The relay runs in the network namespace of this process, which must be a
+ * separate one. Two more daemons run in new ones, each connected only to the first by a veth pair.
  *
  * <p>The compiler optimises for the kinds of packets that it has seen here.
  */
 final class TrainingTraffic {
     private static final Pattern ADDRESS = Pattern.compile(" with ([0-9.]+)/");
-    private static final String NEAR = "198.18.0.1";
-    private static final String FAR = "198.18.0.2";
-    private static final long NANOS_EACH_WAY = TimeUnit.SECONDS.toNanos(4);
+    private static final long NANOS_EACH_WAY = TimeUnit.SECONDS.toNanos(3);
     private static final int CHUNK_BYTES = 128 * 1024;
     private static final int CONNECT_MILLIS = 5_000;
     /** Few enough that the compiler still takes the packets of a transfer for the common case. */
@@ -39,112 +36,133 @@ final class TrainingTraffic {
 
     private TrainingTraffic() {}
 
-    /**
-     * Connects the daemons and transfers packets. Returns false if this host does not allow the second network
-     * namespace.
-     */
-    static boolean flows(TrainingHost alpha, TrainingHost beta) throws IOException, InterruptedException {
-        // A process starts in the network namespace of the thread that starts it. So start everything of beta on this
-        // thread.
-        try (ExecutorService far = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon(true).factory())) {
-            if (!has(far, TrainingTraffic::begin) || !raise(NEAR)) {
-                return false;
-            }
-            TrainingRun.addTrust(alpha, beta);
+    /** Connects the daemons and transfers packets. Fails if this host does not allow more network namespaces. */
+    static void flow(TrainingHost alpha, TrainingHost beta, TrainingHost gamma)
+            throws IOException, InterruptedException {
+        try (ExecutorService atAlpha = newThread();
+                ExecutorService atBeta = newThread();
+                ExecutorService atGamma = newThread()) {
+            TrainingRun.addTrust(alpha, beta, gamma);
             try {
                 alpha.up();
-                String port = alpha.ready(TrainingRun.PORT);
-                String address = alpha.ready(ADDRESS);
-                if (port == null || address == null || !has(far, () -> {
-                    beta.up("--seed", NEAR + ":" + port);
-                    return true;
-                })) {
-                    return false;
-                }
+                InetAddress direct = InetAddress.ofLiteral(ready(alpha, ADDRESS));
+                String port = ready(alpha, TrainingRun.PORT);
+                start(atBeta, beta, 1, port);
+                start(atGamma, gamma, 2, port);
+                InetAddress relayed = InetAddress.ofLiteral(ready(gamma, ADDRESS));
                 TrainingRun.talk(beta);
-                InetAddress near = InetAddress.ofLiteral(address);
-                return sendSinglePackets(far, near) && exchange(far, address) && sendSinglePackets(far, near);
+                // Both kinds of paths come first, before the compiler takes one for the only one.
+                sendSinglePackets(atBeta, atAlpha, direct);
+                sendSinglePackets(atBeta, atGamma, relayed);
+                exchange(atBeta, atGamma, relayed);
+                exchange(atBeta, atAlpha, direct);
+                sendSinglePackets(atBeta, atAlpha, direct);
             } finally {
+                gamma.down();
                 beta.down();
                 alpha.down();
             }
         }
     }
 
-    /** Whether the task succeeded on that thread. */
-    private static boolean has(ExecutorService there, Callable<Boolean> task) throws InterruptedException {
+    /** Sockets, threads and processes are in the network namespace of the thread that creates them. */
+    private static ExecutorService newThread() {
+        return Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon(true).factory());
+    }
+
+    private static <T> T call(ExecutorService there, Callable<T> task) throws IOException, InterruptedException {
         try {
             return there.submit(task).get();
-        } catch (ExecutionException _) {
-            return false;
+        } catch (ExecutionException e) {
+            throw new IOException("no packets flow on this host", e);
         }
     }
 
-    /** Gives the present thread the second network namespace, and connects both. */
-    private static boolean begin() throws IOException, InterruptedException {
-        NetworkNamespace.enterNew();
-        return run("ip", "link", "add", "wire", "type", "veth", "peer", "name", "wire", "netns",
-                Long.toString(ProcessHandle.current().pid())) && raise(FAR);
+    private static String ready(TrainingHost host, Pattern what) throws IOException, InterruptedException {
+        String found = host.ready(what);
+        if (found == null) {
+            throw new IOException("a daemon did not start");
+        }
+        return found;
     }
 
-    private static boolean raise(String address) throws IOException, InterruptedException {
-        return run("ip", "address", "add", address + "/24", "dev", "wire") && run("ip", "link", "set", "wire", "up")
-                && run("ip", "link", "set", "lo", "up");
+    /** Gives a thread a new network namespace, connects it to that of this process, and starts a daemon there. */
+    private static void start(ExecutorService there, TrainingHost host, int number, String seedPort)
+            throws IOException, InterruptedException {
+        String wire = "wire" + number;
+        String network = "198.18." + number + ".";
+        var _ = call(there, () -> {
+            NetworkNamespace.enterNew();
+            run("ip", "link", "add", wire, "type", "veth", "peer", "name", wire, "netns",
+                    Long.toString(ProcessHandle.current().pid()));
+            raise(wire, network + 2);
+            return true;
+        });
+        raise(wire, network + 1);
+        var _ = call(there, () -> {
+            host.up("--seed", network + "1:" + seedPort);
+            return true;
+        });
     }
 
-    private static boolean run(String... command) throws IOException, InterruptedException {
-        return new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .redirectError(ProcessBuilder.Redirect.DISCARD).start().waitFor() == 0;
+    private static void raise(String wire, String address) throws IOException, InterruptedException {
+        run("ip", "address", "add", address + "/24", "dev", wire);
+        run("ip", "link", "set", wire, "up");
+        run("ip", "link", "set", "lo", "up");
+    }
+
+    private static void run(String... command) throws IOException, InterruptedException {
+        if (new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .redirectError(ProcessBuilder.Redirect.DISCARD).start().waitFor() != 0) {
+            throw new IOException(String.join(" ", command) + " failed");
+        }
     }
 
     /** Sends pings and UDP datagrams, each after the answer to the last. */
-    private static boolean sendSinglePackets(ExecutorService far, InetAddress near)
+    private static void sendSinglePackets(ExecutorService from, ExecutorService to, InetAddress address)
             throws IOException, InterruptedException {
-        try (DatagramSocket server = new DatagramSocket(0, near)) {
+        try (DatagramSocket server = call(to, () -> new DatagramSocket(0, address));
+                DatagramSocket client = call(from, DatagramSocket::new)) {
             server.setSoTimeout(CONNECT_MILLIS);
-            return has(far, () -> {
-                try (DatagramSocket client = new DatagramSocket()) {
-                    client.setSoTimeout(CONNECT_MILLIS);
-                    for (int i = 1; i <= SINGLE_PACKETS; i++) {
-                        boolean _ = near.isReachable(ANSWER_MILLIS);
-                        DatagramPacket packet = new DatagramPacket(new byte[DATAGRAM_BYTES], i,
-                                server.getLocalSocketAddress());
-                        client.send(packet);
-                        server.receive(packet);
-                        server.send(packet);
-                        client.receive(packet);
-                    }
-                }
-                return true;
-            });
+            client.setSoTimeout(CONNECT_MILLIS);
+            for (int i = 1; i <= SINGLE_PACKETS; i++) {
+                ping(from, address);
+                DatagramPacket packet = new DatagramPacket(new byte[DATAGRAM_BYTES], i, server.getLocalSocketAddress());
+                client.send(packet);
+                server.receive(packet);
+                server.send(packet);
+                client.receive(packet);
+            }
         }
     }
 
-    private static boolean exchange(ExecutorService far, String address) throws IOException, InterruptedException {
-        try (ServerSocket server = new ServerSocket()) {
-            server.bind(new InetSocketAddress(address, 0));
-            server.setSoTimeout(CONNECT_MILLIS);
-            InetSocketAddress at = new InetSocketAddress(address, server.getLocalPort());
-            Thread near = Thread.ofPlatform().daemon(true).start(() -> {
+    /** Pings until an answer comes, because the path or the route may not be there yet. */
+    private static void ping(ExecutorService from, InetAddress address) throws IOException, InterruptedException {
+        for (int waited = 0; !call(from, () -> address.isReachable(ANSWER_MILLIS)); waited += ANSWER_MILLIS) {
+            if (waited >= CONNECT_MILLIS) {
+                throw new IOException(address + " does not answer");
+            }
+            TimeUnit.MILLISECONDS.sleep(ANSWER_MILLIS);
+        }
+    }
+
+    private static void exchange(ExecutorService from, ExecutorService to, InetAddress address)
+            throws IOException, InterruptedException {
+        try (ServerSocket server = call(to, () -> new ServerSocket(0, 1, address));
+                Socket client = call(from, () -> new Socket(address, server.getLocalPort()))) {
+            client.setSoTimeout(CONNECT_MILLIS);
+            // The client notices a failure by the end of the connection.
+            var _ = to.submit(() -> {
                 try (Socket socket = server.accept()) {
+                    socket.setSoTimeout(CONNECT_MILLIS);
                     read(socket.getInputStream());
                     write(socket.getOutputStream());
-                } catch (IOException _) {
-                    // The other side notices that the connection has ended.
-                    return;
-                }
-            });
-            boolean flown = has(far, () -> {
-                try (Socket socket = new Socket()) {
-                    socket.connect(at, CONNECT_MILLIS);
-                    write(socket.getOutputStream());
-                    socket.shutdownOutput();
-                    read(socket.getInputStream());
                 }
                 return true;
             });
-            near.join(CONNECT_MILLIS);
-            return flown;
+            write(client.getOutputStream());
+            client.shutdownOutput();
+            read(client.getInputStream());
         }
     }
 

@@ -7,6 +7,9 @@ import org.junit.jupiter.api.Test;
 class TrainingMeshTest {
     @Test
     void nodesMeetAndKeepExchangingMessages() {
-        assertThat(new TrainingMesh().run()).isGreaterThan(1_500);
+        TrainingMesh mesh = new TrainingMesh();
+
+        assertThat(mesh.run() - mesh.delivered()).isGreaterThan(1_500);
+        assertThat(mesh.delivered()).isEqualTo(12_000);
     }
 }
