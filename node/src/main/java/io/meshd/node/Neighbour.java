@@ -55,6 +55,8 @@ public final class Neighbour {
     public volatile boolean framesOnly;
     /** Whether it computes the checksums of TCP segments that are left to it. */
     public volatile boolean completesChecksums;
+    /** Whether the peer has {@link Capability#PARTIAL_ENCRYPTION}. */
+    public volatile boolean opensPartial;
     /** The path that gets copies of its packets while the path in use is in doubt. */
     public volatile @Nullable Endpoint standby;
     /** The same for the messages of relay channels; see {@link PeerPaths#channelStandby}. */
@@ -255,6 +257,7 @@ public final class Neighbour {
     void record(@Nullable NodeRecord newer) {
         record = newer;
         completesChecksums = hasCapability(Capability.COMPLETES_CHECKSUMS);
+        opensPartial = hasCapability(Capability.PARTIAL_ENCRYPTION);
         tunnel.setChainsKeys(hasCapability(Capability.CHAINS_KEYS));
         changes.add(this);
     }

@@ -32,5 +32,8 @@ public final class Capability {
     /** The node answers {@link Frame.DelayProbe}s, and wants peers to send no faster than the line to it carries. */
     public static final long SHAPES = 1 << 10;
 
+    /** The node opens relay data frames whose inner ciphertext is not encrypted again. */
+    public static final long PARTIAL_ENCRYPTION = 1 << 11;
+
     private Capability() {}
 }

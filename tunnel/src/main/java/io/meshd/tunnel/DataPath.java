@@ -25,6 +25,7 @@ public final class DataPath {
 
     private final IndexTable indices;
     private final TransportCipher cipher;
+    private final PartialEncryption partial;
     private @Nullable Peer peer;
     private DropReason dropReason = DropReason.MALFORMED;
     private int session;
@@ -33,6 +34,7 @@ public final class DataPath {
     DataPath(IndexTable indices, PacketCiphers ciphers) {
         this.indices = indices;
         this.cipher = new TransportCipher(ciphers);
+        this.partial = new PartialEncryption(cipher);
     }
 
     /**
@@ -82,8 +84,14 @@ public final class DataPath {
         if (Long.compareUnsigned(counter, WireGuardConstants.REJECT_AFTER_MESSAGES) >= 0) {
             return drop(DropReason.REPLAY);
         }
-        int innerLength = keypair.opener.open(cipher, counter, datagram, offset + TransportHeader.BYTES,
-                length - TransportHeader.BYTES, inner, innerOffset);
+        int innerLength;
+        if (PartialEncryption.isMarked(counter) && !keypair.peer.isStock()) {
+            counter -= PartialEncryption.MARK;
+            innerLength = partial.open(keypair.opener, datagram, offset, length, inner, innerOffset);
+        } else {
+            innerLength = keypair.opener.open(cipher, counter, datagram, offset + TransportHeader.BYTES,
+                    length - TransportHeader.BYTES, inner, innerOffset);
+        }
         if (innerLength < 0) {
             return drop(DropReason.MALFORMED);
         }
@@ -151,13 +159,25 @@ public final class DataPath {
      */
     public int seal(long nowNanos, Peer to, byte[] inner, int offset, int length, byte[] datagram, int datagramOffset,
             int mtuBytes) {
+        return seal(nowNanos, to, inner, offset, length, datagram, datagramOffset, mtuBytes, false);
+    }
+
+    /**
+     * Does the same, but may spare the ciphertext in a relay data frame a second encryption.
+     *
+     * @param opensPartial whether the peer has {@link io.meshd.protocol.Capability#PARTIAL_ENCRYPTION}
+     */
+    public int seal(long nowNanos, Peer to, byte[] inner, int offset, int length, byte[] datagram, int datagramOffset,
+            int mtuBytes, boolean opensPartial) {
         Keypair current = to.keypairs.current();
         if (current == null) {
             return NO_SESSION;
         }
-        int sealed = to.keypairs.toSealWith(current, nowNanos).sealer.seal(nowNanos, cipher, inner, offset, length,
-                padding(length, mtuBytes), datagram,
-                datagramOffset);
+        Keypair.Sealer sealer = to.keypairs.toSealWith(current, nowNanos).sealer;
+        int sealed = opensPartial && PartialEncryption.suits(inner, offset, length)
+                ? partial.seal(nowNanos, sealer, inner, offset, length, datagram, datagramOffset)
+                : sealer.seal(nowNanos, cipher, inner, offset, length, padding(length, mtuBytes), datagram,
+                        datagramOffset);
         if (sealed < 0) {
             return NO_SESSION;
         }

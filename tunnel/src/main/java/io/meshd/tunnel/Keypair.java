@@ -174,6 +174,12 @@ final class Keypair {
         /** Writes a complete data message at {@code outOffset}. Returns its length, or {@link TransportCipher#REFUSED}. */
         int seal(long nowNanos, TransportCipher cipher, byte[] inner, int offset, int length, int padding, byte[] out,
                 int outOffset) {
+            return seal(nowNanos, cipher, 0, inner, offset, length, padding, out, outOffset);
+        }
+
+        /** Does the same, and adds {@code mark} to the counter in the header and the nonce. */
+        int seal(long nowNanos, TransportCipher cipher, long mark, byte[] inner, int offset, int length, int padding,
+                byte[] out, int outOffset) {
             if (!isUsable(nowNanos)) {
                 return TransportCipher.REFUSED;
             }
@@ -187,8 +193,8 @@ final class Keypair {
             if (!isBelowLimit(mine)) {
                 return TransportCipher.REFUSED;
             }
-            TransportHeader.write(out, outOffset, receiver, mine);
-            int sealed = cipher.seal(key, mine, inner, offset, length, padding, out, outOffset + TransportHeader.BYTES);
+            TransportHeader.write(out, outOffset, receiver, mine + mark);
+            int sealed = cipher.seal(key, mine + mark, inner, offset, length, padding, out, outOffset + TransportHeader.BYTES);
             return sealed < 0 ? sealed : TransportHeader.BYTES + sealed;
         }
 

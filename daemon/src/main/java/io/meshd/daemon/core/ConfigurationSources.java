@@ -236,7 +236,7 @@ public final class ConfigurationSources implements AutoCloseable {
                 | (config.policy().allowSignalingUpgrade() ? 0 : Capability.NO_SIGNALS)
                 | (config.tunnel().shapes() ? Capability.SHAPES : 0)
                 | (config.tunnel().repeats() ? Capability.REPEATS : 0) | Capability.DECISIONS | Capability.LOG
-                | Capability.POLICY | Capability.COMPLETES_CHECKSUMS
+                | Capability.POLICY | Capability.COMPLETES_CHECKSUMS | Capability.PARTIAL_ENCRYPTION
                 // An open node takes every unknown key for a newcomer.
                 | (config.policy().strictAllowlist() ? Capability.FORWARDS_GUESTS : 0);
     }

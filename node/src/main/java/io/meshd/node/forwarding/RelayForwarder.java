@@ -13,8 +13,8 @@ import io.meshd.tunnel.Tunnel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and receives packets through relays, and forwards those of others if this node is a relay. Such packets are
- * encrypted twice by the sender and decrypted twice by the receiver; a relay replaces the outer layer. Part of one
+ * Sends and receives packets through relays, and forwards those of others if this node is a relay. Such packets have
+ * an inner layer of encryption between the ends, and an outer one that the relay replaces. Part of one
  * thread's {@link PacketForwarder}.
  */
 public final class RelayForwarder {
@@ -88,7 +88,7 @@ public final class RelayForwarder {
         Neighbour relay = hop.relay();
         RelayHeader.write(message, 0, false, hop.channel(), sealed);
         int wrapped = path.seal(nowNanos, relay.tunnel, message, 0, length, sink.room(), sink.at(),
-                relay.tunnel.mtuBytes());
+                relay.tunnel.mtuBytes(), relay.opensPartial);
         if (wrapped < 0) {
             counters.dropped(DropReason.NO_SESSION);
             return false;
@@ -160,7 +160,7 @@ public final class RelayForwarder {
             return;
         }
         RelayHeader.write(inner, at, true, onward.channel().channel(), length);
-        int sealed = path.seal(nowNanos, to, inner, at, frame, sink.room(), sink.at(), to.mtuBytes());
+        int sealed = path.seal(nowNanos, to, inner, at, frame, sink.room(), sink.at(), to.mtuBytes(), onward.to().opensPartial);
         if (sealed < 0) {
             counters.dropped(DropReason.NO_SESSION);
             return;

@@ -24,7 +24,8 @@ final class Nonces {
 
     void used(Bytes message) {
         byte[] bytes = message.toArray();
-        long counter = TransportHeader.counter(bytes, 0);
+        // Without the mark of partial encryption: both forms share one sequence.
+        long counter = TransportHeader.counter(bytes, 0) & ~(1L << 62);
         TreeMap<Long, Bytes> messages = recent.computeIfAbsent(TransportHeader.receiver(bytes, 0),
                 _ -> new TreeMap<>());
         Bytes before = messages.put(counter, message);

@@ -100,6 +100,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
     private final Map<PublicKey, List<Introduction>> introduced = new LinkedHashMap<>();
     private int introducedTimes;
     private boolean exchangesDecisions;
+    private boolean opensPartial = true;
     private boolean repeats = true;
     private Consumer<DecisionStore.View> decider = _ -> {};
     private BiConsumer<PublicKey, @Nullable Founders> logNamed = (_, _) -> {};
@@ -152,7 +153,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
         this.wallSkewNanos = random.nextLong(-60, 60) * SimulatedNetwork.SECOND;
         List<IpAddress> overlay = OverlayAddresses.DEFAULT.of(key);
         this.settings = new NodeSettings(name, "home-net", overlay, overlay.stream().map(Prefix::host).toList(), 1420,
-                Capability.REPEATS | Capability.SHAPES, RelaySettings.GUEST);
+                Capability.REPEATS | Capability.SHAPES | Capability.PARTIAL_ENCRYPTION, RelaySettings.GUEST);
     }
 
     // Configuration, which survives all faults.
@@ -243,8 +244,14 @@ final class SimulatedHost implements NodeEnvironment, Station {
                 settings.mtu(),
                 (relaying.serves() ? Capability.RELAY : 0) | (relaying.allowed() ? 0 : Capability.NO_RELAYED)
                         | (signals ? 0 : Capability.NO_SIGNALS) | (exchangesDecisions ? Capability.DECISIONS : 0)
-                        | Capability.SHAPES | (repeats ? Capability.REPEATS : 0),
+                        | Capability.SHAPES | (repeats ? Capability.REPEATS : 0) | (opensPartial ? Capability.PARTIAL_ENCRYPTION : 0),
                 relaying));
+    }
+
+    /** Earlier versions do not. */
+    void opensPartial(boolean opens) {
+        opensPartial = opens;
+        relaying(settings.relay());
     }
 
     /** Sets whether it sends small packets again on paths that lose some. */
