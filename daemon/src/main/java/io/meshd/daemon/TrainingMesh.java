@@ -142,7 +142,8 @@ final class TrainingMesh {
                 for (int i = 0; i < NODES; i++) {
                     int link = addresses.get(i).indexOf(next.to);
                     if (link >= 0) {
-                        nodes.get(i).receive(now, next.content.toArray(), new Endpoint.Direct(addresses.get(next.from).get(link)), 0);
+                        nodes.get(i).receive(now, next.content.toArray(),
+                                new Endpoint.Direct(addresses.get(next.from).get(link)), 0);
                         count++;
                     }
                 }

@@ -98,7 +98,8 @@ public final class TrainingRun {
             if (!hasNetwork) {
                 meet(alpha, beta);
             } else {
-                TrainingTraffic.flow(alpha, beta, new TrainingHost(Files.createDirectory(home.resolve("gamma")), false));
+                TrainingTraffic.flow(alpha, beta,
+                        new TrainingHost(Files.createDirectory(home.resolve("gamma")), false));
                 agreeOnSecrets();
                 long _ = new TrainingMesh().run();
             }

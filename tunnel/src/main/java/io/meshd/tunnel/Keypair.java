@@ -194,7 +194,8 @@ final class Keypair {
                 return TransportCipher.REFUSED;
             }
             TransportHeader.write(out, outOffset, receiver, mine + mark);
-            int sealed = cipher.seal(key, mine + mark, inner, offset, length, padding, out, outOffset + TransportHeader.BYTES);
+            int sealed = cipher.seal(key, mine + mark, inner, offset, length, padding, out,
+                    outOffset + TransportHeader.BYTES);
             return sealed < 0 ? sealed : TransportHeader.BYTES + sealed;
         }
 

@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.TestReporter;
 
 /**
  * Measures how long packets are lost when a path fails or changes, on a flow of 100 packets a second between two hosts
@@ -101,9 +99,10 @@ class PathGoalsIT {
         LabHost.pause(Duration.ofMillis(millis));
     }
 
-    private static void report(TestReporter reporter, String what, List<Double> values) {
-        reporter.publishEntry(what, values.stream().sorted().map(value -> String.format(Locale.ROOT, "%.2f", value))
-                .collect(Collectors.joining(" ")));
+    /** Prints a row for the table of build/bench.sh. */
+    private static void report(String what, List<Double> values) {
+        System.out.printf(Locale.ROOT, "| %s | %.2f | %.2f |%n", what,
+                values.stream().sorted().toList().get(values.size() / 2), worst(values));
     }
 
     private static double worst(List<Double> values) {
@@ -112,7 +111,7 @@ class PathGoalsIT {
 
     @Test
     @Order(1)
-    void cutPathIsLeftWithinASecondAndTakenAgainWithinTen(TestReporter reporter) {
+    void cutPathIsLeftWithinASecondAndTakenAgainWithinTen() {
         List<Double> gaps = new ArrayList<>();
         List<Double> returns = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
@@ -131,15 +130,15 @@ class PathGoalsIT {
                 returns.add((System.nanoTime() - restored) / 1e9);
             }
         }
-        report(reporter, "path cut: longest gap, s", gaps);
-        report(reporter, "restored: straight again after, s", returns);
+        report("path cut: longest gap, s", gaps);
+        report("restored: direct again after, s", returns);
         assertThat(worst(gaps)).isLessThanOrEqualTo(1.0 * BUSY);
         assertThat(worst(returns)).isLessThanOrEqualTo(10.0 * BUSY);
     }
 
     @Test
     @Order(2)
-    void addressChangeThatTheHostHearsOfCostsHalfASecond(TestReporter reporter) {
+    void addressChangeThatTheHostHearsOfCostsHalfASecond() {
         List<Double> gaps = new ArrayList<>();
         try (Flow flow = flow()) {
             for (int round = 0; round < ROUNDS; round++) {
@@ -150,13 +149,13 @@ class PathGoalsIT {
                 gaps.add(flow.since(changed).longestGapMs() / 1e3);
             }
         }
-        report(reporter, "own address changed: longest gap, s", gaps);
+        report("own address changed: longest gap, s", gaps);
         assertThat(worst(gaps)).isLessThanOrEqualTo(0.5 * BUSY);
     }
 
     @Test
     @Order(3)
-    void rebindingOfTheNatCostsOneAndAHalfSeconds(TestReporter reporter) {
+    void rebindingOfTheNatCostsOneAndAHalfSeconds() {
         List<Double> gaps = new ArrayList<>();
         List<Double> returns = new ArrayList<>();
         try (Flow flow = flow()) {
@@ -174,15 +173,15 @@ class PathGoalsIT {
                 gaps.add(flow.since(changed).longestGapMs() / 1e3);
             }
         }
-        report(reporter, "NAT rebound: longest gap, s", gaps);
-        report(reporter, "NAT rebound: straight after, s", returns);
+        report("NAT rebound: longest gap, s", gaps);
+        report("NAT rebound: direct after, s", returns);
         assertThat(worst(gaps)).isLessThanOrEqualTo(1.5 * BUSY);
         assertThat(worst(returns)).isLessThanOrEqualTo(10.0 * BUSY);
     }
 
     @Test
     @Order(4)
-    void lossOfAFifthMovesTrafficToTheRelayForAsLongAsItLasts(TestReporter reporter) {
+    void lossOfAFifthMovesTrafficToTheRelayForAsLongAsItLasts() {
         List<Double> moves = new ArrayList<>();
         List<Double> returns = new ArrayList<>();
         List<Double> changes = new ArrayList<>();
@@ -205,9 +204,9 @@ class PathGoalsIT {
                 assertThat(flow.silentMs()).isLessThan(1_000 * BUSY);
             }
         }
-        report(reporter, "20 % loss: by relay after, s", moves);
-        report(reporter, "20 % loss: changes of class at both ends meanwhile", changes);
-        report(reporter, "clean again: straight after, s", returns);
+        report("20 % loss: by relay after, s", moves);
+        report("20 % loss: changes of class at both ends meanwhile", changes);
+        report("clean again: direct after, s", returns);
         assertThat(worst(moves)).isLessThanOrEqualTo(10.0 * BUSY);
         // One change at each end. A lossy path passes a trial by chance once in thirty times, and is then left again.
         assertThat(worst(changes)).isLessThanOrEqualTo(4);
@@ -225,7 +224,7 @@ class PathGoalsIT {
 
     @Test
     @Order(5)
-    void firstContactIsStraightWithinHalfASecond(TestReporter reporter) {
+    void firstContactIsStraightWithinHalfASecond() {
         List<Double> times = new ArrayList<>();
         List<Double> firsts = new ArrayList<>();
         int runs = ROUNDS > 1 ? 20 : 3;
@@ -239,8 +238,8 @@ class PathGoalsIT {
                 times.add(Math.max(0, (System.nanoTime() - begun) / 1e9 - firsts.getLast()));
             }
         }
-        report(reporter, "first contact: first reply after, s", firsts);
-        report(reporter, "relay to straight, after the first reply, s", times);
+        report("first contact: first reply after, s", firsts);
+        report("relay to direct, after the first reply, s", times);
         List<Double> sorted = times.stream().sorted().toList();
         assertThat(sorted.get(sorted.size() / 2)).as(sorted.toString()).isLessThanOrEqualTo(0.5 * BUSY);
         assertThat(worst(times)).as(sorted.toString()).isLessThanOrEqualTo(1.5 * BUSY);
@@ -266,7 +265,7 @@ class PathGoalsIT {
 
     @Test
     @Order(6)
-    void largeTransfersCrossNarrowPathsWithoutIcmpDirectlyAndByRelay(TestReporter reporter) throws IOException {
+    void largeTransfersCrossNarrowPathsWithoutIcmpDirectlyAndByRelay() throws IOException {
         List<Double> stalls = new ArrayList<>();
         routerA.impairment().hideMtu();
         for (boolean relayed : new boolean[]{false, true}) {
@@ -293,13 +292,13 @@ class PathGoalsIT {
         routerA.mtu(1_500);
         routerA.impairment().end();
         routerB.impairment().end();
-        report(reporter, "narrow path: longest stall, s", stalls);
+        report("narrow path: longest stall, s", stalls);
         assertThat(worst(stalls)).isLessThanOrEqualTo(2.0 * BUSY);
     }
 
     @Test
     @Order(7)
-    void endOfTheRelayInUseCostsASecondAndThroughputIsTold(TestReporter reporter) {
+    void endOfTheRelayInUseCostsASecondAndThroughputIsTold() {
         List<Double> gaps = new ArrayList<>();
         beta.host().start("iperf3.log", "iperf3", "-s");
         List<Double> straight = throughput(this::assertStraight);
@@ -321,9 +320,9 @@ class PathGoalsIT {
             }
         }
         routerA.impairment().end();
-        report(reporter, "straight, Mbit/s", straight);
-        report(reporter, "by relay, Mbit/s", byRelay);
-        report(reporter, "relay killed: longest gap, s", gaps);
+        report("direct, Mbit/s", straight);
+        report("by relay, Mbit/s", byRelay);
+        report("relay killed: longest gap, s", gaps);
         assertThat(worst(gaps)).isLessThanOrEqualTo(1.0 * BUSY);
     }
 

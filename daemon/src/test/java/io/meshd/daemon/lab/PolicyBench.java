@@ -25,14 +25,14 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Measures two real daemons in a mesh of 1,000 hosts, by turns with 500 rules and without any. The other hosts are off.
- * No build runs it. As root, run {@code ./meshd version}, then {@code ./test daemon PolicyBench}.
+ * Only {@code build/bench.sh policy} runs it.
  */
 class PolicyBench {
 
     private static final int HOSTS = 1_000;
     private static final int GROUPS = 50;
     private static final int RULES = 500;
-    private static final int ROUNDS = 31;
+    private static final int ROUNDS = Integer.getInteger("meshd.rounds", 5);
     private static final int CONNECTIONS = 500;
 
     @AutoClose
@@ -61,21 +61,31 @@ class PolicyBench {
         Path open = Files.writeString(lab.folder().resolve("open.toml"), "default = \"allow\"\n");
         String address = alpha.overlay(false);
 
+        List<Path> files = List.of(open, closed);
+        double[][] gigabits = new double[files.size()][ROUNDS + 1];
+        double[][] micros = new double[files.size()][ROUNDS + 1];
         for (int round = 0; round <= ROUNDS; round++) {
-            for (Path file : List.of(open, closed)) {
-                long begun = System.nanoTime();
+            for (int i = 0; i < files.size(); i++) {
+                Path file = files.get(i);
                 alpha.meshd("policy", "apply", file.toString(), "--yes").orThrow();
-                double applySeconds = (System.nanoTime() - begun) / 1e9;
                 Waits.await(Duration.ofSeconds(10), () -> assertThat(PortScan.probe(beta.host(), address, "tcp/22"))
                         .isEqualTo(file.equals(open) ? PortScan.Seen.OPEN : PortScan.Seen.REFUSED));
                 LabHost.pause(Duration.ofSeconds(1));
-                double gigabits = Json.parse(beta.host().run("iperf3", "-c", address, "-t", "3", "-J").orThrow().out()
-                        .getBytes(StandardCharsets.UTF_8)).at("/end/sum_received/bits_per_second").asDouble() / 1e9;
-                System.out.printf("%s %s: %.2f Gbit/s, %.0f us for a connection, applied in %.1f s%n",
-                        round == 0 ? "warm-up" : "round " + round, file.getFileName(), gigabits,
-                        NamespaceCall.in(beta.host().namespace(), () -> connectMicros(address)), applySeconds);
+                gigabits[i][round] = Json
+                        .parse(beta.host().run("iperf3", "-c", address, "-t", "3", "-J").orThrow().out()
+                                .getBytes(StandardCharsets.UTF_8))
+                        .at("/end/sum_received/bits_per_second").asDouble() / 1e9;
+                micros[i][round] = NamespaceCall.in(beta.host().namespace(), () -> connectMicros(address));
             }
         }
+        for (int i = 0; i < files.size(); i++) {
+            System.out.printf("| %d rules | %.2f | %.0f |%n", i * RULES, median(gigabits[i]), median(micros[i]));
+        }
+    }
+
+    /** The first round only warms up. */
+    private static double median(double[] rounds) {
+        return Arrays.stream(rounds).skip(1).sorted().toArray()[ROUNDS / 2];
     }
 
     /** The rule that lets beta in is the last one. A tenth of the others concern the same two hosts. */

@@ -160,7 +160,8 @@ public final class RelayForwarder {
             return;
         }
         RelayHeader.write(inner, at, true, onward.channel().channel(), length);
-        int sealed = path.seal(nowNanos, to, inner, at, frame, sink.room(), sink.at(), to.mtuBytes(), onward.to().opensPartial);
+        int sealed = path.seal(nowNanos, to, inner, at, frame, sink.room(), sink.at(), to.mtuBytes(),
+                onward.to().opensPartial);
         if (sealed < 0) {
             counters.dropped(DropReason.NO_SESSION);
             return;
