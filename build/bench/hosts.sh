@@ -107,7 +107,7 @@ tunnel() {
             ;;
         device)
             add_node "$1-1"
-            meshd "$1-1" peer add device --wireguard "$(wireguard_key "$1-2")" --prefix 10.7.0.2/32 >/dev/null
+            meshd "$1-1" peer add device --wireguard "$(wireguard_key "$1-2")" --prefix 10.7.0.2/32 &>>"$work/$1-1.log"
             first=$(identity "$1-1" 'addresses[0]')
             start_node "$1-1"
             start_wireguard "$1-2" "$(identity "$1-1" wireguard_public_key)" "$first"

@@ -7,12 +7,13 @@ maven_log() {
 
 # program MODULE CLASS ARGUMENT...: runs a main class of the tests, and prints its output as a block of code.
 program() {
+    local built=$1/target/unchecked
     if [[ ! -e $top/compiled ]]; then
         maven_log -pl node test-compile dependency:build-classpath -Dmdep.outputFile=target/classpath
         touch "$top/compiled"
     fi
     "$(find_java bin/java)/bin/java" -XX:+UseSerialGC --add-opens=java.base/java.{util,lang}=ALL-UNNAMED \
-        -cp "$1/target/test-classes:$1/target/classes:$(<"$1/target/classpath")" "io.meshd.$1.$2" "${@:3}" \
+        -cp "$built/test-classes:$built/classes:$(<"$1/target/classpath")" "io.meshd.$1.$2" "${@:3}" \
         | sed '/^wall time/d; s/^/    /'
 }
 
