@@ -244,7 +244,8 @@ final class SimulatedHost implements NodeEnvironment, Station {
                 settings.mtu(),
                 (relaying.serves() ? Capability.RELAY : 0) | (relaying.allowed() ? 0 : Capability.NO_RELAYED)
                         | (signals ? 0 : Capability.NO_SIGNALS) | (exchangesDecisions ? Capability.DECISIONS : 0)
-                        | Capability.SHAPES | (repeats ? Capability.REPEATS : 0) | (opensPartial ? Capability.PARTIAL_ENCRYPTION : 0),
+                        | Capability.SHAPES | (repeats ? Capability.REPEATS : 0)
+                        | (opensPartial ? Capability.PARTIAL_ENCRYPTION : 0),
                 relaying));
     }
 
