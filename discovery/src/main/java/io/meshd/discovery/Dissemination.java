@@ -73,7 +73,8 @@ final class Dissemination {
     }
 
     private void passAccusation(MemberEntry to, SignedStatement.Accusation accusation, @Nullable MemberEntry target) {
-        if (target != null && isCurrent(accusation, target)
+        // In a crowd, the accused member hears it from its accusers alone.
+        if (target != null && isCurrent(accusation, target) && !(target.equals(to) && targets.isCrowd())
                 && history.mayPassOn(accusation, to.key, targets)) {
             sender.sendSoon(to, accusation);
         }

@@ -42,12 +42,12 @@ final class GossipHistory {
     }
 
     /**
-     * Whether to send the statement to this peer now; if so, counts it. In a large mesh, a node sends it only once to the
+     * Whether to send the statement to this peer now; if so, counts it. In a crowd, a node sends it only once to the
      * same peer, and always to those that follow it in the order of keys, so that no member is left out.
      */
     boolean mayPassOn(SignedStatement statement, PublicKey to, ProbeTargets targets) {
         Spread entry = entries.computeIfAbsent(statement, _ -> new Spread());
-        if (entry.isStopped || entry.holders.contains(to) || (!targets.areAll() && !entry.receivers.add(to))
+        if (entry.isStopped || entry.holders.contains(to) || (targets.isCrowd() && !entry.receivers.add(to))
                 || (entry.sent >= limit(targets.members()) && !targets.isNext(to))) {
             return false;
         }

@@ -81,6 +81,12 @@ final class MemberEntry {
     long recordSinceNanos;
 
     boolean session;
+
+    /** See {@link MemberTable#isSlow}. */
+    long slowNanos = Deadlines.NEVER;
+
+    /** Since when {@link SessionOpener} waits for a session. */
+    long openingNanos = Deadlines.NEVER;
     /**
      * Number of times that this node began to introduce itself. A new series of introductions ends the previous one.
      */

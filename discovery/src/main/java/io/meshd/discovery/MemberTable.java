@@ -1,5 +1,7 @@
 package io.meshd.discovery;
 
+import io.meshd.protocol.time.Deadlines;
+import io.meshd.protocol.MeshSize;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.MemberState;
@@ -21,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class MemberTable {
     /** A mesh is idle after this time without a change, and a member after this time without packets. */
     private static final long IDLE_NANOS = 180_000_000_000L;
+
+    private static final long SLOW_NANOS = 60_000_000_000L;
 
     private final PublicKey self;
     private final LongSupplier clock;
@@ -107,6 +111,15 @@ final class MemberTable {
     boolean isIdle(MemberEntry peer) {
         long now = clock.getAsLong();
         return now - changedNanos > IDLE_NANOS && (peer.usedNanos == null || now - peer.usedNanos > IDLE_NANOS);
+    }
+
+    /**
+     * Whether a member of a crowd may lack processor time: a short time ago it was accused in vain, or was the first
+     * that this node met, as all others may have. An accusation would bring it yet more work.
+     */
+    boolean isSlow(MemberEntry peer) {
+        return MeshSize.isCrowd(size()) && peer.slowNanos != Deadlines.NEVER
+                && clock.getAsLong() - peer.slowNanos < SLOW_NANOS;
     }
 
     /** Sets the state of a peer and reports the change as an event. */

@@ -368,6 +368,11 @@ public final class Membership {
         return timers.failures();
     }
 
+    /** Number of statements that were signed or verified so far. */
+    public long signatures() {
+        return self.signatures.operations();
+    }
+
     /** By what factor all timers run more slowly at present because this node lacks processor time; usually 1. */
     public int slowdown() {
         return timers.multiplier();
@@ -448,9 +453,9 @@ public final class Membership {
             if (memberTable.isIdle(with) && random.nextInt(IDLE_SYNCS) != 0) {
                 return;
             }
-            if (targets.areAll()) {
+            if (targets.areAll() && (with.session || !targets.isCrowd())) {
                 sync.begin(with);
-            } else if (random.nextInt(LARGE_MESH_SYNCS) == 0) {
+            } else if (targets.areAll() || random.nextInt(LARGE_MESH_SYNCS) == 0) {
                 List<MemberEntry> partners = targets.partners();
                 sync.begin(partners.isEmpty() ? with : partners.get(random.nextInt(partners.size())));
             }

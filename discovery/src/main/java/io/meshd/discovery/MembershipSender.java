@@ -1,5 +1,6 @@
 package io.meshd.discovery;
 
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.identity.Bytes;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
@@ -144,6 +145,7 @@ final class MembershipSender {
     }
 
     void sessionUp(MemberEntry peer) {
+        peer.openingNanos = Deadlines.NEVER;
         lastConnectNanos.remove(peer);
         Queue queue = queues.get(peer);
         if (queue != null) {

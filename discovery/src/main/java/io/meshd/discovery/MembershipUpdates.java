@@ -1,5 +1,6 @@
 package io.meshd.discovery;
 
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.MemberState;
@@ -186,6 +187,9 @@ final class MembershipUpdates {
         if (peer.epoch != alive.epoch()) {
             endRun(peer);
             peer.epoch = alive.epoch();
+            peer.slowNanos = Deadlines.NEVER;
+        } else if (peer.suspicion != null || !peer.removalAccusations.isEmpty()) {
+            peer.slowNanos = timers.callersNanos();
         }
         if (peer.alive != null) {
             history.forget(peer.alive);
@@ -228,6 +232,7 @@ final class MembershipUpdates {
     private boolean isKnownToAll(MemberEntry from) {
         if (memberTable.members() == 1) {
             firstInformant = from;
+            from.slowNanos = timers.callersNanos();
             firstInformedNanos = timers.nowNanos();
         } else if (!from.equals(firstInformant) || timers.nowNanos() - firstInformedNanos > NEWCOMER_NANOS) {
             firstInformant = null;

@@ -1,5 +1,7 @@
 package io.meshd.discovery;
 
+import java.util.function.Predicate;
+import io.meshd.protocol.MeshSize;
 import io.meshd.identity.PublicKey;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -49,6 +51,11 @@ final class ProbeTargets {
         return memberTable.members() - 1 <= ALL_MAX;
     }
 
+    /** See {@link MeshSize}. */
+    boolean isCrowd() {
+        return MeshSize.isCrowd(memberTable.size());
+    }
+
     /** Number of members, including suspected ones and this node. */
     int members() {
         return memberTable.members();
@@ -78,10 +85,10 @@ final class ProbeTargets {
         return following().stream().anyMatch(member -> member.key.equals(key));
     }
 
-    /** The targets in a large mesh. */
+    /** The targets in a large mesh, and the first ones in a crowd. */
     Set<MemberEntry> some() {
         List<MemberEntry> others = memberTable.all().stream().filter(this::isPossible).toList();
-        List<MemberEntry> relays = others.stream().filter(MemberEntry::isRelay).limit(RELAYS).toList();
+        List<MemberEntry> relays = others.stream().filter(MemberEntry::isRelay).limit(areAll() ? 0 : RELAYS).toList();
         random.removeIf(member -> !isPossible(member) || relays.contains(member));
         while (random.size() + relays.size() < Math.min(DISTANT, others.size())) {
             random.add(others.get(generator.nextInt(others.size())));
@@ -93,14 +100,17 @@ final class ProbeTargets {
     }
 
     /**
-     * These members, or on a node that lacks processor time only those with a session, if there are any. It then begins
-     * handshakes for its pings alone.
+     * These members, or in a crowd and on a node that lacks processor time only those with a session, if there are any.
+     * It then begins handshakes for its pings alone. While there are enough others, slow members are left to those that
+     * they follow in the order of keys.
      */
     List<MemberEntry> affordable(List<MemberEntry> members) {
-        List<MemberEntry> connected = isOverloaded.getAsBoolean()
+        List<MemberEntry> connected = isCrowd() || isOverloaded.getAsBoolean()
                 ? members.stream().filter(member -> member.session).toList()
                 : List.of();
-        return connected.isEmpty() ? members : connected;
+        List<MemberEntry> prompt = connected.stream()
+                .filter(member -> !memberTable.isSlow(member) || isNext(member.key)).toList();
+        return prompt.size() >= NEXT ? prompt : connected.isEmpty() ? members : connected;
     }
 
     /** The members that can get news: in a large mesh the targets, and all others with a session. */
@@ -116,11 +126,12 @@ final class ProbeTargets {
      * if there is none.
      */
     @Nullable
-    MemberEntry next(long freshNanos, long nowNanos) {
+    MemberEntry next(long freshNanos, long nowNanos, Predicate<MemberEntry> isTooEarly) {
         List<MemberEntry> targets = new ArrayList<>(some());
         Collections.rotate(targets, last == null ? 0 : -1 - targets.indexOf(last));
         targets.removeIf(
                 target -> target.suspicion == null && target.wasHeard(target.epoch, freshNanos, nowNanos));
+        targets.removeIf(isTooEarly);
         last = targets.stream().min(Comparator.comparing(target -> target.session)).orElse(last);
         return targets.isEmpty() ? null : last;
     }

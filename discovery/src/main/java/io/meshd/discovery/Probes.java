@@ -70,6 +70,7 @@ final class Probes {
     private final MemberTable members;
     private final ProbeTargets targets;
     private final MembershipSender sender;
+    private final SessionOpener opener;
     private final RandomGenerator random;
     private final Consumer<MemberEntry> unanswered;
     private final Consumer<MemberEntry> late;
@@ -96,6 +97,7 @@ final class Probes {
         private int asked = 1;
         private final List<Disposable> timed = new ArrayList<>();
         private @Nullable Disposable timeout;
+        private final int slowdown;
         private boolean answered;
         /** Whether the answer was that the probed run is over. */
         private boolean gone;
@@ -105,6 +107,9 @@ final class Probes {
             this.targetMember = MemberEntry.member(target.key, epoch);
             this.cid = cid;
             this.issuer = issuer;
+            this.slowdown = cid == null && target.suspicion == null && members.isSlow(target)
+                    ? LocalHealth.MULTIPLIER_MAX
+                    : 1;
         }
 
         private void ping() {
@@ -136,7 +141,7 @@ final class Probes {
 
         /** Runs {@code step} after the delay, unless the answer arrives before. */
         private void after(long delayNanos, Runnable step) {
-            timed.add(timers.after(delayNanos, step));
+            timed.add(timers.after(slowdown * delayNanos, step));
         }
 
         private void answered() {
@@ -157,6 +162,7 @@ final class Probes {
         this.members = members;
         this.targets = targets;
         this.sender = sender;
+        this.opener = new SessionOpener(timers, sender);
         this.random = random;
         this.unanswered = unanswered;
         this.late = late;
@@ -167,15 +173,15 @@ final class Probes {
         scalecubeCluster = newLibrary;
     }
 
-    /** Sends a ping for the library, which takes all members in turn. In a large mesh, another member gets it. */
+    /**
+     * Sends a ping for the library, which takes all members in turn. In a large mesh, or in a crowd without a session,
+     * another member gets it.
+     */
     Mono<Message> ping(MemberEntry target, long epoch, String cid) {
         return Mono.create(sink -> {
-            boolean isOther = !targets.areAll();
+            boolean isOther = !targets.areAll() || (targets.isCrowd() && !target.session);
             if (isOther) {
-                MemberEntry other = targets.next(FRESH_NANOS, timers.callersNanos());
-                if (other != null) {
-                    verify(other);
-                }
+                pingInsteadOf(target);
             }
             if (scalecubeCluster != null && (isOther || isFresh(target, epoch))) {
                 sink.success(scalecubeCluster.ack(MemberEntry.member(target.key, epoch), cid, false));
@@ -183,8 +189,8 @@ final class Probes {
             }
             target.pingedNanos = timers.callersNanos();
             if (scalecubeCluster != null && target.epoch == epoch && target.suspicion == null
-                    && target.sendsPackets(timers.callersNanos())) {
-                // This ping only measures. Behind a full queue, its answer would be too late for the library.
+                    && (target.sendsPackets(timers.callersNanos()) || members.isSlow(target))) {
+                // Behind a full queue, the answer would be too late for the library.
                 verify(target);
                 sink.success(scalecubeCluster.ack(MemberEntry.member(target.key, epoch), cid, false));
                 return;
@@ -196,6 +202,21 @@ final class Probes {
                 probe.repeat(probe::ping);
             }
         });
+    }
+
+    private void pingInsteadOf(MemberEntry target) {
+        MemberEntry other = targets.next(FRESH_NANOS, timers.callersNanos(),
+                member -> opener.isOpening(member) || isProbed(member));
+        if (other != null && !opener.open(other)) {
+            verify(other);
+        }
+        if (targets.areAll()) {
+            opener.offer(target);
+        }
+    }
+
+    private boolean isProbed(MemberEntry member) {
+        return byNumber.values().stream().anyMatch(probe -> probe.issuer == null && probe.target.equals(member));
     }
 
     /** Whether a ping would tell nothing new. */
@@ -213,7 +234,11 @@ final class Probes {
             Probe probe = byCid.get(cid);
             if (probe != null && probe.helpers.size() < ASKED_MAX) {
                 await(probe, sink);
-                probe.addHelper(helper);
+                if (helper.session || !targets.isCrowd()) {
+                    probe.addHelper(helper);
+                } else {
+                    askAnotherHelper(probe);
+                }
             }
         });
     }
@@ -238,9 +263,12 @@ final class Probes {
         });
     }
 
-    /** Tells a suspected member again that it is accused. Only its refutation counts as an answer. */
+    /**
+     * Tells a suspected member again that it is accused. Only its refutation counts as an answer. In a crowd, only its
+     * accusers tell it.
+     */
     void notifyAccused(MemberEntry target) {
-        if (target.suspicion != null) {
+        if (target.suspicion != null && (!targets.isCrowd() || target.suspicion.isAccuser(self.key))) {
             sender.sendSoon(target, new SwimMessage.Ping(++numbers, self.epoch, target.epoch,
                     target.suspicion.incarnation));
         }
@@ -301,7 +329,7 @@ final class Probes {
         if (probe.cid != null && probe.issuer == null) {
             byCid.put(probe.cid, probe);
         }
-        probe.timeout = timers.after(PROBE_TIMEOUT_NANOS, () -> close(probe));
+        probe.timeout = timers.after(probe.slowdown * PROBE_TIMEOUT_NANOS, () -> close(probe));
         return probe;
     }
 

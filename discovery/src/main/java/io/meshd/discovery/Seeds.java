@@ -1,5 +1,6 @@
 package io.meshd.discovery;
 
+import io.meshd.protocol.MeshSize;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
@@ -65,6 +66,12 @@ public final class Seeds {
     /** Attempts at a remembered address, five minutes of them, before it is tried rarely also without a session. */
     private static final int DISK_TRIES = 60;
 
+    /** In a crowd, the time between the first attempts at two remembered addresses. */
+    private static final long DISK_NANOS = SECOND / 10;
+
+    /** With this many sessions, a node in a crowd leaves remembered peers to membership. */
+    private static final int DISK_SESSIONS = 3;
+
     private final Map<SeedSource, List<SeedEntry>> entries = new EnumMap<>(SeedSource.class);
     private final Map<String, Domain> domains = new LinkedHashMap<>();
     private final SortedMap<PublicKey, Endpoint> sessions = new TreeMap<>();
@@ -107,6 +114,12 @@ public final class Seeds {
                     .forEach(address -> disk.add(new Seed(SeedSource.DISK, hostPort(address), peer.node())));
         }
         replace(nowNanos, SeedSource.DISK, disk);
+        if (MeshSize.isCrowd(known.size())) {
+            List<SeedEntry> remembered = all();
+            for (int i = 0; i < remembered.size(); i++) {
+                remembered.get(i).nextNanos += i * DISK_NANOS;
+            }
+        }
     }
 
     private static HostPort hostPort(InetSocketAddress address) {
@@ -334,7 +347,9 @@ public final class Seeds {
             entry.unresolved = true;
         }
         PublicKey peer = entry.peer();
-        if (peer != null && sessions.containsKey(peer)) {
+        boolean isNeedless = entry.seed.source() == SeedSource.DISK && MeshSize.isCrowd(lastSeen.size())
+                && sessions.size() >= DISK_SESSIONS;
+        if (isNeedless || (peer != null && sessions.containsKey(peer))) {
             entry.nextNanos = nowNanos + IN_COMPANY_NANOS;
         } else if (entry.addresses().isEmpty()) {
             entry.nextNanos = Deadlines.NEVER;

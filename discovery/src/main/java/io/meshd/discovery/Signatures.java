@@ -20,6 +20,8 @@ abstract class Signatures {
     private static final byte[] ALIVE_DOMAIN = "meshd alive v1".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] SUSPECT_DOMAIN = "meshd suspect v1".getBytes(StandardCharsets.US_ASCII);
 
+    private long operations;
+
     /** Signatures by this identity. */
     static Signatures of(Identity identity) {
         return new Signatures() {
@@ -61,17 +63,20 @@ abstract class Signatures {
     abstract boolean verifies(Frame.Leave leave);
 
     final SignedStatement.Alive alive(PublicKey self, long epoch, int incarnation, long sequence) {
+        operations++;
         return new SignedStatement.Alive(self, epoch, incarnation, sequence,
                 sign(aliveMessage(self, epoch, incarnation, sequence)));
     }
 
     final SignedStatement.Accusation accusation(PublicKey target, long epoch, int incarnation, PublicKey self) {
+        operations++;
         return new SignedStatement.Accusation(target, epoch, incarnation, self,
                 sign(suspectMessage(target, epoch, incarnation, self)));
     }
 
     /** Whether the statement has a valid signature of its stated author. */
     final boolean verifies(SignedStatement statement) {
+        operations++;
         return switch (statement) {
             case SignedStatement.Alive alive -> verifies(alive.node(),
                     aliveMessage(alive.node(), alive.epoch(), alive.incarnation(), alive.sequence()),
@@ -83,6 +88,11 @@ abstract class Signatures {
             case SignedStatement.Left left -> verifies(left.leave());
             case SignedStatement.MemberRecord record -> verifies(record.record());
         };
+    }
+
+    /** Number of statements that were signed or verified so far. */
+    final long operations() {
+        return operations;
     }
 
     private static byte[] aliveMessage(PublicKey node, long epoch, int incarnation, long sequence) {

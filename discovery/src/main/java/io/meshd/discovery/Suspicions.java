@@ -80,6 +80,9 @@ final class Suspicions {
         if (suspicion != null && suspicion.isAccuser(self.key) && !suspicion.isSpread && isHealthy()) {
             suspicion.isSpread = true;
             cluster.spread(accusation);
+            if (targets.isCrowd()) {
+                probes.notifyAccused(target);
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.meshd.discovery;
 
+import io.meshd.protocol.time.TokenBucket;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -51,6 +52,9 @@ final class TableSync {
     private static final long FOLLOW_NANOS = 500_000_000L;
     private static final long FOLLOW_NANOS_MAX = 16_000_000_000L;
 
+    /** Time between two requests for a much larger table, which each new peer would else send as well. */
+    private static final long FETCH_NANOS = 1_000_000_000L;
+
     private final LocalMember self;
     private final Timers timers;
     private final MemberTable memberTable;
@@ -58,6 +62,7 @@ final class TableSync {
     private final Map<MemberEntry, Long> asked = new HashMap<>();
     private final Map<MemberEntry, Series> series = new HashMap<>();
     private long pushes;
+    private final TokenBucket fetches = TokenBucket.oneEach(FETCH_NANOS, 2);
 
     /**
      * A series of comparisons with one peer, after one showed differences: the latest wait, and when the next or last
@@ -166,6 +171,9 @@ final class TableSync {
         }
         if (coarse) {
             begin(from);
+            return;
+        }
+        if (bucketCount > bucketCount(memberTable.members()) && !fetches.take(timers.nowNanos())) {
             return;
         }
         SwimMessage.Digest ours = digest(bucketCount);

@@ -81,7 +81,7 @@ class PartsTest {
         assertThat(targets.isNext(following)).isTrue();
         List<MemberEntry> turns = new ArrayList<>();
         for (int i = 0; i < some.size(); i++) {
-            turns.add(Objects.requireNonNull(targets.next(SECOND, 0)));
+            turns.add(Objects.requireNonNull(targets.next(SECOND, 0, _ -> false)));
         }
         assertThat(turns).as("each in turn").containsExactlyElementsOf(some);
 

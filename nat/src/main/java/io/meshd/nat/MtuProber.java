@@ -21,6 +21,7 @@ final class MtuProber {
     private final RandomGenerator random;
     /** Whether packets flowed at the last check. */
     private boolean wasActive;
+    private boolean isPaused;
     /** The size limit that the last logged decision named; 0 for no limit. */
     private int narrowBytes;
     private final TokenBucket answers = new TokenBucket(PathTimings.ANSWER_BURST, PathTimings.ANSWER_RATE);
@@ -30,6 +31,11 @@ final class MtuProber {
         this.peer = peer;
         this.largest = largest;
         this.random = random;
+    }
+
+    /** Sets whether own probes wait. Frames fit every path without them. */
+    void pause(boolean pauses) {
+        isPaused = pauses;
     }
 
     /** Packets flow now, so probes that waited for this are due. */
@@ -58,8 +64,8 @@ final class MtuProber {
     }
 
     /** Large probes go only to addresses at which the peer has proved to be. */
-    private static boolean isMeasured(Path path) {
-        return path.isUsable() && path.credit() == null;
+    private boolean isMeasured(Path path) {
+        return !isPaused && path.isUsable() && path.credit() == null;
     }
 
     /** Answers a probe of the peer, or processes the peer's answer to an own probe. */

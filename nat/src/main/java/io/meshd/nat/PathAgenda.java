@@ -15,6 +15,9 @@ final class PathAgenda {
     /** See {@link Paths#slowDown}. */
     int slowdown = 1;
 
+    /** See {@link io.meshd.protocol.MeshSize}. */
+    boolean isCrowd;
+
     /** Records that a peer's paths, and so perhaps its deadline, have changed. */
     void markChanged(PeerPaths peer) {
         if (!peer.isForgotten()) {

@@ -57,6 +57,13 @@ final class PathStateMachine {
         }
     }
 
+    /** Ends the train of a path that has answered, unless a verdict on the path depends on it. */
+    void skipMeasurement(Path path) {
+        if (path.state() == PathState.ALIVE && !path.isOnProbation() && !validation.isAbout(path)) {
+            path.stopTrain();
+        }
+    }
+
     /** Counts overdue probes as lost. */
     void expire(long nowNanos) {
         for (Path path : candidates.paths()) {

@@ -80,6 +80,12 @@ final class PathTimings {
     /** A peer counts as active for this time after the last packet to it. */
     static final long ACTIVE_NANOS = 10 * SECONDS;
 
+    /** In a crowd, the paths to a peer are measured in full for this time after packets of a host have used them. */
+    static final long USED_NANOS = 3 * MINUTES;
+
+    /** Otherwise their probes are this many times slower, so that the late answers of a busy peer cause no more of them. */
+    static final int UNUSED_SLOWDOWN = 8;
+
     /** While packets flow and another path is available, loss is sampled so often that 10 s fill one window. */
     static final long SAMPLE_NANOS = LOSS_WINDOW_NANOS / LOSS_WINDOW_PROBES;
     /** At most one sample is taken for this many packets sent. */

@@ -1,5 +1,6 @@
 package io.meshd.nat;
 
+import io.meshd.protocol.MeshSize;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Outbox;
@@ -58,6 +59,7 @@ public final class Paths {
         PeerPaths paths = new PeerPaths(self, peer, lifetime, random, tally, agenda, () -> largestBytes,
                 this::isOpenTowards);
         peers.put(peer, paths);
+        agenda.isCrowd = MeshSize.isCrowd(peers.size());
         return paths;
     }
 
@@ -69,6 +71,7 @@ public final class Paths {
     /** Forgets a peer that is no longer trusted. */
     public void remove(long nowNanos, PublicKey peer, Outbox out) {
         PeerPaths paths = peers.remove(peer);
+        agenda.isCrowd = MeshSize.isCrowd(peers.size());
         if (paths != null) {
             paths.forget(nowNanos, out);
         }

@@ -45,6 +45,7 @@ public final class PeerPaths extends DeadlineHeap.Member {
     private final MtuProber sizes;
     private boolean isForgotten;
     private boolean hasSession;
+    private long usedNanos = Deadlines.NEVER;
     private @Nullable PublicKey signaler;
     private long signaledNanos = Deadlines.NEVER;
     private final SearchSockets searchSockets = new SearchSockets();
@@ -112,6 +113,7 @@ public final class PeerPaths extends DeadlineHeap.Member {
         if (!hasSession) {
             return;
         }
+        used(nowNanos);
         advanceProbesIfIdle(nowNanos);
         Path chosen = choice.chosen();
         monitor.sent(chosen, packets, nowNanos);
@@ -135,6 +137,20 @@ public final class PeerPaths extends DeadlineHeap.Member {
             monitor.frameSent(choice.chosen(), isQuestion, nowNanos);
             agenda.markChanged(this);
         }
+    }
+
+    /** Records that packets of a host depend on this peer, also as their relay. Makes up for spared measurements. */
+    public void used(long nowNanos) {
+        if (hasSession && isSparing(nowNanos)) {
+            prober.probeAll(nowNanos);
+            agenda.markChanged(this);
+        }
+        usedNanos = nowNanos;
+    }
+
+    /** Whether it is enough to know that a path answers, because the peer is one of a crowd and carries no packets. */
+    public boolean isSparing(long nowNanos) {
+        return agenda.isCrowd && PathTimings.since(usedNanos, nowNanos) > PathTimings.USED_NANOS;
     }
 
     private void advanceProbesIfIdle(long nowNanos) {
@@ -196,6 +212,9 @@ public final class PeerPaths extends DeadlineHeap.Member {
             if (isLate) {
                 states.answeredLate(path, nowNanos);
             }
+            if (isSparing(nowNanos)) {
+                states.skipMeasurement(path);
+            }
         }
         heard(nowNanos, from, 0, out);
         conclude(nowNanos, out);
@@ -245,7 +264,7 @@ public final class PeerPaths extends DeadlineHeap.Member {
             }
         }
         if (isFirst) {
-            monitor.begin(nowNanos);
+            monitor.begin(nowNanos, !isSparing(nowNanos));
             prober.probeAll(nowNanos);
         }
         conclude(nowNanos, out);
@@ -636,7 +655,7 @@ public final class PeerPaths extends DeadlineHeap.Member {
         if ((!path.isUsable() || path.isWithheld()) && !path.probes().hasPending()) {
             prober.retryNow(path, nowNanos);
         }
-        if (chosen != null && path != chosen) {
+        if (chosen != null && path != chosen && (isNew || !isSparing(nowNanos))) {
             roaming.heard(chosen, path, isNew, wasSilent, nowNanos, out);
         }
         return path;
@@ -660,12 +679,15 @@ public final class PeerPaths extends DeadlineHeap.Member {
                 validation.end();
             }
             boolean isFlowing = monitor.isFlowing(nowNanos);
-            prober.sendDue(nowNanos, monitor.isActive(nowNanos), choice.hasWorkingDirectPath(),
-                    isFlowing ? 1 : agenda.slowdown, out);
+            boolean isSparing = isSparing(nowNanos);
+            int slowdown = isSparing ? PathTimings.UNUSED_SLOWDOWN : agenda.slowdown;
+            prober.sendDue(nowNanos, !isSparing && monitor.isActive(nowNanos), choice.hasWorkingDirectPath(),
+                    isFlowing ? 1 : slowdown, out);
             callBack(out);
             if (monitor.takeRenewal()) {
                 out.renew(peer);
             }
+            sizes.pause(isSparing);
             sizes.sendDue(choice.chosen(), nowNanos, isFlowing, agenda.slowdown, out);
             sizes.sendDue(validation.standby(), nowNanos, isFlowing, agenda.slowdown, out);
             sizes.note(choice, nowNanos);

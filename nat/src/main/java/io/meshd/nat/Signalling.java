@@ -37,6 +37,9 @@ public final class Signalling {
     static final long GRACE_NANOS = 100 * MILLIS;
     /** Time from the first round to the second, then doubled. A round is one exchange and the copies that follow it. */
     static final long ROUND_FIRST_NANOS = 2 * SECONDS;
+    /** The same in a crowd, while no packets of the host need the peer. */
+    static final long ROUND_SPARING_NANOS = 8 * SECONDS;
+
     /** Longest time between rounds while the peer is wanted. */
     static final long ROUND_WANTED_NANOS = 60 * SECONDS;
     /** Longest time between rounds while a relay is used and no packets flow. */
@@ -126,7 +129,8 @@ public final class Signalling {
         if (!state.isUnderWay()) {
             state.nextNanos = earliestRoundNanos(state, nowNanos + GRACE_NANOS);
         } else if (state.calledNanos != Deadlines.NEVER
-                && state.nextNanos - state.calledNanos > ROUND_WANTED_NANOS) {
+                && (state.nextNanos - state.calledNanos > ROUND_WANTED_NANOS
+                        || (state.isSparing && !paths.of(peer).isSparing(nowNanos)))) {
             // The peer was idle, so rounds start again at short intervals. While packets flow, this method is called
             // more often than once in the delay, and must not postpone the round.
             state.rounds = 0;
@@ -138,7 +142,7 @@ public final class Signalling {
     /** This node's addresses or its NAT have changed, so rounds that are under way start again at once. */
     public void ownEndpointsChanged(long nowNanos) {
         states.forEach((peer, state) -> {
-            if (state.isUnderWay()) {
+            if (state.isUnderWay() && !state.isSparing) {
                 state.rounds = 0;
                 state.nextNanos = earliestRoundNanos(state, nowNanos);
                 rounds.set(peer, state.nextNanos);
@@ -310,15 +314,23 @@ public final class Signalling {
             state.end();
             return;
         }
+        state.isSparing = peerPaths.isSparing(nowNanos);
+        if (state.isSparing && !context.isPresent(peer)) {
+            // If a third peer could reach it, membership would know.
+            state.end();
+            return;
+        }
         send(nowNanos, peer, state.rounds, peerPaths, out);
         // A NAT may have moved this host to another port since somebody last saw it. If so, the answers start the next
         // round early.
         paths.askObservedEndpoint(nowNanos);
+
         if (isWanted && state.rounds >= ROUNDS_BEFORE_SEARCH) {
             search.want(nowNanos + SEARCH_GRACE_NANOS, peer);
         }
-        state.nextNanos = nowNanos + PathTimings.doubled(ROUND_FIRST_NANOS, state.rounds,
-                isWanted ? ROUND_WANTED_NANOS : ROUND_IDLE_NANOS);
+        state.nextNanos = nowNanos
+                + PathTimings.doubled(state.isSparing ? ROUND_SPARING_NANOS : ROUND_FIRST_NANOS, state.rounds,
+                        isWanted ? ROUND_WANTED_NANOS : ROUND_IDLE_NANOS);
         state.roundSent(nowNanos);
     }
 

@@ -15,6 +15,11 @@ public interface SignallingContext {
     /** Whether packets wait for a session with a peer, or flow to it. */
     boolean isWanted(PublicKey peer);
 
+    /** Whether a peer is known to run. */
+    default boolean isPresent(PublicKey peer) {
+        return true;
+    }
+
     /** Whether there is a session with a peer. */
     boolean hasSession(PublicKey peer);
 

@@ -12,6 +12,9 @@ final class SignallingState {
     long calledNanos = Deadlines.NEVER;
     /** Rounds since this node began to signal. */
     int rounds;
+
+    /** Whether the last round was one of the slow ones in a crowd. */
+    boolean isSparing;
     /** When the first signal was sent that the peer has not answered, or {@link Deadlines#NEVER}. */
     long unansweredNanos = Deadlines.NEVER;
     /** When the last signal of the peer came, or {@link Deadlines#NEVER}. */

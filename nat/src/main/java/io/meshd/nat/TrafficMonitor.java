@@ -57,8 +57,10 @@ final class TrafficMonitor {
         this.validation = validation;
     }
 
-    void begin(long nowNanos) {
-        timers.set(Timer.MEASURE, nowNanos + PathTimings.MEASURE_MIN_NANOS);
+    void begin(long nowNanos, boolean measuresAgain) {
+        if (measuresAgain) {
+            timers.set(Timer.MEASURE, nowNanos + PathTimings.MEASURE_MIN_NANOS);
+        }
         armKeepalive(nowNanos, nowNanos);
     }
 

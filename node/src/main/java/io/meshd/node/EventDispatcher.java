@@ -57,7 +57,7 @@ final class EventDispatcher {
     }
 
     private void memberChanged(long nowNanos, PublicKey peer, MemberState to, Outbox outbox) {
-        records.memberChanged(nowNanos, peer, to);
+        records.memberChanged(peer, to);
         if (to == MemberState.DEAD) {
             sessions.handleDeadMember(nowNanos, peer, outbox);
         }

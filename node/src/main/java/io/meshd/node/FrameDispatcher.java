@@ -1,5 +1,6 @@
 package io.meshd.node;
 
+import io.meshd.protocol.time.TokenBucket;
 import io.meshd.discovery.Membership;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.PublicKey;
@@ -24,6 +25,12 @@ import java.util.List;
 
 /** Passes each frame from a peer to the part of the node that handles it. Node thread. */
 final class FrameDispatcher {
+    /**
+     * An overloaded node drops costly requests that have waited longer, since their senders have repeated them. It still
+     * handles other frames, because their loss would cause more work than it saves.
+     */
+    private static final long STALE_NANOS = 2_000_000_000L;
+
     private final Tunnel tunnel;
     private final Neighbours neighbours;
     private final Guests guests;
@@ -43,6 +50,9 @@ final class FrameDispatcher {
     private final InputFaults faults;
     private final NodeEnvironment environment;
     private final Counters counters;
+
+    /** A signal to this node costs two signatures and a handshake, and all whose handshakes wait here send some. */
+    private final TokenBucket signalsWhenOverloaded = TokenBucket.oneEach(2_000_000_000L, 8);
 
     FrameDispatcher(Tunnel tunnel, Neighbours neighbours, Guests guests, FrameTransport frameTransport,
             PeerDiscovery discovery, RecordExchange records, NatTraversal traversal, Relaying relaying,
@@ -100,6 +110,12 @@ final class FrameDispatcher {
             paths.received(nowNanos, via, 1, outbox);
         }
         switch (frame) {
+            case Frame.Signal _,Frame.RelayOpen _ when nowNanos - arrivedNanos > STALE_NANOS
+                    && discovery.slowdown() > 1 ->
+                counters.dropped(DropReason.OVERFLOW);
+            case Frame.Signal signal when discovery.slowdown() > 1 && neighbours.of(signal.to()) == null
+                    && !signalsWhenOverloaded.take(nowNanos) ->
+                counters.dropped(DropReason.OVERFLOW);
             case Frame.Hello _ when !neighbour.helloLimit.take(nowNanos) ->
                 counters.dropped(DropReason.RATE_LIMITED);
             // The session of a former run can still receive for three minutes.

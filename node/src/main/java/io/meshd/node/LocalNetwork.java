@@ -79,7 +79,9 @@ final class LocalNetwork {
             List<PublicKey> missing = new ArrayList<>();
             for (Neighbour neighbour : neighbours.all()) {
                 PeerPaths paths = neighbour.paths;
-                if (paths != null && !(neighbour.tunnel.hasSession(nowNanos) && isDirect(paths.pathClass()))) {
+                // Members of a crowd know each other's addresses, and open their sessions one by one.
+                if (paths != null && !(neighbour.isPresent() && paths.isSparing(nowNanos))
+                        && !(neighbour.tunnel.hasSession(nowNanos) && isDirect(paths.pathClass()))) {
                     missing.add(paths.peer());
                 }
             }
@@ -91,6 +93,11 @@ final class LocalNetwork {
                 case DIRECT, SIGNALING_THEN_DIRECT -> true;
                 case RELAY, NONE -> false;
             };
+        }
+
+        @Override
+        public int peers() {
+            return trusted.size();
         }
 
         @Override

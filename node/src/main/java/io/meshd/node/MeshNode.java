@@ -28,7 +28,6 @@ import io.meshd.node.guests.Guests;
 import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Contact;
-import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
@@ -63,8 +62,6 @@ import org.jspecify.annotations.Nullable;
  * caller's clock, which must include the time that the host sleeps.
  */
 public final class MeshNode {
-    /** An overloaded node drops frames that have waited longer, since their senders have given up or repeated them. */
-    private static final long STALE_NANOS = 2_000_000_000L;
 
     private final NodeEnvironment environment;
     private final NodeOutbox outbox;
@@ -265,11 +262,7 @@ public final class MeshNode {
      * they waited in this program does not count as part of a round trip.
      */
     public void frames(long nowNanos, long arrivedNanos, Peer from, Endpoint via, byte[] packet) {
-        if (nowNanos - arrivedNanos > STALE_NANOS && discovery.slowdown() > 1) {
-            counters.dropped(DropReason.OVERFLOW);
-        } else {
-            act(nowNanos, () -> takeFrames(arrivedNanos, from, via, packet));
-        }
+        act(nowNanos, () -> takeFrames(arrivedNanos, from, via, packet));
     }
 
     private void takeFrames(long arrivedNanos, Peer from, Endpoint via, byte[] packet) {
@@ -700,6 +693,7 @@ public final class MeshNode {
         List<Neighbour> changed = neighbours.takeChanged(now);
         relaying.maintain(now, changed, outbox);
         performAll();
+        routes.publishNoted(now);
         traversal.updateConnections(now, changed);
         // Relaying may have changed peers again. Signals follow these changes now, relays after the next input.
         traversal.updateConnections(now, neighbours.changedSince());
@@ -755,6 +749,11 @@ public final class MeshNode {
      */
     long visits() {
         return neighbours.visits();
+    }
+
+    /** Returns how many operations on elliptic curves handshakes and membership have needed so far. */
+    long curveOperations() {
+        return tunnel.curveOperations() + discovery.signatures();
     }
 
     /** Returns the state of the parts, for reports. */

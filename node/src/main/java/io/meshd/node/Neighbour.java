@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the node thread. Reader threads read the volatile fields and add to the counters.
  */
 public final class Neighbour {
+
+    /** In a crowd, a handshake for which no packet waits gets this time before signals help it. */
+    private static final long SPARING_NANOS = 1_000_000_000L;
     /** A key pair encrypts nothing after this time (WireGuard paper section 6.2). */
     private static final long SESSION_NANOS = 180_000_000_000L;
     /** Packets must flow for this long before the neighbour counts as busy; a request and its answer do not. */
@@ -167,6 +170,15 @@ public final class Neighbour {
         }
         lastSentNanos = nowNanos;
         changes.add(this);
+        if (paths != null) {
+            paths.used(nowNanos);
+        }
+        for (RelayHop hop : hops) {
+            PeerPaths toRelay = hop.relay().paths;
+            if (toRelay != null) {
+                toRelay.used(nowNanos);
+            }
+        }
     }
 
     /** Returns whether packets have flowed to it for a while and still do. */
@@ -179,6 +191,10 @@ public final class Neighbour {
     void wantSession(long nowNanos, boolean urgent) {
         wantsSessionNanos = wantsSessionNanos == Deadlines.NEVER ? nowNanos : wantsSessionNanos;
         isUrgent |= urgent;
+        if (urgent && paths != null) {
+            paths.used(nowNanos);
+            tunnel.setSparing(false);
+        }
         changes.add(this);
     }
 
@@ -339,6 +355,9 @@ public final class Neighbour {
         if (paths == null || (!wantsSession() && !isActive(nowNanos)) || (!isUrgent && paths.mayWait(nowNanos))) {
             return false;
         }
+        if (paths.isSparing(nowNanos) && wantsSession() && !hasWaited(SPARING_NANOS, nowNanos)) {
+            return false;
+        }
         return !tunnel.hasSession(nowNanos) || !paths.hasDirectPath();
     }
 
@@ -355,6 +374,9 @@ public final class Neighbour {
      */
     void awaitChange(long nowNanos, long patienceNanos) {
         long next = future(wantsSession() ? wantsSessionNanos + patienceNanos : Deadlines.NEVER, nowNanos);
+        if (paths != null && paths.isSparing(nowNanos)) {
+            next = Deadlines.earlier(next, future(plus(wantsSessionNanos, SPARING_NANOS), nowNanos));
+        }
         next = Deadlines.earlier(next, future(plus(tunnel.lastHandshakeNanos(), SESSION_NANOS), nowNanos));
         next = Deadlines.earlier(next, future(plus(lastSentNanos, BUSY_PAUSE_NANOS + 1), nowNanos));
         long activeNanos = paths == null ? Deadlines.NEVER : paths.activeUntilNanos();
@@ -375,6 +397,7 @@ public final class Neighbour {
             standby = paths.standby();
             channelStandby = paths.channelStandby();
             tunnel.setMtuBytes(paths.mtuBytes());
+            tunnel.setSparing(paths.isSparing(nowNanos));
             if (isOutOfReach(nowNanos)) {
                 signalling.seek(nowNanos, paths.peer());
             }

@@ -1,5 +1,6 @@
 package io.meshd.node;
 
+import io.meshd.discovery.MemberSnapshot;
 import io.meshd.discovery.SeedStatus;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.PathCounters;
@@ -121,6 +122,11 @@ public final class NodeInspection {
     /** Returns how many tasks inside the membership library ended in an exception. */
     public long membershipFailures() {
         return discovery.failures();
+    }
+
+    /** Returns what membership knows of each trusted node. */
+    public Map<PublicKey, MemberSnapshot> members() {
+        return discovery.members();
     }
 
     /** Returns whether membership has slowed down because the node lacks processor time. */

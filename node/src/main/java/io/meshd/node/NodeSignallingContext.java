@@ -1,5 +1,7 @@
 package io.meshd.node;
 
+import java.util.Collection;
+import io.meshd.protocol.MeshSize;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.CandidateKind;
 import io.meshd.nat.SignallingContext;
@@ -33,7 +35,7 @@ final class NodeSignallingContext implements SignallingContext {
      * A peer that can pass on a signal, and how long it has been silent. Reader threads change that time, and sorting
      * fails if it changes meanwhile.
      */
-    private record Messenger(PublicKey peer, long silentNanos) {}
+    private record Messenger(PublicKey peer, boolean isPreferred, long silentNanos) {}
 
     NodeSignallingContext(Neighbours neighbours, OwnEndpoints endpoints, LongSupplier clock) {
         this.neighbours = neighbours;
@@ -48,6 +50,11 @@ final class NodeSignallingContext implements SignallingContext {
     }
 
     @Override
+    public boolean isPresent(PublicKey peer) {
+        return neighbours.isPresent(peer);
+    }
+
+    @Override
     public boolean hasSession(PublicKey peer) {
         Neighbour neighbour = neighbours.of(peer);
         return neighbour != null && neighbour.tunnel.hasSession(clock.getAsLong());
@@ -56,11 +63,21 @@ final class NodeSignallingContext implements SignallingContext {
     @Override
     public List<PublicKey> messengers(PublicKey to) {
         long now = clock.getAsLong();
-        return neighbours.all().stream()
+        // In a crowd, others may have no session with the receiver yet. Relays do, but are kept free for urgent signals.
+        Neighbour receiver = neighbours.of(to);
+        Collection<Neighbour> all = neighbours.all();
+        boolean prefersRelays = MeshSize.isCrowd(all.size()) && receiver != null && receiver.paths != null
+                && !receiver.paths.isSparing(now);
+        return all.stream()
                 .filter(one -> one.paths != null && !one.paths.peer().equals(to) && one.tunnel.hasSession(now)
-                        && one.chosen() instanceof Endpoint.Direct && !one.isSilentFor(SILENT_NANOS, now))
-                .map(one -> new Messenger(one.paths.peer(), now - one.tunnel.lastHeardNanos()))
-                .sorted(Comparator.comparingLong(Messenger::silentNanos)).map(Messenger::peer).toList();
+                        && one.chosen() instanceof Endpoint.Direct
+                        && (!one.isSilentFor(SILENT_NANOS, now)
+                                || (prefersRelays && one.grant().relayCapable() && one.isPresent())))
+                .map(one -> new Messenger(one.paths.peer(), prefersRelays && one.grant().relayCapable(),
+                        now - one.tunnel.lastHeardNanos()))
+                .sorted(Comparator.comparing((Messenger one) -> !one.isPreferred())
+                        .thenComparingLong(Messenger::silentNanos))
+                .map(Messenger::peer).toList();
     }
 
     @Override

@@ -1,5 +1,8 @@
 package io.meshd.node;
 
+import java.util.ArrayList;
+import java.util.Collections;
+import io.meshd.protocol.MeshSize;
 import io.meshd.discovery.KnownPeer;
 import io.meshd.discovery.MemberSnapshot;
 import io.meshd.discovery.Membership;
@@ -32,7 +35,16 @@ final class PeerDiscovery {
     PeerDiscovery(long nowNanos, Identity identity, NodeRecord ownRecord, SortedSet<PublicKey> trusted,
             List<KnownPeer> known, RandomGenerator random) {
         this.membership = new Membership(identity, ownRecord, trusted, known, random);
-        this.seeds = new Seeds(nowNanos, trusted, known);
+        this.seeds = new Seeds(nowNanos, trusted, inRandomOrder(known, random));
+    }
+
+    /** Otherwise a whole crowd would call the same few peers first. */
+    private static List<KnownPeer> inRandomOrder(List<KnownPeer> known, RandomGenerator random) {
+        List<KnownPeer> ordered = new ArrayList<>(known);
+        if (MeshSize.isCrowd(known.size())) {
+            Collections.shuffle(ordered, random);
+        }
+        return ordered;
     }
 
     void start(long nowNanos, Outbox outbox) {
@@ -142,6 +154,10 @@ final class PeerDiscovery {
     /** Returns how many tasks inside the membership library ended in an exception. */
     long failures() {
         return membership.failures();
+    }
+
+    long signatures() {
+        return membership.signatures();
     }
 
     int slowdown() {

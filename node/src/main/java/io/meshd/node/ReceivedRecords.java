@@ -74,7 +74,7 @@ final class ReceivedRecords {
                 if (neighbour.hasForgotten(record)) {
                     sessions.startOver(nowNanos, neighbour, outbox);
                 }
-                routes.publish(nowNanos, neighbour);
+                routes.note(neighbour);
             }
         }
     }
@@ -104,11 +104,11 @@ final class ReceivedRecords {
     }
 
     /** Must be called when membership has changed a peer's state. */
-    void memberChanged(long nowNanos, PublicKey peer, MemberState to) {
+    void memberChanged(PublicKey peer, MemberState to) {
         Neighbour neighbour = neighbours.of(peer);
         if (neighbour != null) {
             neighbour.memberState(to);
-            routes.publish(nowNanos, neighbour);
+            routes.note(neighbour);
         }
     }
 }

@@ -75,8 +75,8 @@ final class RecordExchange {
     }
 
     /** Must be called when membership has changed a peer's state. */
-    void memberChanged(long nowNanos, PublicKey peer, MemberState to) {
-        received.memberChanged(nowNanos, peer, to);
+    void memberChanged(PublicKey peer, MemberState to) {
+        received.memberChanged(peer, to);
     }
 
     /** Saves what is known of all peers before trust changes, because a removed peer may be trusted again. */

@@ -37,6 +37,9 @@ public final class Relaying {
     /** How long something that is not urgent waits for a session on a direct path before relays are asked. */
     private static final long PATIENCE_NANOS = 500_000_000L;
 
+    /** The same in a crowd, whose relay would else get a request for each pair of hosts.  */
+    private static final long CROWD_PATIENCE_NANOS = 8_000_000_000L;
+
     private final OwnRecord own;
     private final Neighbours neighbours;
     private final Sessions sessions;
@@ -164,7 +167,7 @@ public final class Relaying {
                 neighbour.isDirect = isDirect;
                 relays.permit(key, settings.allowed() && mayRelay(neighbour));
                 relays.want(nowNanos, key, settings.allowed() ? relaysWanted(nowNanos, neighbour) : 0);
-                neighbour.awaitChange(nowNanos, PATIENCE_NANOS);
+                neighbour.awaitChange(nowNanos, patienceNanos(nowNanos, neighbour.paths));
             }
         }
         if (isNews || !changed.isEmpty() || Deadlines.isDue(relays.nextDeadlineNanos(), nowNanos)) {
@@ -189,7 +192,13 @@ public final class Relaying {
         if (neighbour.tunnel.hasSession(nowNanos)) {
             return neighbour.paths.relaysWanted(nowNanos, neighbour.isBusy(nowNanos));
         }
-        return neighbour.hasWaited(PATIENCE_NANOS, nowNanos) ? PeerPaths.RELAYS_WANTED_MAX : 0;
+        return neighbour.hasWaited(patienceNanos(nowNanos, neighbour.paths), nowNanos)
+                ? PeerPaths.RELAYS_WANTED_MAX
+                : 0;
+    }
+
+    private static long patienceNanos(long nowNanos, PeerPaths paths) {
+        return paths.isSparing(nowNanos) ? CROWD_PATIENCE_NANOS : PATIENCE_NANOS;
     }
 
     /** Forgets a neighbour that is no longer trusted. */

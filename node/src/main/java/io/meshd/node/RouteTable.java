@@ -23,6 +23,7 @@ final class RouteTable {
     private final DataPlane dataPlane;
     private final NodeEnvironment environment;
     private final SharedPrefixes shared = new SharedPrefixes();
+    private final List<Neighbour> noted = new ArrayList<>();
     /** The last published routes; null before the node starts. */
     private @Nullable List<RouteView> routes;
     /** The routes of this host; null while they are not known. */
@@ -44,6 +45,7 @@ final class RouteTable {
     void publish(long nowNanos) {
         List<SharedPrefixes.Owned> all = new ArrayList<>();
         rows.clear();
+        noted.clear();
         offloadPolicy = null;
         for (Neighbour neighbour : neighbours.all()) {
             List<RouteView> its = RoutePlan.of(List.of(neighbour));
@@ -67,6 +69,17 @@ final class RouteTable {
     void publish(long nowNanos, Neighbour neighbour) {
         if (!RoutePlan.of(List.of(neighbour)).equals(rows.get(neighbour))) {
             publish(nowNanos);
+        }
+    }
+
+    /** The same, but only at {@link #publishNoted}, because one message of membership can change many neighbours. */
+    void note(Neighbour neighbour) {
+        noted.add(neighbour);
+    }
+
+    void publishNoted(long nowNanos) {
+        while (!noted.isEmpty()) {
+            publish(nowNanos, noted.removeLast());
         }
     }
 

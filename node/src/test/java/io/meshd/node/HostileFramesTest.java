@@ -126,18 +126,20 @@ class HostileFramesTest {
     }
 
     @Test
-    void framesThatHaveWaitedForSecondsAreDroppedOnlyByAnOverloadedNode() {
+    void costlyRequestsThatHaveWaitedForSecondsAreDroppedOnlyByAnOverloadedNode() {
         byte[] probe = FrameCodec.encode(new Frame.PathProbe(77));
+        byte[] request = FrameCodec.encode(new Frame.RelayOpen(node.ownRecord().node()));
         node.start(now);
-        hear(probe, 3_000 * MILLI);
+        hear(request, 3_000 * MILLI);
         for (int i = 0; i < 5; i++) {
             now += 10_000 * MILLI;
             node.handleTimeout(now);
         }
-        hear(probe, 1_000 * MILLI);
+        hear(request, 1_000 * MILLI);
+        hear(probe, 3_000 * MILLI);
         assertThat(node.counters().drops(DropReason.OVERFLOW)).isZero();
 
-        hear(probe, 3_000 * MILLI);
+        hear(request, 3_000 * MILLI);
 
         assertThat(node.counters().drops(DropReason.OVERFLOW)).isOne();
     }

@@ -44,6 +44,8 @@ final class Initiator {
         final Set<Endpoint> sentWithCookie = new LinkedHashSet<>();
         long firstRoundNanos;
         int copies;
+        /** Whether it was sent without copies; see {@link Peer#setSparing}. */
+        boolean isSpared;
 
         InFlight(NoiseInitiator noise, byte[] presharedKey, IndexTable.Entry entry, byte[] message) {
             this.noise = noise;
@@ -77,6 +79,7 @@ final class Initiator {
         if (only == null && endpoints().isEmpty()) {
             return false;
         }
+        boolean isFirst = lastTimestamp.equals(Tai64n.NONE) && peer.lastHandshakeNanos() == Deadlines.NEVER;
         lastTimestamp = local.timestamps.next(nowNanos, lastTimestamp, out);
         byte[] responder = peer.key().bytes();
         NoiseInitiator noise = new NoiseInitiator(local.curve, LocalNode.handshakeState(), local.ephemeralPrivate(),
@@ -90,6 +93,7 @@ final class Initiator {
         InFlight flight = new InFlight(noise, presharedKey.clone(), entry, encode(entry.index, body));
         inFlight = flight;
         if (only == null) {
+            flight.isSpared = peer.isSparing && !isFirst;
             sendFirstRound(nowNanos, out);
         } else {
             flight.copies = COPIES_AFTER_NANOS.length;
@@ -124,11 +128,20 @@ final class Initiator {
         }
     }
 
+    /** Sends the copies that were spared, if packets need the peer by now. */
+    void sendSpared(long nowNanos, Outbox out) {
+        InFlight flight = inFlight;
+        if (flight != null && flight.isSpared && !peer.isSparing) {
+            flight.isSpared = false;
+            sendFirstRound(nowNanos, out);
+        }
+    }
+
     private void sendFirstRound(long nowNanos, Outbox out) {
         InFlight flight = inFlight;
         if (flight != null) {
             flight.firstRoundNanos = nowNanos;
-            flight.copies = 0;
+            flight.copies = flight.isSpared ? COPIES_AFTER_NANOS.length : 0;
             sendToAll(nowNanos, flight, out);
         }
     }

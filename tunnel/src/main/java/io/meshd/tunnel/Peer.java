@@ -61,6 +61,9 @@ public final class Peer {
     private volatile int mtuBytes = MTU_BYTES_DEFAULT;
     /** See {@link #setChainsKeys}. */
     boolean chainsKeys;
+
+    /** See {@link #setSparing}. Node thread. */
+    boolean isSparing;
     private volatile long endpointHeardNanos = Deadlines.NEVER;
     private volatile long lastHandshakeNanos = Deadlines.NEVER;
     private volatile long ignoredUntilNanos = Deadlines.NEVER;
@@ -176,6 +179,14 @@ public final class Peer {
     /** Sets whether the peer accepts chained offers of hybrid keys. Node thread. */
     public void setChainsKeys(boolean accepts) {
         chainsKeys = accepts;
+    }
+
+    /**
+     * Sets whether initiations are repeated half as often and without copies, because no packets need this peer, and a
+     * crowd may be calling it. Node thread.
+     */
+    public void setSparing(boolean spares) {
+        isSparing = spares;
     }
 
     /** Whether there is a session with which data can be sent now. */

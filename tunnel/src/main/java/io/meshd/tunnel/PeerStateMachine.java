@@ -103,6 +103,8 @@ final class PeerStateMachine extends DeadlineHeap.Member {
             // A new packet extends the attempts to 90 s from now, as in WireGuard.
             attemptSinceNanos = nowNanos;
             initiateUnlessProbed(nowNanos, out);
+            initiator.sendSpared(nowNanos, out);
+            armCopies();
         }
     }
 
@@ -489,6 +491,10 @@ final class PeerStateMachine extends DeadlineHeap.Member {
             isSingleTry = false;
             initiator.abandon();
             deadlines.cancel(Timer.COPIES);
+            return;
+        }
+        if (peer.isSparing && initiator.isInFlight() && nowNanos - handshakeSentNanos < 2 * REKEY_TIMEOUT_NANOS) {
+            deadlines.set(Timer.RETRANSMIT, nowNanos + REKEY_TIMEOUT_NANOS + local.jitterNanos());
             return;
         }
         if (nowNanos - attemptSinceNanos < REKEY_ATTEMPT_TIME_NANOS) {

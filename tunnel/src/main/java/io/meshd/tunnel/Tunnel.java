@@ -405,7 +405,7 @@ public final class Tunnel {
     }
 
     /** Number of curve operations so far, which measures the cost of handshakes. */
-    long curveOperations() {
+    public long curveOperations() {
         return local.curve.operations();
     }
 }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.core;
 
+import io.meshd.node.MeshNode;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +22,22 @@ final class HandshakeQueue {
 
     private record Waiting(long sinceNanos, NodeTask task) {}
 
+    /** Counts dropped messages in the turn of the next one. On a busy host, some message expires before every turn. */
+    record AfterDrops(int dropped, @Nullable NodeTask next) implements NodeTask {
+        @Override
+        public void run(MeshNode node, long nowNanos) {
+            node.counters().overflowed(dropped);
+            if (next != null) {
+                next.run(node, nowNanos);
+            }
+        }
+    }
+
     void add(long nowNanos, NodeTask task) {
         waiting.add(new Waiting(nowNanos, task));
     }
 
-    /** Returns the task of the next message, or one that counts dropped messages; null if nothing waits. */
+    /** Returns the task of the next message, which also counts the dropped ones; null if nothing waits. */
     @Nullable
     NodeTask poll(long nowNanos) {
         int before = waiting.size();
@@ -33,11 +45,10 @@ final class HandshakeQueue {
             waiting.removeFirst();
         }
         int dropped = before - waiting.size();
-        if (dropped > 0) {
-            return (node, _) -> node.counters().overflowed(dropped);
-        }
+
         Waiting next = longestWaitNanos(nowNanos) > IN_ORDER_NANOS ? waiting.pollLast() : waiting.pollFirst();
-        return next == null ? null : next.task();
+        NodeTask task = next == null ? null : next.task();
+        return dropped == 0 ? task : new AfterDrops(dropped, task);
     }
 
     private long longestWaitNanos(long nowNanos) {

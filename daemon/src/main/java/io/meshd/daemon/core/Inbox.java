@@ -31,10 +31,10 @@ public final class Inbox {
     private static final int PACKETS_MAX = 1_024;
     private static final int TASKS_MAX = 8_192;
     /**
-     * One turn for each other kind of input, and eight for frames, which take that much less time than a handshake. Sessions
-     * that exist thus go on working while many others begin.
+     * One turn for each other kind of input, and more for frames than a new session brings. A busy node thus completes the
+     * sessions that it has begun, and keeps them working, before it begins others.
      */
-    private static final int TURNS = 5 + 8;
+    private static final int TURNS = 5 + 64;
 
     /**
      * Limits for the frames of a member. The membership table of a large mesh comes in some hundred packets, and half a

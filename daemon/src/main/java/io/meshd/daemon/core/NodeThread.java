@@ -21,7 +21,7 @@ public final class NodeThread {
     /** The longest wait. The clock of the deadlines also counts the time in which the host sleeps, waiting does not. */
     private static final long WAIT_NANOS_MAX = 1_000_000_000L;
     /** Tasks between two checks of the deadlines, while many tasks wait. */
-    private static final int TASKS_IN_A_ROW = 256;
+    static final int TASKS_IN_A_ROW = 256;
     private static final long HOUSEKEEPING_NANOS = 1_000_000_000L;
     /** A node that fails within this time does so because of what it remembers, or of its first input. */
     private static final long SHORT_LIFE_NANOS = 10_000_000_000L;

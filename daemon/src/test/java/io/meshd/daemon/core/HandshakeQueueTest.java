@@ -38,7 +38,8 @@ final class HandshakeQueueTest {
             arrive(now);
             if (now % (100 * MILLI) == 0) {
                 NodeTask next = queue.poll(now);
-                if ((next instanceof Message ? next : queue.poll(now)) instanceof Message(long arrivedNanos)) {
+                NodeTask message = next instanceof HandshakeQueue.AfterDrops counting ? counting.next() : next;
+                if (message instanceof Message(long arrivedNanos)) {
                     waits.add(now - arrivedNanos);
                 }
             }
@@ -53,7 +54,7 @@ final class HandshakeQueueTest {
         arrive(0);
         arrive(1);
 
-        assertThat(queue.poll(HandshakeQueue.WAIT_NANOS_MAX + 2)).isNotNull().isNotInstanceOf(Message.class);
+        assertThat(queue.poll(HandshakeQueue.WAIT_NANOS_MAX + 2)).isEqualTo(new HandshakeQueue.AfterDrops(2, null));
         assertThat(queue.size()).isZero();
     }
 }

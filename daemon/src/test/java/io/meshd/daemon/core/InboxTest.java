@@ -108,15 +108,15 @@ class InboxTest {
     void framesGetMoreTurnsThanHandshakes() throws InterruptedException {
         Inbox timeless = new Inbox(() -> 0);
         NodeTask handshake = (node, now) -> {};
-        for (int i = 0; i < 100; i++) {
+        for (int i = 0; i < 400; i++) {
             assertThat(timeless.offerHandshake(handshake) && timeless.offerFrames(member(1), 100, NOTHING)).isTrue();
         }
         List<NodeTask> taken = new ArrayList<>();
-        for (int i = 0; i < 90; i++) {
+        for (int i = 0; i < 5 * 65; i++) {
             taken.add(Objects.requireNonNull(timeless.poll(0)).task());
         }
 
-        assertThat(taken).filteredOn(handshake::equals).hasSize(10);
+        assertThat(taken).filteredOn(handshake::equals).hasSize(5);
     }
 
     @Test

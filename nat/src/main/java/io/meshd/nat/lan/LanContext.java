@@ -11,6 +11,9 @@ public interface LanContext {
     /** Returns the trusted peers without a direct path, always in the same order. */
     List<PublicKey> missing(long nowNanos);
 
+    /** Returns the number of trusted peers. */
+    int peers();
+
     /** Whether this node has no session with any peer. */
     boolean isAlone(long nowNanos);
 }

@@ -70,6 +70,7 @@ public final class LanDiscovery {
     private final RandomGenerator random;
     private final PairSecrets secrets;
     private final LanSchedule schedule;
+    private final LanLoad load;
     private final ArrayDeque<OwnCall> calls = new ArrayDeque<>();
     private final ArrayDeque<DueAnswer> answers = new ArrayDeque<>();
     private final TokenBucket answering = TokenBucket.oneEach(ANSWERS_EACH_NANOS, ANSWERS_BURST);
@@ -97,6 +98,7 @@ public final class LanDiscovery {
         this.context = context;
         this.random = random;
         this.secrets = new PairSecrets(identity.tunnelPrivateKey());
+        this.load = new LanLoad(random);
         this.schedule = new LanSchedule(random);
     }
 
@@ -137,6 +139,9 @@ public final class LanDiscovery {
             refused++;
             return;
         }
+        if (load.becomesBusy(nowNanos)) {
+            answers.removeIf(_ -> !load.maySend(nowNanos, context.peers()));
+        }
         switch (LanCodec.decode(datagram)) {
             case Decoded.Malformed<LanBeacon> _ -> malformed++;
             case Decoded.Message<LanBeacon>(LanBeacon.Call(LanNonce nonce)) -> called(nowNanos, at, nonce);
@@ -164,7 +169,7 @@ public final class LanDiscovery {
             return;
         }
         callsHeard++;
-        if (context.missing(nowNanos).isEmpty()) {
+        if (!load.maySend(nowNanos, context.peers()) || context.missing(nowNanos).isEmpty()) {
             return;
         }
         if (!answering.take(nowNanos)) {
@@ -230,7 +235,7 @@ public final class LanDiscovery {
 
     private void call(long nowNanos, LanOutbox out) {
         List<PublicKey> missing = context.missing(nowNanos);
-        if (missing.isEmpty()) {
+        if (missing.isEmpty() || !load.maySend(nowNanos, context.peers())) {
             schedule.scheduleCheck(nowNanos);
             return;
         }

@@ -50,7 +50,7 @@ final class LanSchedule {
         return Deadlines.isDue(nextNanos, nowNanos);
     }
 
-    /** Schedules the next check, because no peer is missing now. */
+    /** Schedules the next check, because no peer is missing now or the links are busy. */
     void scheduleCheck(long nowNanos) {
         calls = Math.max(calls, FIRST_NANOS.length);
         nextNanos = nowNanos + jittered(REST_NANOS);

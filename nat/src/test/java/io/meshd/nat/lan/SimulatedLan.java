@@ -87,6 +87,11 @@ final class SimulatedLan {
         }
 
         @Override
+        public int peers() {
+            return trusted.size();
+        }
+
+        @Override
         public boolean isAlone(long nowNanos) {
             return sessions.isEmpty();
         }

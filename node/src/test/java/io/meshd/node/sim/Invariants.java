@@ -37,12 +37,14 @@ import org.jspecify.annotations.Nullable;
 final class Invariants {
     private static final int CANDIDATES_MAX = 32;
     private static final int DECISIONS_MAX = 64;
-    private static final int VIEWS_EVERY = 7;
 
     private final SimulatedNetwork network;
     private final Map<SimulatedHost, Integer> events = new HashMap<>();
     private final Map<SimulatedHost, Nonces> nonces = new HashMap<>();
     private final Map<SimulatedHost, AmplificationCheck> amplificationChecks = new HashMap<>();
+
+    /** Events between two checks of a host's tables. Large meshes cannot afford as many checks. */
+    int viewsEvery = 7;
 
     Invariants(SimulatedNetwork network) {
         this.network = network;
@@ -92,7 +94,7 @@ final class Invariants {
         require(host.isExpectedToFail() || node.inspection().defects() == 0,
                 () -> "a task of membership failed at " + host);
         // The rest takes longer than the event itself, and what it finds lasts for many events.
-        if (events.merge(host, 1, Integer::sum) % VIEWS_EVERY == 0) {
+        if (events.merge(host, 1, Integer::sum) % viewsEvery == 0) {
             checkViews(host, node);
         }
     }

@@ -1,5 +1,6 @@
 package io.meshd.node.sim;
 
+import java.util.function.Function;
 import io.meshd.discovery.Seed;
 import io.meshd.discovery.SeedSource;
 import io.meshd.identity.Bytes;
@@ -95,6 +96,8 @@ final class SimulatedHost implements NodeEnvironment, Station {
     private List<InetSocketAddress> addresses = List.of();
     private NodeSettings settings;
     private @Nullable MeshNode node;
+    private @Nullable Function<MeshNode, HostProcess> processes;
+    private @Nullable HostProcess process;
     private final Map<String, PublicKey> known = new LinkedHashMap<>();
     private final List<String> refused = new ArrayList<>();
     private final Map<PublicKey, List<Introduction>> introduced = new LinkedHashMap<>();
@@ -381,6 +384,11 @@ final class SimulatedHost implements NodeEnvironment, Station {
 
     // Start, stop and sleep.
 
+    /** Runs the node in such a process from the next start on. Without one, its work takes no time. */
+    void runIn(Function<MeshNode, HostProcess> newProcesses) {
+        processes = newProcesses;
+    }
+
     /** Starts the node with the data on the disk. */
     void start() {
         long epoch = disk.nextEpoch(wallNanos());
@@ -394,6 +402,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
                         disk.timestampNanos, disk.knownPeers),
                 new SplittableRandom(random.nextLong()), this);
         node = fresh;
+        process = processes == null ? null : processes.apply(fresh);
         network.invariants.started(this);
         turn(running -> running.start(clockNanos()));
         reportAddresses();
@@ -611,6 +620,16 @@ final class SimulatedHost implements NodeEnvironment, Station {
             network.at(pausedUntilNanos, () -> turn(verb));
             return;
         }
+        if (process == null) {
+            call(running, verb);
+            arm(running);
+        } else {
+            process.offer(verb);
+        }
+    }
+
+    /** Calls the node at once, and checks the invariants. */
+    void call(MeshNode running, Consumer<MeshNode> verb) {
         turnsAtOnce = turnNanos == network.nowNanos() ? turnsAtOnce + 1 : 0;
         turnNanos = network.nowNanos();
         Invariants.require(turnsAtOnce < TURNS_AT_ONCE_MAX, name + " is in a loop");
@@ -620,7 +639,6 @@ final class SimulatedHost implements NodeEnvironment, Station {
             throw new AssertionError(name + " failed at " + faults.getFirst(), faults.getFirst().cause());
         }
         network.invariants.check(this, running);
-        arm(running);
     }
 
     private void arm(MeshNode running) {
@@ -675,8 +693,12 @@ final class SimulatedHost implements NodeEnvironment, Station {
         }
         network.note(name, "receives", datagram);
         network.invariants.heard(this, datagram);
-        turn(running -> running.receive(clockNanos(), datagram.payload().toArray(),
-                new Endpoint.Direct(datagram.from(), socket), datagram.trafficClass()));
+        Endpoint.Direct from = new Endpoint.Direct(datagram.from(), socket);
+        if (process == null) {
+            turn(running -> running.receive(clockNanos(), datagram.payload().toArray(), from, datagram.trafficClass()));
+        } else {
+            process.receive(datagram.payload().toArray(), from, datagram.trafficClass());
+        }
     }
 
     private @Nullable Integer extraAt(InetSocketAddress to) {
@@ -784,8 +806,13 @@ final class SimulatedHost implements NodeEnvironment, Station {
                 Datagram sent = new Datagram(own, to, Bytes.copyOf(datagram), trafficClass);
                 housekeeping += isHousekeeping(datagram) ? 1 : 0;
                 network.invariants.sent(this, sent);
-                if (!isUdpBlocked) {
+                if (isUdpBlocked) {
+                    return;
+                }
+                if (process == null) {
                     network.carry(this, segment, sent);
+                } else {
+                    process.transmit(() -> network.carry(this, segment, sent));
                 }
                 return;
             }
@@ -841,7 +868,12 @@ final class SimulatedHost implements NodeEnvironment, Station {
     void hear(InetAddress from, Bytes beacon) {
         for (LanLink link : lanLinks()) {
             if (discovers && link.isV6() == from instanceof Inet6Address) {
-                turn(running -> running.lan(clockNanos(), new LanEvent.Beacon(link, from, beacon)));
+                LanEvent.Beacon heard = new LanEvent.Beacon(link, from, beacon);
+                if (process == null) {
+                    turn(running -> running.lan(clockNanos(), heard));
+                } else {
+                    process.hear(heard);
+                }
             }
         }
     }
@@ -919,7 +951,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
 
     @Override
     public void routesChanged(List<RouteView> routes) {
-        network.note(name, "has routes " + routes.stream().filter(RouteView::active)
+        network.trace.add(network.nowNanos(), name, () -> "has routes " + routes.stream().filter(RouteView::active)
                 .map(route -> route.prefix() + " " + route.peer()).toList());
     }
 
@@ -1065,7 +1097,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
 
     @Override
     public void happened(Event event) {
-        network.note(name, event.toString());
+        network.trace.add(network.nowNanos(), name, event::toString);
         if (event instanceof Event.SessionEstablished) {
             sessionsMade++;
         } else if (event instanceof Event.TrustEnded(PublicKey by)) {

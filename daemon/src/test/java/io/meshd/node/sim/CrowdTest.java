@@ -1,0 +1,42 @@
+package io.meshd.node.sim;
+
+import org.junit.jupiter.api.parallel.Isolated;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Small examples of what {@link Crowd} measures. */
+@Tag("slow")
+@Tag("long")
+@Isolated("seeds the generators of the membership library")
+class CrowdTest {
+    private final SimulatedNetwork network = new SimulatedNetwork(Long.getLong("meshd.seed", 1));
+
+    @Test
+    void allAreBackSoonAfterTheRestartOfASlowSeed() {
+        Crowd crowd = new Crowd(network, Crowd.Layout.OFFICE, 40);
+        crowd.startAll();
+        assertThat(crowd.secondsUntilWhole(30)).isLessThan(30);
+
+        crowd.seedProcessor.speed(0.1);
+        crowd.restartSeed();
+
+        assertThat(crowd.secondsUntilWhole(100)).isLessThan(100);
+    }
+
+    @Test
+    void hostsBehindNatsReachEachOtherAtOnceWithoutPreparedSessions() {
+        Crowd crowd = new Crowd(network, Crowd.Layout.HOMES, 20);
+        crowd.startAll();
+        network.await(30 * SimulatedNetwork.SECOND, "all are members",
+                () -> network.hosts().stream().allMatch(host -> crowd.missing(host) == 0));
+        SimulatedHost from = network.hosts().getLast();
+
+        List<SentPacket> packets = network.hosts().stream().filter(to -> to != from && !from.hasSession(to))
+                .map(from::send).toList();
+        network.run(SimulatedNetwork.SECOND);
+
+        assertThat(packets).isNotEmpty().allMatch(SentPacket::hasArrived);
+    }
+}

@@ -1,0 +1,46 @@
+package io.meshd.discovery;
+
+import io.meshd.protocol.time.Deadlines;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens the sessions of a crowd before they are needed, one after the other. A busy mesh completes handshakes slowly,
+ * and therefore gets few new ones.
+ */
+final class SessionOpener {
+
+    /** Time for a new session with a busy host or through NATs: two initiations, and a relay. */
+    private static final long OPENING_NANOS = 12_000_000_000L;
+
+    private final Timers timers;
+    private final MembershipSender sender;
+    private @Nullable MemberEntry last;
+
+    SessionOpener(Timers timers, MembershipSender sender) {
+        this.timers = timers;
+        this.sender = sender;
+    }
+
+    /** Requests a session with this member, unless the last one is still opening or this node lacks processor time. */
+    void offer(MemberEntry member) {
+        if (timers.multiplier() == 1 && (last == null || !isOpening(last))) {
+            last = member;
+            member.openingNanos = Deadlines.NEVER;
+            open(member);
+        }
+    }
+
+    /** Requests a session with a member that has none, and returns whether a ping would be too early. */
+    boolean open(MemberEntry member) {
+        if (!member.session && member.openingNanos == Deadlines.NEVER) {
+            member.openingNanos = timers.nowNanos();
+            sender.connect(member, Integer.MAX_VALUE);
+        }
+        return isOpening(member);
+    }
+
+    boolean isOpening(MemberEntry member) {
+        return !member.session && member.openingNanos != Deadlines.NEVER
+                && timers.nowNanos() - member.openingNanos < OPENING_NANOS;
+    }
+}
