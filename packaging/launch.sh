@@ -18,9 +18,11 @@ command_flags="-Xmx64m -XX:TieredStopAtLevel=1 -Djdk.reflect.useNativeAccessorOn
 daemon_flags="-Xms16m -Xmn4m -Xmx256m -XX:MinHeapFreeRatio=5 -XX:MaxHeapFreeRatio=10 -XX:-ShrinkHeapInSteps
     -XX:MarkSweepDeadRatio=0 -XX:TrimNativeHeapInterval=10000 -XX:+IgnoreUnrecognizedVMOptions
     -XX:AsyncDeflationInterval=5000 -XX:ServiceThreadCleanupInterval=10000 -XX:ErrorFile=meshd-crash.log"
-# C2 also compiles the branches that have not run yet, so that a new session or path causes no second compilation. It takes
-# what the cache knows as hot after 256 calls, not 2,048. Other code does not wait 100 times as long as without a cache.
-daemon_flags="$daemon_flags -XX:PerMethodTrapLimit=0 -XX:Tier2InvokeNotifyFreqLog=8 -XX:Tier0ProfileDelayFactor=1"
+# C2 also compiles the branches that have not run yet, so that a new session or path causes no second compilation. It looks
+# at a method only after some thousand calls, or it would double the cost of a start. C1 begins early, for the first packets.
+daemon_flags="$daemon_flags -XX:PerMethodTrapLimit=0 -XX:Tier2InvokeNotifyFreqLog=13 -XX:Tier3InvokeNotifyFreqLog=14
+    -XX:Tier2BackedgeNotifyFreqLog=18 -XX:Tier3BackedgeNotifyFreqLog=18 -XX:Tier0InvokeNotifyFreqLog=4
+    -XX:Tier0ProfileDelayFactor=0.3"
 
 # Java takes arguments and file names for text in the encoding of the locale. In one without UTF-8, or that is not installed,
 # it knows no umlauts, and does not even start from a folder that has one. Every musl and nearly every glibc has this one.
