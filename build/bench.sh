@@ -28,6 +28,7 @@ Sections (default: all):
   keys         many trusted keys
   events       the cost of an event among many peers
   membership   simulated meshes
+  crowd        200 simulated members return to a slow seed
   decisions    the signed log
   policy       500 rules among 1,000 hosts
   paths        gaps when paths fail
@@ -60,7 +61,8 @@ while (($#)); do
     esac
     shift
 done
-((${#sections[@]})) || sections=(throughput upload pings commands keys events membership decisions policy paths memory)
+((${#sections[@]})) || sections=(throughput upload pings commands keys events membership crowd decisions policy paths
+    memory)
 ((EUID == 0)) || fail "network namespaces need root: sudo build/bench.sh"
 needs ip=iproute2 nft=nftables conntrack=conntrack ping=iputils-ping iperf3=iperf3 jq=jq wg=wireguard-tools \
     "$wireguard=wireguard-go" >&2

@@ -9,11 +9,11 @@ maven_log() {
 program() {
     local built=$1/target/unchecked
     if [[ ! -e $top/compiled ]]; then
-        maven_log -pl node test-compile dependency:build-classpath -Dmdep.outputFile=target/classpath
+        maven_log -pl daemon test-compile dependency:build-classpath -Dmdep.outputFile=target/classpath
         touch "$top/compiled"
     fi
     "$(find_java bin/java)/bin/java" -XX:+UseSerialGC --add-opens=java.base/java.{util,lang}=ALL-UNNAMED \
-        -cp "$built/test-classes:$built/classes:$(<"$1/target/classpath")" "io.meshd.$1.$2" "${@:3}" \
+        -cp "$built/test-classes:$built/classes:$(<"$1/target/classpath")" "io.meshd.$2" "${@:3}" \
         | sed '/^wall time/d; s/^/    /'
 }
 
@@ -30,21 +30,26 @@ section_keys() {
 
 section_events() {
     heading 'Many peers'
-    program node EventCost 10 4000
+    program node node.EventCost 10 4000
 }
 
 section_membership() {
     heading Membership
-    program discovery Measurements few 5
-    program discovery Measurements crash 100
-    program discovery Measurements steady 100
+    program discovery discovery.Measurements few 5
+    program discovery discovery.Measurements crash 100
+    program discovery discovery.Measurements steady 100
+}
+
+section_crowd() {
+    heading 'A crowd returns'
+    program daemon node.sim.Crowd OFFICE 200 0.1
 }
 
 section_decisions() {
     heading Decisions
-    program trust LogCost hosts 2000
-    program trust LogCost write 20000 "$work/decisions"
-    program trust LogCost open "$work/decisions"
+    program trust trust.LogCost hosts 2000
+    program trust trust.LogCost write 20000 "$work/decisions"
+    program trust trust.LogCost open "$work/decisions"
 }
 
 section_policy() {

@@ -1,6 +1,6 @@
 # Sourced by build/bench.sh: pings beside an upload through a modem with a large buffer. Each line has a network for each
 # system, named LINE-SYSTEM. The lines run at once, and the systems take turns. The fast line has a turn of its own,
-# because it needs as much processor time as all others.
+# because it needs as much processor time as all others. The device joins it: meshd would take a busy one for a queue.
 
 upload_lines=(slow usual fast bbr changing download device rival)
 declare -A upload_rates=([slow]=2 [fast]=50)
@@ -54,11 +54,11 @@ limit() {
 measure_uploads() {
     local line networks=()
     for line in "${upload_lines[@]}"; do
-        [[ $line == fast ]] || networks+=("$line-$1")
+        [[ $line == fast || $line == device ]] || networks+=("$line-$1")
     done
     case $1 in
         wireguard) networks+=(rival-unshaped) ;;
-        fast) networks=(fast-wireguard fast-meshd) ;;
+        fast) networks=({fast,device}-{wireguard,meshd}) ;;
     esac
     at_once measure_upload "${networks[@]}"
 }
