@@ -199,19 +199,21 @@ final class DaemonCommandTest {
         String text = shell.run("why", "gamma").done().out();
 
         assertThat(node.asked()).containsExactly("why gamma");
-        assertThat(text.replaceAll(" {2,}", "  ").lines()).startsWith(
+        assertThat(text.replaceAll(" {2,}", "  ").replaceFirst("line, .* ago:", "line, … ago:").lines()).startsWith(
                 "gamma is reached by the relay beta. Both NATs are hard.", "A mapped port would do.", "",
                 "PATH  FROM  STATE  RTT  LOSS  NAMED  SIGNALLED BY",
                 "beta  relay  chosen  24.5 ms  0 %  7 s ago  -",
                 "203.0.113.5:4000  reflexive, record  unsound, held for 40 s  -  25 %  12 s ago  beta",
                 "relay beta: open", "relay delta: refused, quota", "NAT here: address dependent; there: unknown",
+                "line, … ago: full at 10.0 Mbit/s, so transfers wait here and small flows go first; "
+                        + "queue on the line 4.20 ms",
                 "gamma may connect to: tcp/22; refused: tcp/80 (2 packets). To allow it, run `meshd service allow "
                         + "--peer gamma RULES`",
                 "the policy of the mesh has refused gamma: udp/53 (1 packet). See `meshd policy show`",
                 "gamma sent to addresses that this host does not claim: 192.168.50.30 (3 packets). To give all peers "
                         + "access, run `meshd claim PREFIX`, for the internet `meshd claim 0.0.0.0/0`",
                 "");
-        assertThat(text.lines().skip(13)).hasSize(2).first().asString()
+        assertThat(text.lines().skip(14)).hasSize(2).first().asString()
                 .endsWith(" ago  none -> beta: the session began there (via beta)");
         assertThat(text).endsWith(" ago  asked for hole punching [beta], 3 times (round 3)\n");
         assertThat(shell.run("why", "gamma", "--json").done().json())

@@ -146,7 +146,9 @@ final class ReportJsonTest {
                 "to":"beta","reason":"asked for hole punching","figures":"round 3","helper":"beta",\
                 "times":3}],"services":{"accept":"tcp/22","refused":[{"service":"tcp/80",\
                 "packets":2}],"refused_addresses":[{"address":"192.168.50.30","packets":3}],\
-                "refused_by_policy":[{"service":"udp/53","packets":1}]}}"""
+                "refused_by_policy":[{"service":"udp/53","packets":1}]},"queue":{"state":"shaped",\
+                "measured_at":"2026-11-21T01:02:03.456Z","bits_per_second":9950000,"delay_ms":4.2,"dropped":17,\
+                "marked":0}}"""
                 .formatted("c".repeat(52)));
     }
 
