@@ -6,7 +6,7 @@ package io.meshd.node;
  *
  * <p>The figures follow the times of threads in {@code /proc/PID/task}, rounded up. In a new daemon, the reader thread
  * needed 50 µs to drop a data message and 120 to 200 µs for an initiation, and the node thread 500 to 700 µs for a task
- * with one curve operation. Hybrid keys are from docs/performance.md. The time for a neighbour and the pace of warming
+ * with one curve operation. Hybrid keys took 0.6 ms for both ends. The time for a neighbour and the pace of warming
  * are estimates. Dozens of daemons on the same cores need about twice as long for each task.
  */
 public final class WorkMeter {

@@ -1,10 +1,11 @@
 package io.meshd.node.sim;
 
-import org.junit.jupiter.api.parallel.Isolated;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Small examples of what {@link Crowd} measures. */
 @Tag("slow")
@@ -23,6 +24,20 @@ class CrowdTest {
         crowd.restartSeed();
 
         assertThat(crowd.secondsUntilWhole(100)).isLessThan(100);
+    }
+
+    @Test
+    void theMembersFindEachOtherIfTheSeedStaysOffAfterAPowerCut() {
+        Crowd crowd = new Crowd(network, Crowd.Layout.OFFICE, 20);
+        network.hosts().forEach(host -> host.discoverLan(false));
+        crowd.startAll();
+        assertThat(crowd.secondsUntilWhole(30)).isLessThan(30);
+
+        crowd.startAll();
+        crowd.seed.crash();
+
+        network.await(60 * SimulatedNetwork.SECOND, "only the seed is missing",
+                () -> network.hosts().stream().allMatch(host -> host == crowd.seed || crowd.missing(host) == 1));
     }
 
     @Test
