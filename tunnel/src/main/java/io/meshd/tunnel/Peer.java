@@ -5,6 +5,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.TransportHeader;
 import io.meshd.protocol.time.AmplificationLimit;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.protocol.time.TokenBucket;
 import java.net.Inet6Address;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -77,7 +78,10 @@ public final class Peer {
     private static final class HeardFrom {
         final Endpoint from;
         final AtomicLong bytes;
-        final AtomicBoolean isNews = new AtomicBoolean(true);
+                final AtomicBoolean isNews = new AtomicBoolean(true);
+        /** The two directions of a transfer can use different paths. Not every batch may then wake the node thread. */
+        final TokenBucket reports = TokenBucket.oneEach(20_000_000L, 32);
+
 
         HeardFrom(Endpoint from, int bytes) {
             this.from = from;
@@ -359,16 +363,16 @@ public final class Peer {
             peerEndpoint.compareAndSet(known, known.heardAt(from, bytes));
             endpointHeardNanos = nowNanos;
         }
-        return remember(from, bytes);
+        return remember(nowNanos, from, bytes);
     }
 
-    private boolean remember(Endpoint from, int bytes) {
+    private boolean remember(long nowNanos, Endpoint from, int bytes) {
         int free = -1;
         for (int i = 0; i < HEARD_FROM_MAX; i++) {
             HeardFrom noted = heardFrom.get(i);
             if (noted != null && from.equals(noted.from)) {
                 noted.bytes.addAndGet(bytes);
-                return noted.isNews.compareAndSet(false, true);
+                return !noted.isNews.get() && noted.reports.take(nowNanos) && noted.isNews.compareAndSet(false, true);
             }
             free = free < 0 && (noted == null || !noted.isNews.get()) ? i : free;
         }

@@ -238,6 +238,24 @@ class MultipathTest {
         assertThat(b.peer(a).lastHeardNanos()).isGreaterThan(b.peer(a).endpointHeardNanos());
     }
 
+        @Test
+    void transferFromAnotherAddressIsReportedSeldomAndCountedWhole() {
+        tunnelSimulation.connect(a, b);
+        tunnelSimulation.forget();
+        a.peer(b).setPaths(b2, List.of(b1));
+        b.peer(a).takeBytesFrom(a2);
+        long before = b.peer(a).bytesReceived();
+        for (int i = 0; i < 1_000; i++) {
+            a.send(b);
+            tunnelSimulation.run(MILLIS);
+        }
+        tunnelSimulation.run(100 * MILLIS);
+
+        assertThat(b.delivered).hasSize(1_000);
+        assertThat(b.events(Event.HeardFrom.class)).hasSizeBetween(50, 100);
+        assertThat(b.peer(a).takeBytesFrom(a2)).isEqualTo(b.peer(a).bytesReceived() - before);
+    }
+
     @Test
     void staysOnItsPathWhenTheSessionIsRenewedOverAnother() {
         tunnelSimulation.connect(a, b);
