@@ -128,10 +128,13 @@ final class LinuxUdpSocket implements UdpSocket {
             }
             if (length >= 0) {
                 failures = 0;
-                int before = batch.count();
-                boolean joined = take(batch, (int) length);
-                useless += batch.count() == before ? 1 : 0;
-                if (joined || !batch.hasRoom() || useless == MAX_USELESS) {
+                                if (batch.isWhole((int) length)) {
+                    batch.take((int) length);
+                } else {
+                    useless++;
+                }
+
+                if ( !batch.hasRoom() || useless == MAX_USELESS) {
                     return batch.count();
                 }
                 continue;
@@ -159,10 +162,7 @@ final class LinuxUdpSocket implements UdpSocket {
         }
     }
 
-    /** Adds the result of one call to the batch; returns true if it contained several datagrams. */
-    private static boolean take(DatagramBatch batch, int length) {
-        return batch.isWhole(length) && batch.take(length) > 1;
-    }
+    
 
     /** Calls sendmsg(2) once; returns 0 or the error number. */
     int sendmsg(long message, boolean dontFragment) {

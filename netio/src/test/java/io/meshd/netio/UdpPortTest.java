@@ -7,6 +7,7 @@ import com.sun.management.ThreadMXBean;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.BindException;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Objects;import java.util.SplittableRandom;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -72,7 +74,28 @@ class UdpPortTest {
         assertThat(port.ipv6Problem()).isNull();
     }
 
-    @Test
+        @ParameterizedTest
+    @ValueSource(ints = {100, 1_452})
+    void batchTakesSeveralRunsAndLosesNoneWhenItIsFull(int size) throws IOException {
+        UdpPort port = open(UdpSettings.onPort(0));
+        int datagrams = Math.min(300, 140_000 / size);
+        byte[] all = new byte[datagrams * size];
+        new SplittableRandom(1).nextBytes(all);
+        port.newSender(100).send(UdpTarget.of(loopback(false, port.port())), all, 0, all.length, size, 0, false);
+
+        DatagramBatch batch = socket(port, false).newBatch();
+        ByteArrayOutputStream received = new ByteArrayOutputStream();
+        assertThat(socket(port, false).receive(batch)).isGreaterThan(LinuxUdpSender.MAX_SEGMENTS);
+        do {
+            for (int i = 0; i < batch.count(); i++) {
+                received.write(batch.datagram(i));
+            }
+        } while (socket(port, false).receive(batch, 100) > 0);
+
+        assertThat(received.toByteArray()).isEqualTo(all);
+    }
+
+@Test
     void saysThatAPortIsTaken() throws IOException {
         UdpPort port = open(UdpSettings.onPort(0));
         assertThatThrownBy(() -> open(UdpSettings.onPort(port.port()))).isInstanceOf(BindException.class)

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class InboundBatch implements InboundSink {
     /** Room for one batch of datagrams. A decrypted packet is never larger than its datagram. */
-    private static final int ARENA_BYTES = 3 * 65_536;
+    private static final int ARENA_BYTES = 5 * 65_536;
     private static final int LARGEST_BYTES = 65_536;
     private static final int ENDPOINTS_CACHED = 256;
     private static final int NO_INTERFACE = -1;

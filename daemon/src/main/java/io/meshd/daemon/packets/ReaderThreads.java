@@ -204,8 +204,7 @@ public final class ReaderThreads {
             DataPlane now = plane.get();
             InboundBatch known = opened;
             if (known == null || now != current) {
-                // Created only with the first datagram, because a host may have no IPv6, and a batch takes half a
-                // megabyte.
+                // Created only with the first datagram, because a host may have no IPv6, and a batch takes a megabyte.
                 known = newBatch(now);
                 current = now;
                 opened = known;
