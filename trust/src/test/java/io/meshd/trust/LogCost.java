@@ -59,7 +59,13 @@ final class LogCost {
      * @param mostBytes what the busiest member sent and received
      * @param share     the share of hosts that had it after five seconds
      */
-    record Cost(long meanBytes, long mostBytes, long administratorBytes, double share) {}
+    record Cost(long meanBytes, long mostBytes, long administratorBytes, double share) {
+        @Override
+        public String toString() {
+            return "mean %d, most %d, administrator %d bytes; %.0f %% know it after 5 s".formatted(meanBytes, mostBytes,
+                    administratorBytes, 100 * share);
+        }
+    }
 
     private record Arrival(long atNanos, long order, Host to, Runnable action) {}
 
