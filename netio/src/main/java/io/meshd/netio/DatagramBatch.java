@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 public final class DatagramBatch {
     /** More than the kernel joins into one buffer (64, newer kernels 128). */
     private static final int MAX_DATAGRAMS = 256;
-        /**
-     * Room for the largest results of four calls of recvmsg(2). A sender's super-packet is a little more than one, and
-     * only parts in the same batch are joined again for the TUN.
-     */
+    /**
+    * Room for the largest results of four calls of recvmsg(2). A sender's super-packet is a little more than one, and
+    * only parts in the same batch are joined again for the TUN.
+    */
     private static final int ARENA_BYTES = 4 * 65_536;
     private static final int RECEIVE_BYTES = 65_536;
     /** No datagram waits longer than this. A greater age means that the wall clock was set meanwhile. */
@@ -97,7 +97,7 @@ public final class DatagramBatch {
         long low = SocketAddresses.low(buffer, at, isV6);
         int port = SocketAddresses.port(buffer, at);
         int scope = SocketAddresses.scope(buffer, at, isV6);
-        
+
         // Datagrams that do not fit are dropped, as UDP allows. The kernel joins no more than there is room for.
         for (int done = 0; done < length && count < MAX_DATAGRAMS; done += segmentSize) {
             offsets[count] = used + done;
@@ -114,7 +114,7 @@ public final class DatagramBatch {
             count++;
         }
         used += length;
-        
+
     }
 
     /** Adds the next datagram of a channel, unless it is empty. Returns false if none waits. */

@@ -128,13 +128,13 @@ final class LinuxUdpSocket implements UdpSocket {
             }
             if (length >= 0) {
                 failures = 0;
-                                if (batch.isWhole((int) length)) {
+                if (batch.isWhole((int) length)) {
                     batch.take((int) length);
                 } else {
                     useless++;
                 }
 
-                if ( !batch.hasRoom() || useless == MAX_USELESS) {
+                if (!batch.hasRoom() || useless == MAX_USELESS) {
                     return batch.count();
                 }
                 continue;
@@ -161,8 +161,6 @@ final class LinuxUdpSocket implements UdpSocket {
             }
         }
     }
-
-    
 
     /** Calls sendmsg(2) once; returns 0 or the error number. */
     int sendmsg(long message, boolean dontFragment) {

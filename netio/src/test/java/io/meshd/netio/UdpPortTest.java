@@ -21,7 +21,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Objects;import java.util.SplittableRandom;
+import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -74,7 +75,7 @@ class UdpPortTest {
         assertThat(port.ipv6Problem()).isNull();
     }
 
-        @ParameterizedTest
+    @ParameterizedTest
     @ValueSource(ints = {100, 1_452})
     void batchTakesSeveralRunsAndLosesNoneWhenItIsFull(int size) throws IOException {
         UdpPort port = open(UdpSettings.onPort(0));
@@ -95,7 +96,7 @@ class UdpPortTest {
         assertThat(received.toByteArray()).isEqualTo(all);
     }
 
-@Test
+    @Test
     void saysThatAPortIsTaken() throws IOException {
         UdpPort port = open(UdpSettings.onPort(0));
         assertThatThrownBy(() -> open(UdpSettings.onPort(port.port()))).isInstanceOf(BindException.class)

@@ -78,10 +78,9 @@ public final class Peer {
     private static final class HeardFrom {
         final Endpoint from;
         final AtomicLong bytes;
-                final AtomicBoolean isNews = new AtomicBoolean(true);
+        final AtomicBoolean isNews = new AtomicBoolean(true);
         /** The two directions of a transfer can use different paths. Not every batch may then wake the node thread. */
         final TokenBucket reports = TokenBucket.oneEach(20_000_000L, 32);
-
 
         HeardFrom(Endpoint from, int bytes) {
             this.from = from;

@@ -238,7 +238,7 @@ class MultipathTest {
         assertThat(b.peer(a).lastHeardNanos()).isGreaterThan(b.peer(a).endpointHeardNanos());
     }
 
-        @Test
+    @Test
     void transferFromAnotherAddressIsReportedSeldomAndCountedWhole() {
         tunnelSimulation.connect(a, b);
         tunnelSimulation.forget();

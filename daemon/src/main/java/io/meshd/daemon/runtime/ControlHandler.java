@@ -65,6 +65,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.trust.policy.AccessPlan;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -204,10 +205,18 @@ final class ControlHandler implements NodeControl {
                 node.inspection().seedStatus().stream().map(seed -> seed(seed, reportBuilder)).toList(),
                 daemon.ciphers().report(),
                 Stream.of(log.warnings(), daemon.streams().warnings(neighbours), why.warnings(neighbours),
-                        why.refusals(neighbours), why.foreignSources(neighbours), devices().warnings())
+                        why.refusals(neighbours), why.foreignSources(neighbours), devices().warnings(),
+                        awaitedDecisions(node.plan().access(), neighbours))
+
                         .flatMap(List::stream)
                         .toList(),
                 daemon.network(), List.of(), overview);
+    }
+
+    private static List<String> awaitedDecisions(@Nullable AccessPlan access, Collection<NeighbourView> neighbours) {
+        boolean drops = access != null && access.isAwaited() && neighbours.stream()
+                .anyMatch(view -> view.hasSession() && !access.exempt().contains(view.grant().tunnelKey()));
+        return drops ? List.of(StatusReport.AWAITS_DECISIONS) : List.of();
     }
 
     private StatusReport.Seed seed(SeedStatus seed, ReportBuilder reportBuilder) {

@@ -246,6 +246,19 @@ class JoinIT {
     }
 
     @Test
+    void newcomerAcceptsPacketsAsSoonAsJoinReturns() {
+        MeshdHost alpha = host("alpha");
+        MeshdHost beta = host("beta");
+        alpha.up();
+        String token = invite(alpha, "--prefix", "10.42.1.1/32");
+
+        SystemCommands.Result joined = beta.meshd("join", token).orThrow();
+
+        assertSucceeds(alpha.host().run("ping", "-n", "-c", "1", "-W", "5", "10.42.1.1"));
+        assertThat(joined.err()).doesNotContain("accepts no connections");
+    }
+
+    @Test
     void inviterBehindARouterThatMapsItsPortIsReached() {
         MappingRouter router = new MappingRouter(lab, "router", "enable_natpmp=yes\n");
         LabHost inside = lab.host("alpha");

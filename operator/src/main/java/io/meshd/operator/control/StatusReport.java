@@ -46,6 +46,9 @@ public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node no
     public static final String FOREIGN_SOURCE = " sends packets that are dropped here, because it does not own ";
     /** Follows the name of a peer in the warning that it has removed this host. */
     public static final String DISTRUSTED = " does not trust this host any more";
+    /** The warning of a host that has joined, while it drops what peers send. */
+    public static final String AWAITS_DECISIONS = "this host accepts no connections until it has the decisions of "
+            + "its mesh: keep an administrator online";
     /** The unit that writes the names to the hosts file for a daemon that is not root. */
     public static final String NAMES_UNIT = "meshd-names";
 

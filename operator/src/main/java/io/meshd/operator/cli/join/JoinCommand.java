@@ -39,7 +39,7 @@ public final class JoinCommand implements Command {
     private static final String NO_INTRODUCER = "no-introducer";
     /**
      * Time limit for the whole command, unless both hosts are behind NATs and {@link MeetingCommands} connects them, or
-     * the daemon starts slowly.
+     * the daemon starts slowly, or the decisions are late.
      */
     private static final Duration TIME_MAX = Duration.ofSeconds(20);
     /**
@@ -133,6 +133,7 @@ public final class JoinCommand implements Command {
                         daemon.awaitAnswer(joining.invitation().inviter(),
                                 joining.inviterName(), "this host has joined", endNanos),
                         started);
+                daemon.awaitDecisions();
                 joining.tellNewName(welcome.welcome().name());
                 if (asJson) {
                     invocation.json(report.document());
