@@ -2,6 +2,10 @@ package io.meshd.node.sim;
 
 import static io.meshd.node.sim.SimulatedNetwork.MILLI;
 
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryUsage;
+import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
@@ -33,7 +37,7 @@ final class MemoryUse {
         network.forget();
         long with = settled();
         network.hosts().forEach(end);
-        return with - used();
+        return with - settled();
     }
 
     /**
@@ -56,7 +60,8 @@ final class MemoryUse {
     private static long used() {
         // The build sets MarkSweepAlwaysCompactCount=1, so that the serial collector leaves no garbage.
         System.gc();
-        Runtime runtime = Runtime.getRuntime();
-        return runtime.totalMemory() - runtime.freeMemory();
+        // The present use would include the whole allocation buffer of each thread that has run since.
+        return ManagementFactory.getMemoryPoolMXBeans().stream().map(MemoryPoolMXBean::getCollectionUsage)
+                .filter(Objects::nonNull).mapToLong(MemoryUsage::getUsed).sum();
     }
 }
