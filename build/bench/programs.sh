@@ -13,8 +13,8 @@ program() {
         touch "$top/compiled"
     fi
     "$(find_java bin/java)/bin/java" -XX:+UseSerialGC --add-opens=java.base/java.{util,lang}=ALL-UNNAMED \
-                -Djava.util.logging.config.file=/dev/null -Dslf4j.internal.verbosity=ERROR \
--cp "$built/test-classes:$built/classes:$(<"$1/target/classpath")" "io.meshd.$2" "${@:3}" \
+        -Djava.util.logging.config.file=/dev/null -Dslf4j.internal.verbosity=ERROR \
+        -cp "$built/test-classes:$built/classes:$(<"$1/target/classpath")" "io.meshd.$2" "${@:3}" \
         | sed '/^wall time/d; s/^/    /'
 }
 

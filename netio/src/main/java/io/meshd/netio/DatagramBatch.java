@@ -19,9 +19,9 @@ public final class DatagramBatch {
     /** More than the kernel joins into one buffer (64, newer kernels 128). */
     private static final int MAX_DATAGRAMS = 256;
     /**
-    * Room for the largest results of four calls of recvmsg(2). A sender's super-packet is a little more than one, and
-    * only parts in the same batch are joined again for the TUN.
-    */
+     * Room for the largest results of four calls of recvmsg(2). A sender's super-packet is a little more than one, and
+     * only parts in the same batch are joined again for the TUN.
+     */
     private static final int ARENA_BYTES = 4 * 65_536;
     private static final int RECEIVE_BYTES = 65_536;
     /** No datagram waits longer than this. A greater age means that the wall clock was set meanwhile. */
@@ -86,7 +86,7 @@ public final class DatagramBatch {
         return length > 0 && (header.flags() & (MessageHeader.MSG_TRUNC | MessageHeader.MSG_CTRUNC)) == 0;
     }
 
-    /** Adds the result of the last {@link #recvmsg} to the batch . */
+    /** Adds the result of the last {@link #recvmsg} to the batch. */
     void take(int length) {
         ByteBuffer buffer = header.buffer();
         control.read(buffer, MessageHeader.CONTROL_AT, (int) buffer.getLong(MessageHeader.CONTROL_LENGTH));
@@ -114,7 +114,6 @@ public final class DatagramBatch {
             count++;
         }
         used += length;
-
     }
 
     /** Adds the next datagram of a channel, unless it is empty. Returns false if none waits. */

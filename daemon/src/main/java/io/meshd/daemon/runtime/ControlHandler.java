@@ -207,7 +207,6 @@ final class ControlHandler implements NodeControl {
                 Stream.of(log.warnings(), daemon.streams().warnings(neighbours), why.warnings(neighbours),
                         why.refusals(neighbours), why.foreignSources(neighbours), devices().warnings(),
                         awaitedDecisions(node.plan().access(), neighbours))
-
                         .flatMap(List::stream)
                         .toList(),
                 daemon.network(), List.of(), overview);
