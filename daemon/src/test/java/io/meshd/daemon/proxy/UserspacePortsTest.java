@@ -14,8 +14,8 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.tun.PacketBatch;
+import io.meshd.node.sim.LiveHeap;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -36,11 +36,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The host laptop has the ports. Its stack is wired to that of db, where the test has a server at port 80. */
+@Isolated("measures the heap")
 @Timeout(120)
 class UserspacePortsTest {
 
@@ -58,6 +60,7 @@ class UserspacePortsTest {
     private final UserspacePorts ports;
     private final ServerSocket server;
     private final int port;
+    private volatile boolean isWireCut;
 
     UserspacePortsTest(@TempDir Path folder) throws IOException {
         stack.configure(List.of(OWN), 1_420);
@@ -71,11 +74,13 @@ class UserspacePortsTest {
         }
     }
 
-    private static Future<?> wire(SharedStack from, SharedStack to) {
+    private Future<?> wire(SharedStack from, SharedStack to) {
         FutureTask<Boolean> task = new FutureTask<>(() -> {
             PacketBatch view = SharedStack.newView();
             while (from.read(view, -1)) {
-                to.write(view);
+                if (!isWireCut) {
+                    to.write(view);
+                }
                 view.clear();
             }
             return true;
@@ -209,7 +214,7 @@ class UserspacePortsTest {
     void fiveThousandIdleConnectionsTakeLessThanFiftyMegabytes() throws IOException {
         configure(port, "", "");
         List<Socket> clients = new ArrayList<>();
-        long before = heap();
+        long before = LiveHeap.bytes();
         try {
             for (int i = 0; i < 5_000; i++) {
                 Socket client = new Socket(new Proxy(Proxy.Type.SOCKS, new InetSocketAddress(LOOPBACK, port)));
@@ -220,15 +225,12 @@ class UserspacePortsTest {
                 served.getOutputStream().write(served.getInputStream().readNBytes(1_000));
                 client.getInputStream().skipNBytes(1_000);
             }
-            // With the test's own ends of each connection.
-            assertThat(heap() - before).isLessThan(50_000_000);
+            // Frees db's ends of the connections, while laptop keeps its own. The test's clients still count.
+            isWireCut = true;
+            db.close();
+            assertThat(LiveHeap.bytes() - before).isLessThan(50_000_000);
         } finally {
             clients.forEach(OpenPort::closeQuietly);
         }
-    }
-
-    private static long heap() {
-        System.gc();
-        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
     }
 }
