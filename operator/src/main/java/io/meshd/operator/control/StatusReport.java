@@ -98,10 +98,10 @@ public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node no
     }
 
     /**
-    * The open ports of a host in user space.
-    *
-    * @param proxyPort at 127.0.0.1; 0 if there is no proxy
-    */
+     * The open ports of a host in user space.
+     *
+     * @param proxyPort at 127.0.0.1; 0 if there is no proxy
+     */
     public record Userspace(int proxyPort, List<String> forwarded, List<String> exposed) {
         public Userspace {
             forwarded = List.copyOf(forwarded);
