@@ -41,6 +41,7 @@ public final class FakeNode implements NodeControl {
     private final BlockingQueue<String> asked = new LinkedBlockingQueue<>();
     private final CountDownLatch interrupted = new CountDownLatch(1);
     private final AtomicInteger late = new AtomicInteger();
+    private final AtomicInteger withoutDecisions = new AtomicInteger();
     private volatile ReloadReport reload = ReloadReport.ofKeys(true,
             List.of(new ReloadReport.Change("log.level", "info", "debug", false, null)), List.of());
     private volatile @Nullable ControlException failure;
@@ -110,6 +111,11 @@ public final class FakeNode implements NodeControl {
     /** Makes the next requests fail as they do if the node lacks processor time. */
     public void willBeLate(int requests) {
         late.set(requests);
+    }
+
+    /** Makes the next reports of the status those of a host that has just joined. */
+    public void willAwaitDecisions(int reports) {
+        withoutDecisions.set(reports);
     }
 
     /** Makes every request fail with an unexpected exception. */
@@ -238,7 +244,7 @@ public final class FakeNode implements NodeControl {
                 interrupted.countDown();
             }
         }
-        return status;
+        return withoutDecisions.getAndDecrement() > 0 ? status(List.of(StatusReport.AWAITS_DECISIONS)) : status;
     }
 
     /** The peers that this node reports. */

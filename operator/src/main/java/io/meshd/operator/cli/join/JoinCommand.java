@@ -42,6 +42,7 @@ public final class JoinCommand implements Command {
      * the daemon starts slowly, or the decisions are late.
      */
     private static final Duration TIME_MAX = Duration.ofSeconds(20);
+    private static final Duration DECISIONS_MAX = Duration.ofSeconds(10);
     /**
      * The part of {@link #TIME_MAX} for contacting the inviter. The rest is for the daemon to start and get an answer.
      */
@@ -133,7 +134,7 @@ public final class JoinCommand implements Command {
                         daemon.awaitAnswer(joining.invitation().inviter(),
                                 joining.inviterName(), "this host has joined", endNanos),
                         started);
-                daemon.awaitDecisions();
+                daemon.awaitDecisions(DECISIONS_MAX);
                 joining.tellNewName(welcome.welcome().name());
                 if (asJson) {
                     invocation.json(report.document());

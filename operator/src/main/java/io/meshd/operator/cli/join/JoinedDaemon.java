@@ -27,7 +27,6 @@ final class JoinedDaemon {
     private static final long LOOK_MILLIS = 50;
     /** Only units of another type than notify are started before the daemon is ready. */
     private static final Duration READY_MAX = Duration.ofSeconds(60);
-    private static final Duration DECISIONS_MAX = Duration.ofSeconds(10);
     /** On an overloaded host, the first answers of a new daemon take longer than a request may. */
     private static final int SLOW_REQUESTS_MAX = 4;
 
@@ -161,8 +160,8 @@ final class JoinedDaemon {
     }
 
     /** Waits until the host knows the mesh's rules, because a script may connect to it next. */
-    void awaitDecisions() throws CommandException, ControlException, IOException, InterruptedException {
-        long endNanos = System.nanoTime() + DECISIONS_MAX.toNanos();
+    void awaitDecisions(Duration limit) throws CommandException, ControlException, IOException, InterruptedException {
+        long endNanos = System.nanoTime() + limit.toNanos();
         while (ask(ControlRequest.Simple.STATUS, StatusReport.class, done).warnings()
                 .contains(StatusReport.AWAITS_DECISIONS)) {
             if (System.nanoTime() - endNanos > 0) {

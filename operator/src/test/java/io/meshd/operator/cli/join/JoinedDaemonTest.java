@@ -15,11 +15,14 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.daemon.Supervisor;
 import io.meshd.operator.control.ReloadReport;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how `join` restarts a daemon that cannot apply the new configuration while it runs, and waits for it. */
 final class JoinedDaemonTest {
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
     private final Invocation invocation;
     @AutoClose
     private final FakeDaemon daemon;
@@ -79,7 +83,7 @@ final class JoinedDaemonTest {
         CommandSpec spec = CommandSpec.of("join", "");
         PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream());
         this.invocation = new Invocation(spec, CommandLines.parse(spec, List.of()),
-                new CommandEnvironment(new ByteArrayInputStream(new byte[0]), nowhere, nowhere,
+                new CommandEnvironment(new ByteArrayInputStream(new byte[0]), nowhere, new PrintStream(err),
                         Map.of(Home.VARIABLE, String.valueOf(home.directory())), directory, false,
                         InstantSource.system()));
         this.daemon = new FakeDaemon(home);
@@ -118,6 +122,25 @@ final class JoinedDaemonTest {
 
         assertThatThrownBy(this::awaitAnswer).isInstanceOf(CommandException.class)
                 .hasMessageStartingWith("this host has joined, but the daemon does not answer");
+    }
+
+    @Test
+    void decisionsAreAwaitedWhateverElseTheDaemonWarnsOf() throws Exception {
+        daemon.node.willAwaitDecisions(3);
+
+        new JoinedDaemon(invocation, supervisor).awaitDecisions(Duration.ofMinutes(1));
+
+        assertThat(daemon.node.asked()).filteredOn("status"::equals).hasSize(4);
+        assertThat(err.size()).isZero();
+    }
+
+    @Test
+    void decisionsThatNeverComeAreAWarningAndNoFailure() throws Exception {
+        daemon.node.willAwaitDecisions(Integer.MAX_VALUE);
+
+        new JoinedDaemon(invocation, supervisor).awaitDecisions(Duration.ofMillis(100));
+
+        assertThat(err.toString(StandardCharsets.UTF_8)).containsOnlyOnce("accepts no connections");
     }
 
     @Test
