@@ -155,7 +155,7 @@ public final class KeyRenewalHandler {
         } catch (IOException | ConfigException e) {
             throw new ControlException(ControlException.Code.FAILED, "cannot read the next key: " + e.getMessage());
         }
-        boolean isAdministrator;
+        boolean isInLog;
         try {
             KeyRenewal announced = announced(self, next.publicKey());
             if (announced == null && !request.force()) {
@@ -165,7 +165,7 @@ public final class KeyRenewalHandler {
                     ? KeyRenewal.sign(now.identity(), next, clock.millis())
                     : announced;
             RecoveryLine typed = DecisionHandler.recoveryLine(request.recovery());
-            isAdministrator = trust.command((keeper, local) -> {
+            boolean isAdministrator = trust.command((keeper, local) -> {
                 List<AdministratorCommands> meshes = AdministratorCommands.all(keeper, local, typed);
                 for (AdministratorCommands mesh : meshes) {
                     mesh.renew(statement, next);
@@ -175,12 +175,14 @@ public final class KeyRenewalHandler {
             if (isAdministrator) {
                 TimeUnit.MILLISECONDS.sleep(DECISION_MILLIS);
             }
+            // A repeated request finds the office passed on already.
+            isInLog = isAdministrator || trust.isAdministrator(next.publicKey());
             announce(statement);
             invitations.cancelAll();
         } finally {
             next.destroy();
         }
-        return awaitAnswers(self, isAdministrator, thread);
+        return awaitAnswers(self, isInLog, thread);
     }
 
     /** The statement of an interrupted command about the same key, or null. */

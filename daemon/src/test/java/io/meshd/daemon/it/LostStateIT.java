@@ -4,6 +4,7 @@ import static io.meshd.daemon.it.LabMesh.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.lab.MeshdHost;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,16 @@ class LostStateIT {
         host.meshd("down").orThrow();
         LabMesh.shell(host, "rm state/decisions");
         host.up();
+    }
+
+    /** Kills the daemon when it has signed the new key, and before the command has installed that. */
+    private static void interruptRenewal(MeshdHost host) {
+        LabMesh.run(host, List.of("sh", "-ec", """
+                cd "$0"; before=$(grep -c ^entry state/decisions)
+                "$@" &
+                while [ "$(grep -c ^entry state/decisions)" = "$before" ]; do kill -0 $!; sleep 0.02; done
+                kill -9 %d; wait""".formatted(host.json("status").get("pid").asLong()),
+                host.host().home().toString()), "identity", "renew", "--force").orThrow();
     }
 
     @Test
@@ -51,16 +62,11 @@ class LostStateIT {
         MeshdHost beta = mesh.join(alpha, "beta");
         mesh.awaitMembers("at first", alpha, beta);
 
-        // The daemon is killed when it has signed the new key, and before the command has installed that.
-        LabMesh.run(alpha, List.of("sh", "-ec", """
-                cd "$0"; before=$(grep -c ^entry state/decisions)
-                "$@" &
-                while [ "$(grep -c ^entry state/decisions)" = "$before" ]; do kill -0 $!; sleep 0.02; done
-                kill -9 %d; wait""".formatted(alpha.json("status").get("pid").asLong()),
-                alpha.host().home().toString()), "identity", "renew").orThrow();
+        interruptRenewal(alpha);
         alpha.up();
         assertThat(LabMesh.warnings(alpha, "`meshd identity renew` was interrupted")).hasSize(1);
-        alpha.meshd("identity", "renew").orThrow();
+        // If beta has the new key already, the command waits in vain for its confirmation.
+        alpha.host().run(Duration.ofMinutes(2), alpha.command("identity", "renew").toArray(String[]::new)).orThrow();
         mesh.add(alpha);
         mesh.awaitMembers("after the repeated command", alpha, beta);
         assertThat(LabMesh.warnings(alpha, "was interrupted")).isEmpty();
@@ -68,6 +74,42 @@ class LostStateIT {
         loseDecisions(alpha);
         mesh.awaitAdministrators(List.of(alpha, beta), alpha);
         mesh.awaitDecisionsOf(alpha, beta, alpha);
+        mesh.awaitMembers("in the end", alpha, beta);
+    }
+
+    @Test
+    void repeatedRenewalWaitsForAHostThatKnowsOnlyTheFormerKey() {
+        MeshdHost alpha = mesh.found("alpha");
+        MeshdHost beta = mesh.join(alpha, "beta");
+        mesh.awaitMembers("at first", alpha, beta);
+        beta.meshd("down").orThrow();
+        interruptRenewal(alpha);
+        alpha.up();
+
+        LabMesh.run(alpha, List.of("sh", "-c", "\"$@\" >\"$0/renew.log\" 2>&1 &", alpha.host().home().toString()),
+                "identity", "renew").orThrow();
+        mesh.await("the command has asked", LIMIT, () -> alpha.host().log("renew.log"), log -> log.contains("key"));
+        beta.up();
+
+        mesh.await("the command ends", LIMIT, () -> alpha.host().log("renew.log"), log -> log.contains("SHA256"));
+        mesh.add(alpha);
+        mesh.awaitMembers("in the end", alpha, beta);
+        assertThat(alpha.host().log("renew.log")).contains("known to beta");
+    }
+
+    @Test
+    void keyThatNobodyHasLearnedIsTrustedAsTheWarningSays() {
+        MeshdHost alpha = mesh.found("alpha");
+        MeshdHost beta = mesh.join(alpha, "beta");
+        mesh.awaitMembers("at first", alpha, beta);
+        beta.meshd("down").orThrow();
+        String warning = alpha.meshd("identity", "renew", "--force").orThrow().err();
+        mesh.add(alpha);
+        beta.up();
+
+        beta.meshd(warning.substring(warning.indexOf("trust ")).strip().split("\\s+")).orThrow();
+
+        mesh.awaitAdministrators(List.of(alpha, beta), alpha);
         mesh.awaitMembers("in the end", alpha, beta);
     }
 

@@ -30,10 +30,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -44,6 +46,8 @@ import java.util.stream.Collectors;
  */
 public final class RenewCommand implements Command {
     private static final String FORCE = "force";
+    /** Enough for peers to notice that the daemon has restarted, and to begin a session. */
+    private static final Duration CONFIRMATION_MAX = Duration.ofSeconds(30);
 
     private final Supervisor supervisor;
 
@@ -90,8 +94,7 @@ public final class RenewCommand implements Command {
         PublicKey key = OwnKey.of(IdentityStore.load(next));
         // Whatever can fail comes before the others learn the key. With the former key, the addresses change nothing.
         keepAddresses(invocation, config, former, key);
-        KeyRenewalReport report = invocation.daemon()
-                .ask(new ControlRequest.RenewKey(recovery, invocation.has(FORCE)), KeyRenewalReport.class);
+        KeyRenewalReport report = announce(invocation, new ControlRequest.RenewKey(recovery, invocation.has(FORCE)));
         Files.move(next, path.toRealPath(), StandardCopyOption.ATOMIC_MOVE);
         if (config.node().fingerprint() != null) {
             edit(invocation, new ConfigEdit().set("node", "fingerprint", "\"" + key.fingerprint() + "\""));
@@ -102,11 +105,34 @@ public final class RenewCommand implements Command {
         } catch (CommandException e) {
             failure = e;
         }
-        tell(invocation, config, key, report, asJson);
+        tell(invocation, config, former, key, report, asJson);
         if (failure != null) {
             throw failure;
         }
         return ExitStatus.DONE;
+    }
+
+    /**
+     * Tells the peers the new key, and waits for one to confirm it: they can learn it only while this host has the
+     * former key. Silence is no failure, because those that an interrupted command has told refuse the former key.
+     */
+    private static KeyRenewalReport announce(Invocation invocation, ControlRequest.RenewKey request)
+            throws CommandException, ControlException, IOException, InterruptedException {
+        KeyRenewalReport report = invocation.daemon().ask(request, KeyRenewalReport.class);
+        if (request.force() || !isUnconfirmed(report)) {
+            return report;
+        }
+        invocation.note("waiting up to " + CONFIRMATION_MAX.toSeconds() + " s for a host to confirm the new key");
+        long endNanos = System.nanoTime() + CONFIRMATION_MAX.toNanos();
+        while (isUnconfirmed(report) && System.nanoTime() - endNanos < 0) {
+            TimeUnit.SECONDS.sleep(1);
+            report = invocation.daemon().ask(request, KeyRenewalReport.class);
+        }
+        return report;
+    }
+
+    private static boolean isUnconfirmed(KeyRenewalReport report) {
+        return report.told().isEmpty() && !report.away().isEmpty();
     }
 
     /**
@@ -151,7 +177,8 @@ public final class RenewCommand implements Command {
         return values.stream().map(value -> "\"" + value + "\"").collect(Collectors.joining(", ", "[", "]"));
     }
 
-    private static void tell(Invocation invocation, Config config, PublicKey key, KeyRenewalReport report,
+    private static void tell(Invocation invocation, Config config, PublicKey former, PublicKey key,
+            KeyRenewalReport report,
             boolean asJson) throws CommandException, ConfigException, IOException {
         List<String> devices = TrustFiles.of(invocation).entries().stream()
                 .filter(entry -> entry.key() instanceof AuthorizedKey.Stock).map(entry -> entry.key().name()).toList();
@@ -168,14 +195,21 @@ public final class RenewCommand implements Command {
         }
         invocation.line("this host has a new key: " + key.fingerprint()
                 + (report.told().isEmpty() ? "" : "\nknown to " + Texts.list(report.told())));
-        if (!report.away().isEmpty()) {
+        // Without prefixes, the host would get addresses that are derived from its new key.
+        String trust = "sudo meshd trust " + key.peerId() + config.interfaceAddresses(former).stream()
+                .map(own -> " --prefix " + Prefix.host(own.address())).collect(Collectors.joining())
+                + " --name " + config.node().name();
+        if (isUnconfirmed(report)) {
+            invocation.warn("no host has confirmed the new key. On a host that does not connect again, run: " + trust
+                    + "-new");
+        } else if (!report.away().isEmpty()) {
             invocation.note(Texts.list(report.away())
                     + " will learn it from another host when they are connected again");
         }
         if (!report.earlier().isEmpty()) {
             invocation.warn(Texts.list(report.earlier()) + " cannot learn it, because of an earlier version. There, "
                     + "unless an administrator decides, run: sudo meshd untrust " + config.node().name()
-                    + "; sudo meshd trust " + key.peerId() + " --name " + config.node().name());
+                    + "; " + trust);
         }
         if (!devices.isEmpty()) {
             invocation.warn("the WireGuard " + (devices.size() == 1 ? "device " : "devices ") + Texts.list(devices)
