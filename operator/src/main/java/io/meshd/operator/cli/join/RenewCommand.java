@@ -178,8 +178,7 @@ public final class RenewCommand implements Command {
     }
 
     private static void tell(Invocation invocation, Config config, PublicKey former, PublicKey key,
-            KeyRenewalReport report,
-            boolean asJson) throws CommandException, ConfigException, IOException {
+            KeyRenewalReport report, boolean asJson) throws CommandException, ConfigException, IOException {
         List<String> devices = TrustFiles.of(invocation).entries().stream()
                 .filter(entry -> entry.key() instanceof AuthorizedKey.Stock).map(entry -> entry.key().name()).toList();
         if (asJson) {
@@ -200,7 +199,8 @@ public final class RenewCommand implements Command {
                 .map(own -> " --prefix " + Prefix.host(own.address())).collect(Collectors.joining())
                 + " --name " + config.node().name();
         if (isUnconfirmed(report)) {
-            invocation.warn("no host has confirmed the new key. On a host that does not connect again, run: " + trust
+            invocation.warn("no host has confirmed the new key. On a host that does not connect again, run this, "
+                    + "and add the --accept, --expires and further --prefix that the former key has there: " + trust
                     + "-new");
         } else if (!report.away().isEmpty()) {
             invocation.note(Texts.list(report.away())
