@@ -42,6 +42,7 @@ public enum NatKind {
 
     private static final int FIRST_PORT = 40_000;
     private static final int SEQUENCE = 2_048;
+    private static final int HASHES = 16_384;
 
     /** Whether addresses inside are valid outside. */
     boolean isRouted() {
@@ -133,12 +134,15 @@ public enum NatKind {
     private String port() {
         return switch (this) {
             case FULL_CONE, ADDRESS_RESTRICTED, PORT_RESTRICTED ->
-                ": jhash ip saddr . udp sport mod 16384 seed 0x5eed offset 40000";
-            // Use a table, because the numbers themselves would become ports with their bytes swapped.
-            case SYMMETRIC_SEQUENTIAL -> IntStream.range(0, SEQUENCE)
-                    .mapToObj(i -> i + " : " + (FIRST_PORT + i))
-                    .collect(Collectors.joining(", ", ": numgen inc mod " + SEQUENCE + " map { ", " }"));
+                portByNumber("jhash ip saddr . udp sport mod " + HASHES + " seed 0x5eed", HASHES);
+            case SYMMETRIC_SEQUENTIAL -> portByNumber("numgen inc mod " + SEQUENCE, SEQUENCE);
             case NONE, FIREWALL, MASQUERADE, UNFILTERED, SYMMETRIC_RANDOM -> "";
         };
+    }
+
+    /** A map, because nftables 1.1 refuses a number of 32 bits as a port, and earlier versions swap its bytes. */
+    private static String portByNumber(String expression, int count) {
+        return IntStream.range(0, count).mapToObj(i -> i + " : " + (FIRST_PORT + i))
+                .collect(Collectors.joining(", ", ": " + expression + " map { ", " }"));
     }
 }

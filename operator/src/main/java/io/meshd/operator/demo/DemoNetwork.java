@@ -42,10 +42,9 @@ final class DemoNetwork {
                 .orThrow();
         relay = outside("relay", 1);
         mapsByItself = relay.run("sh", "-c", "PATH=$PATH:/usr/sbin:/sbin command -v miniupnpd").status() == 0;
-        String otherPort = "meta l4proto udp snat to %s : jhash ip saddr . udp sport mod 16384 seed 0x5eed offset 40000";
-        alpha = behindRouter("alpha", "masquerade");
-        beta = behindRouter("beta", otherPort);
-        gamma = behindRouter("gamma", otherPort);
+        alpha = behindRouter("alpha", PORT);
+        beta = behindRouter("beta", 40_002);
+        gamma = behindRouter("gamma", 40_003);
         blockUdp(routers.get(2), routers.get(0));
         if (mapsByItself) {
             startMiniupnpd(routers.get(0));
@@ -65,8 +64,8 @@ final class DemoNetwork {
         return host;
     }
 
-    /** {@code translation} is a statement of nft(8), in which %s stands for the router's address. */
-    private DemoHost behindRouter(String name, String translation) {
+    /** Creates a host and its router, which shows the daemon's port as {@code outerPort} to all destinations. */
+    private DemoHost behindRouter(String name, int outerPort) {
         int number = routers.size() + 1;
         DemoHost router = outside("r" + name.charAt(0), number + 1);
         routers.add(router);
@@ -88,12 +87,14 @@ final class DemoNetwork {
                   chain postmapped { }
                   chain blocked { }
                   chain inward { type nat hook prerouting priority -100; jump premapped; }
-                  chain outward { type nat hook postrouting priority 100; jump postmapped; oifname wan %s; }
+                  chain outward { type nat hook postrouting priority 100; jump postmapped
+                    oifname wan udp sport %d snat ip to %s:%d
+                    oifname wan masquerade; }
                   chain pass { type filter hook forward priority 0; jump blocked; ct status dnat accept
                     iifname wan ct state new drop; }
                   chain own { type filter hook input priority 0; iifname wan ct state new drop; }
                 }
-                """.formatted(translation.replace("snat to %s", "snat ip to " + router.address())));
+                """.formatted(PORT, router.address(), outerPort));
         return host;
     }
 
