@@ -7,7 +7,9 @@ import io.meshd.config.files.FilePlatform;
 import io.meshd.config.files.MeshdGroup;
 import io.meshd.operator.control.loopback.ControlPort;
 import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -21,9 +23,11 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to a running daemon. Uses the JDK's Unix sockets, because a client ends too soon to be worth an event
@@ -77,10 +81,7 @@ public final class ControlClient {
     /** Reads the answers to a request that has many, until the daemon ends or {@code reader} returns false. */
     public void stream(ControlRequest request, Reader reader) throws IOException, ControlException {
         try (SocketChannel channel = connect()) {
-            ByteBuffer line = ByteBuffer.wrap(JsonStream.request(request));
-            while (line.hasRemaining()) {
-                channel.write(line);
-            }
+            send(channel, JsonStream.request(request));
             ByteArrayOutputStream answer = new ByteArrayOutputStream();
             ByteBuffer buffer = ByteBuffer.allocate(64 * 1024);
             while (channel.read(buffer.clear()) >= 0) {
@@ -139,15 +140,12 @@ public final class ControlClient {
         long deadlineNanos = System.nanoTime() + time.toNanos();
         // The daemon waits only briefly for the request, and the first selector can take seconds on Windows.
         try (Selector selector = Selector.open(); SocketChannel channel = connect()) {
-            ByteBuffer request = ByteBuffer.wrap(line);
-            while (request.hasRemaining()) {
-                channel.write(request);
-            }
+            send(channel, line);
             channel.configureBlocking(false);
             channel.register(selector, SelectionKey.OP_READ);
             ByteArrayOutputStream answer = new ByteArrayOutputStream();
             ByteBuffer buffer = ByteBuffer.allocate(64 * 1024);
-            while (channel.read(buffer.clear()) >= 0) {
+            while (receive(channel, buffer.clear()) >= 0) {
                 answer.write(buffer.array(), 0, buffer.position());
                 long leftMs = Duration.ofNanos(deadlineNanos - System.nanoTime()).toMillis();
                 if (answer.size() > ANSWER_MAX_BYTES) {
@@ -163,10 +161,35 @@ public final class ControlClient {
                 }
             }
             if (answer.size() == 0) {
-                throw new IOException("the daemon closed the connection without an answer: it may be stopping");
+                throw unanswered(null);
             }
             return answer.toByteArray();
         }
+    }
+
+    private static void send(SocketChannel channel, byte[] line) throws EOFException {
+        ByteBuffer request = ByteBuffer.wrap(line);
+        try {
+            while (request.hasRemaining()) {
+                channel.write(request);
+            }
+        } catch (IOException e) {
+            throw unanswered(e);
+        }
+    }
+
+    private static int receive(SocketChannel channel, ByteBuffer buffer) throws IOException {
+        try {
+            return channel.read(buffer);
+        } catch (SocketException e) {
+            throw unanswered(e);
+        }
+    }
+
+    /** The request may have taken effect. */
+    private static EOFException unanswered(@Nullable IOException cause) {
+        return (EOFException) new EOFException("the daemon closed the connection without an answer: it may be stopping")
+                .initCause(cause);
     }
 
     private SocketChannel connect() throws IOException {
@@ -177,29 +200,37 @@ public final class ControlClient {
                 throw (NotRunningException) new NotRunningException().initCause(e);
             }
         }
+        SocketState before = socketState();
         SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
         try {
             channel.connect(UnixDomainSocketAddress.of(socket.toString()));
             return channel;
-        } catch (ConnectException e) {
-            channel.close();
-            throw (NotRunningException) new NotRunningException().initCause(e);
         } catch (SocketException e) {
             channel.close();
-            throw refused(e);
+            // The JDK reports EACCES as a BindException. It has no class for ENOENT, which a daemon that ends or starts
+            // causes by removing or replacing the socket just now.
+            if (e instanceof BindException) {
+                throw denied();
+            }
+            if (e instanceof ConnectException || !socketState().equals(before)) {
+                throw (NotRunningException) new NotRunningException().initCause(e);
+            }
+            throw e;
         }
     }
 
-    /** The JDK throws the same exception for several errors. The file system shows which one it is. */
-    private IOException refused(SocketException e) {
+    /** Tells a socket from its successor, which may get the same inode. */
+    private record SocketState(@Nullable Object inode, FileTime created) {}
+
+    private SocketState socketState() throws IOException {
         try {
-            Files.readAttributes(socket, BasicFileAttributes.class);
+            BasicFileAttributes attributes = Files.readAttributes(socket, BasicFileAttributes.class);
+            return new SocketState(attributes.fileKey(), attributes.lastModifiedTime());
         } catch (AccessDeniedException _) {
-            return denied();
-        } catch (IOException _) {
-            return (IOException) new NotRunningException().initCause(e);
+            throw denied();
+        } catch (IOException e) {
+            throw (NotRunningException) new NotRunningException().initCause(e);
         }
-        return Files.isWritable(socket) ? e : denied();
     }
 
     private IOException denied() {

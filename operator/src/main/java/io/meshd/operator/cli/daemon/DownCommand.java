@@ -13,6 +13,7 @@ import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.NotRunningException;
+import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -117,12 +118,12 @@ public final class DownCommand implements Command {
         }
     }
 
-    /** Asks the daemon to stop. Returns false if its control socket is not open. */
+    /** Asks the daemon to stop. Returns false if its control socket is not open, or closes just now. */
     private static boolean ask(Invocation invocation) throws CommandException, ControlException, IOException {
         try {
             invocation.daemon().document(ControlRequest.Simple.STOP);
             return true;
-        } catch (NotRunningException _) {
+        } catch (NotRunningException | EOFException _) {
             return false;
         }
     }
