@@ -41,6 +41,9 @@ public final class NetworkMonitor implements NetworkTables.Monitor {
             int length;
             try {
                 length = socket.receive(FOR_EVER);
+                if (length < 0) {
+                    discardQueue();
+                }
             } catch (IOException e) {
                 if (socket.isClosed()) {
                     return;
@@ -53,6 +56,17 @@ public final class NetworkMonitor implements NetworkTables.Monitor {
                 deliver(new NetlinkMessage(socket.reply.buffer, length), sink);
             }
         }
+    }
+
+    /**
+     * The kernel reports an overrun once, and then drops all events without a report until the queue is empty
+     * (NETLINK_S_CONGESTED). A state that is read before then can miss a change.
+     */
+    private void discardQueue() throws IOException {
+        int length;
+        do {
+            length = socket.receive(0);
+        } while (length != 0);
     }
 
     private static void deliver(NetlinkMessage message, Consumer<NetworkEvent> sink) {

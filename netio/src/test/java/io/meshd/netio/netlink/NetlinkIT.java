@@ -13,7 +13,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -269,7 +271,7 @@ class NetlinkIT {
     void monitorTellsOfChanges() throws Exception {
         BlockingQueue<NetworkEvent> events = new LinkedBlockingQueue<>();
         NetworkMonitor monitor = namespace.call(NetworkMonitor::open);
-        Thread reader = reader(monitor, events);
+        Thread reader = reader(monitor, events::add);
         try {
             int index = veth().index();
             Route route = Route.via(index, address("10.42.0.0"), 16, 7);
@@ -310,21 +312,33 @@ class NetlinkIT {
             netlink.addRoute(route);
             netlink.deleteRoute(route);
         }
-        Thread reader = reader(monitor, events);
+        Semaphore changed = new Semaphore(0);
+        // The change comes directly after the request, before the monitor reads again.
+        Thread reader = reader(monitor, event -> {
+            events.add(event);
+            if (event instanceof NetworkEvent.Resync) {
+                changed.acquireUninterruptibly();
+            }
+        });
         try {
-            awaitEvent(events, NetworkEvent.Resync.class::isInstance);
-            namespace.ip("addr add 10.42.0.1/32 dev veth0");
-            awaitEvent(events, NetworkEvent.AddressChanged.class::isInstance);
+            try {
+                awaitEvent(events, NetworkEvent.Resync.class::isInstance);
+                namespace.ip("addr add 10.42.0.1/32 dev veth0");
+            } finally {
+                changed.release(Integer.MAX_VALUE);
+            }
+            awaitEvent(events, event -> event instanceof NetworkEvent.AddressChanged added
+                    && added.address().address().getHostAddress().equals("10.42.0.1"));
         } finally {
             monitor.close();
             reader.join();
         }
     }
 
-    private static Thread reader(NetworkMonitor monitor, BlockingQueue<NetworkEvent> events) {
+    private static Thread reader(NetworkMonitor monitor, Consumer<NetworkEvent> sink) {
         return Thread.ofPlatform().start(() -> {
             try {
-                monitor.run(events::add);
+                monitor.run(sink);
             } catch (IOException e) {
                 throw new IllegalStateException(e);
             }
