@@ -9,6 +9,7 @@ import io.meshd.operator.demo.Demo;
 /** Runs a demonstration mesh on this machine. */
 final class DemoCommand implements Command {
     private static final String KEEP = "keep";
+    private static final String USERSPACE = "userspace";
 
     @Override
     public CommandSpec spec() {
@@ -21,7 +22,8 @@ final class DemoCommand implements Command {
                         "packets are lost when a path is cut and restored. That takes about a minute.",
                         "",
                         "The demo removes everything at the end.")
-                .with(CommandSpec.flag(KEEP, "keep the mesh running at the end"))
+                .with(CommandSpec.flag(KEEP, "keep the mesh running at the end"),
+                        CommandSpec.flag(USERSPACE, "run the demo in user space, also as root"))
                 .example("./meshd demo", "run the demo in user space")
                 .example("sudo ./meshd demo", "run the demo with NATs")
                 .example("sudo ./meshd demo --keep", "keep the hosts, to try commands on them");
@@ -29,6 +31,7 @@ final class DemoCommand implements Command {
 
     @Override
     public int run(Invocation invocation) throws InterruptedException {
-        return Demo.run(invocation.out(), invocation.isColoured(), invocation.has(KEEP), DetachedDaemon.program());
+        return Demo.run(invocation.out(), invocation.isColoured(), invocation.has(KEEP), invocation.has(USERSPACE),
+                DetachedDaemon.program());
     }
 }

@@ -25,24 +25,34 @@ public final class Demo {
      *
      * @param isTerminal whether {@code out} is a terminal
      * @param keep       whether the mesh keeps running afterwards, for experiments
+     * @param userspace  whether root, too, gets the demo in user space
      * @param program    the command that starts meshd
      * @return 0 if every step worked, else 1
      */
-    public static int run(PrintStream out, boolean isTerminal, boolean keep, List<String> program)
+    public static int run(PrintStream out, boolean isTerminal, boolean keep, boolean userspace, List<String> program)
             throws InterruptedException {
         long begunNanos = System.nanoTime();
         DemoScreen screen = new DemoScreen(out, isTerminal);
+        Namespaces namespaces = userspace ? null : namespaces();
         boolean worked;
-        try (Namespaces namespaces = namespaces()) {
+        try (namespaces) {
             worked = namespaces == null
                     ? LoopbackDemo.run(screen, program, keep)
                     : new Demo(screen, namespaces).run(keep);
         }
-        screen.say("%s (%.0f s)".formatted(worked
-                ? screen.paint(DemoScreen.Ink.GOOD, "Everything above worked.")
-                : screen.paint(DemoScreen.Ink.BAD, "At least one step failed."),
-                (System.nanoTime() - begunNanos) / 1e9));
-        return worked ? 0 : 1;
+        if (worked) {
+            screen.say("%s (%.0f s)".formatted(screen.paint(DemoScreen.Ink.GOOD, "Everything above worked."),
+                    (System.nanoTime() - begunNanos) / 1e9));
+            return 0;
+        }
+        screen.failure().ifPresent(failure -> {
+            screen.print(screen.paint(DemoScreen.Ink.BAD, "error: the demo failed in " + failure));
+            if (namespaces != null) {
+                screen.print("A smaller demo needs neither root nor other programs: "
+                        + System.getProperty("meshd.launcher", "meshd") + " demo --userspace");
+            }
+        });
+        return 1;
     }
 
     /** Null without root, and for root in a container that lacks the right or the program ip. */
@@ -64,10 +74,10 @@ public final class Demo {
                 worked &= demoScript.leave();
             }
         } catch (IllegalStateException | UncheckedIOException e) {
+            worked = false;
             // If a signal ends the demo, its network is removed and all commands fail.
             if (!namespaces.isClosed()) {
-                screen.settle();
-                screen.verdict(false, String.valueOf(e.getMessage()));
+                screen.abort(e);
             }
         }
         if (namespaces.isClosed()) {

@@ -2,6 +2,8 @@ package io.meshd.operator.demo;
 
 import java.io.PrintStream;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Prints the output of the demo: permanent text, and below it a few lines that are updated in place.
@@ -18,6 +20,8 @@ final class DemoScreen {
     private final boolean isTerminal;
     private List<String> live = List.of();
     private int shown;
+    private String step = "setting up";
+    private @Nullable String failure;
 
     DemoScreen(PrintStream out, boolean isTerminal) {
         this.out = out;
@@ -42,6 +46,7 @@ final class DemoScreen {
 
     /** Prints the heading of a step. */
     void heading(String title) {
+        step = "step " + title.split("\\.", 2)[0];
         print("");
         print(paint(Ink.STRONG, title));
     }
@@ -55,6 +60,22 @@ final class DemoScreen {
     void verdict(boolean worked, String what) {
         String word = worked ? paint(Ink.GOOD, "ok    ") : paint(Ink.BAD, "FAILED");
         print(INDENT + word + "  " + what);
+        if (!worked && failure == null) {
+            failure = step + ": " + what;
+        }
+    }
+
+    /** Prints in one line why the demo cannot go on. */
+    void abort(Exception cause) {
+        settle();
+        verdict(false, cause instanceof SystemCommands.Failure failed
+                ? failed.summary()
+                : String.valueOf(cause.getMessage()).strip().replaceAll("\\s*\\R\\s*", " "));
+    }
+
+    /** The first step that has failed, with the reason. */
+    Optional<String> failure() {
+        return Optional.ofNullable(failure);
     }
 
     /** Prints a line above those that are updated in place. */

@@ -42,7 +42,7 @@ final class LoopbackDemo {
             screen.print("");
             return true;
         } catch (IOException | ControlException | IllegalStateException e) {
-            screen.verdict(false, String.valueOf(e.getMessage()));
+            screen.abort(e);
             return false;
         }
     }

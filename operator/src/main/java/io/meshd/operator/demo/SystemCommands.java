@@ -24,7 +24,7 @@ public final class SystemCommands {
         /** Returns this result, or throws an exception that contains all of it if the status is not 0. */
         public Result orThrow() {
             if (status != 0) {
-                throw new IllegalStateException(this.toString());
+                throw new Failure(this);
             }
             return this;
         }
@@ -32,6 +32,26 @@ public final class SystemCommands {
         @Override
         public String toString() {
             return String.join(" ", command) + " -> " + status + "\n" + out + err;
+        }
+    }
+
+    /** A program has ended with a status other than 0. */
+    static final class Failure extends IllegalStateException {
+        private static final long serialVersionUID = 1L;
+        private final String summary;
+
+        private Failure(Result result) {
+            super(result.toString());
+            String program = String.join(" ", result.command).replaceFirst("^ip netns exec \\S+ ", "").split(" ", 2)[0];
+            List<String> lines = (result.err + result.out).strip().lines().toList();
+            summary = program + " ended with status " + result.status
+                    + lines.stream().filter(line -> line.matches("(?i).*\\berror:.*")).findFirst()
+                            .or(lines.stream()::findFirst).map(line -> ": " + line).orElse("");
+        }
+
+        /** The program and its complaint, in one line. */
+        String summary() {
+            return summary;
         }
     }
 
