@@ -5,8 +5,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . build/needs.sh
+. build/system.sh
 needs_root_on_x86_64
-needs qemu-system-aarch64=qemu-system-arm qemu-aarch64-static=qemu-user-static debootstrap=debootstrap \
+needs qemu-system-aarch64=qemu-system-arm qemu-aarch64-static=qemu-user-static \
     mke2fs=e2fsprogs ip=iproute2 socat=socat
 folder=$PWD/.build/arm64
 system=$folder/system
@@ -19,19 +20,6 @@ emulate() {
     [[ -e $formats/qemu-aarch64 ]] || cat /usr/lib/binfmt.d/qemu-aarch64.conf >$formats/register
 }
 
-make_system() {
-    local work=$folder/making
-    rm -rf "$work"
-    mkdir -p "$work"
-    debootstrap --arch=arm64 --variant=minbase \
-        --include=systemd-sysv,dbus,udev,kmod,procps,iproute2,linux-image-cloud-arm64,initramfs-tools,zstd \
-        trixie "$work" >"$folder/debootstrap.log"
-    echo '/dev/vda / ext4 defaults 0 1' >"$work/etc/fstab"
-    echo pi >"$work/etc/hostname"
-    printf '127.0.0.1 localhost\n127.0.1.1 pi\n' >"$work/etc/hosts"
-    mv "$work" "$system"
-}
-
 package=$(ls daemon/target/dist/meshd_*_all.deb 2>/dev/null || true)
 if [[ -z $package ]]; then
     mvn -q -B -ntp -DskipTests package
@@ -39,12 +27,15 @@ if [[ -z $package ]]; then
 fi
 mkdir -p "$folder"
 emulate
-[[ -e $system ]] || make_system
+make_system "$system" trixie --architectures=arm64 --skip=check/qemu \
+    --include=systemd-sysv,dbus,udev,kmod,procps,iproute2,linux-image-cloud-arm64,initramfs-tools,zstd \
+    --chrooted-customize-hook='echo /dev/vda / ext4 defaults 0 1 >/etc/fstab && echo pi >/etc/hostname &&
+        printf "127.0.0.1 localhost\n127.0.1.1 pi\n" >/etc/hosts'
 mkdir -p "$system/story"
 cp "$package" "$system/story/meshd_all.deb"
 # The machine has no way to the archive.
-chroot "$system" apt-get update -q >>"$folder/debootstrap.log" 2>&1
-chroot "$system" apt-get install -y -q --download-only /story/meshd_all.deb >>"$folder/debootstrap.log" 2>&1
+in_system "$system" apt-get update -q >>"$folder/apt.log" 2>&1
+in_system "$system" apt-get install -y -q --download-only /story/meshd_all.deb >>"$folder/apt.log" 2>&1
 
 home=$(mktemp -d)
 disk=$(mktemp "$folder/disk.XXXXXX")

@@ -5,39 +5,27 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . build/needs.sh
+. build/system.sh
 needs_root_on_x86_64
-needs qemu-system-x86_64=qemu-system-x86 debootstrap=debootstrap mke2fs=e2fsprogs \
+needs qemu-system-x86_64=qemu-system-x86 mke2fs=e2fsprogs \
     systemd-nspawn=systemd-container
 folder=$PWD/.build/boot
 system=$folder/system
 # Java is some fifteen times slower than outside; a machine that does other things as well may need more.
 minutes=${MESHD_BOOT_MINUTES:-30}
 
-make_system() {
-    local work=$folder/making
-    rm -rf "$work"
-    mkdir -p "$work"
-    debootstrap --variant=minbase \
-        --include=systemd-sysv,systemd-timesyncd,dbus,udev,kmod,procps,iproute2,nftables,iptables,linux-image-cloud-amd64,initramfs-tools,zstd \
-        bookworm "$work" >"$folder/debootstrap.log"
-    # These would bring much that nothing here needs. They run when the story has them start.
-    chroot "$work" apt-get update -q >>"$folder/debootstrap.log" 2>&1
-    DEBIAN_FRONTEND=noninteractive chroot "$work" apt-get install -y -q --no-install-recommends network-manager docker.io \
-        >>"$folder/debootstrap.log" 2>&1
-    chroot "$work" systemctl disable docker.service docker.socket containerd.service NetworkManager.service \
-        >>"$folder/debootstrap.log" 2>&1
-    # The disk, and nothing else of what a machine may have: loading that takes longer than the boot.
-    echo MODULES=list >"$work/etc/initramfs-tools/conf.d/modules"
-    printf '%s\n' virtio_pci virtio_blk ext4 >>"$work/etc/initramfs-tools/modules"
-    chroot "$work" update-initramfs -u >>"$folder/debootstrap.log" 2>&1
-    rm -rf "$work"/var/cache/apt/* "$work"/var/lib/apt/lists/*
-    echo '/dev/vda / ext4 defaults 0 1' >"$work/etc/fstab"
-    echo host >"$work/etc/hostname"
-    mv "$work" "$system"
-}
-
-mkdir -p "$folder"
-[[ -e $system ]] || make_system
+# Docker and NetworkManager run when the story starts them. The initramfs gets the drivers of the disk alone: loading all
+# others takes longer than the boot.
+make_system "$system" bookworm \
+    --include=systemd-sysv,systemd-timesyncd,dbus,udev,kmod,procps,iproute2,nftables,iptables,network-manager,docker.io \
+    --include=linux-image-cloud-amd64,initramfs-tools,zstd \
+    --chrooted-customize-hook='set -e
+        systemctl disable docker.service docker.socket containerd.service NetworkManager.service
+        echo MODULES=list >/etc/initramfs-tools/conf.d/modules
+        printf "%s\n" virtio_pci virtio_blk ext4 >>/etc/initramfs-tools/modules
+        update-initramfs -u
+        echo /dev/vda / ext4 defaults 0 1 >/etc/fstab
+        echo host >/etc/hostname'
 
 package=${1:-}
 if [[ -z $package ]]; then

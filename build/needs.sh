@@ -52,10 +52,19 @@ with_progress() {
     return "$status"
 }
 
+# A new machine may still be installing its updates.
 apt_install() {
-    export DEBIAN_FRONTEND=noninteractive
-    apt-get install -qq -y --no-install-recommends "$@" \
-        || { apt-get update -qq && apt-get install -qq -y --no-install-recommends "$@"; }
+    local install=(apt-get install -qq -y --no-install-recommends -o DPkg::Lock::Timeout=600 "$@")
+    export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
+    "${install[@]}" && return
+    # The update fails if one source is out of reach, which need not be the one with these packages.
+    apt-get update -qq || true
+    "${install[@]}"
+}
+
+# Whether this program, or the file with this absolute path, is there.
+has_program() {
+    [[ $1 == /* && -e $1 ]] || PATH="$PATH:/usr/sbin:/sbin" command -v "$1" >/dev/null 2>&1
 }
 
 # Prints the package with a JDK that apt knows. A fresh system knows none until root has fetched the lists.
@@ -72,27 +81,51 @@ jdk_package() {
             with_progress "meshd: looking for a JDK" apt-get update -qq || true
         fi
     done
-    if ((EUID != 0)) && ! apt-cache show maven >/dev/null 2>&1; then
+    # Without the lists, only the release tells.
+    if ! apt-cache show maven >/dev/null 2>&1 && grep -qsE '_CODENAME=(trixie|noble)$' /etc/os-release; then
         echo "openjdk-$java_version-jdk-headless"
     fi
+}
+
+# Prints the lines that install Eclipse Temurin beside the system's Java. The checksums are those of its makers'
+# container images (adoptium/containers).
+explain_jdk() {
+    local version=25.0.4 build=7 machine sum sudo='sudo '
+    echo "error: meshd needs a JDK, version $java_version or newer. If you have one, set JAVA_HOME to it."
+    case $(uname -sm) in
+        'Linux x86_64') machine=x64 sum=e58fcdcd637b25c03ca84cbbcefc70d11efb8f4b4cbd05decc9f661769d77f94 ;;
+        'Linux aarch64') machine=aarch64 sum=621f7196f0b682fb557da58bec89bd7dfe5419811fe1c0ba75c9cc8432f084c7 ;;
+        *) return 0 ;;
+    esac
+    local release=https://github.com/adoptium/temurin25-binaries/releases/download/jdk-$version%2B$build
+    ((EUID != 0)) || [[ -n ${SUDO_UID:-} ]] || sudo=
+    printf '%s\n\n' "These lines install Eclipse Temurin, and leave the default Java as it is. Then repeat your command."
+    if ! has_program curl && has_program apt-get; then
+        echo "    ${sudo}apt-get update && ${sudo}apt-get install -y ca-certificates curl &&"
+    fi
+    cat <<END
+    curl -fLo temurin.tar.gz $release/OpenJDK25U-jdk_${machine}_linux_hotspot_${version}_$build.tar.gz &&
+    echo '$sum  temurin.tar.gz' | sha256sum -c &&
+    ${sudo}mkdir -p /usr/lib/jvm && ${sudo}tar -xzf temurin.tar.gz --no-same-owner -C /usr/lib/jvm && rm temurin.tar.gz
+
+END
 }
 
 # needs PROGRAM=PACKAGE...: as root, installs what is missing; else names the command that does. The word jdk stands for
 # a JDK that can build meshd. With only_tell=1, not even root installs anything.
 needs() {
     local pair package missing=() has_apt=
-    ! command -v apt-get >/dev/null 2>&1 || has_apt=1
+    ! has_program apt-get || has_apt=1
     for pair in "$@"; do
         package=${pair#*=}
         if [[ $pair == jdk ]]; then
             ! find_java bin/javac >/dev/null || continue
             package=${has_apt:+$(jdk_package)}
             if [[ -z $package ]]; then
-                echo "error: meshd needs a JDK, version $java_version or newer${has_apt:+, and apt knows none}:" \
-                    "install one, such as Eclipse Temurin, in /usr/lib/jvm, or set JAVA_HOME to it" >&2
+                explain_jdk >&2
                 return 1
             fi
-        elif PATH="$PATH:/usr/sbin:/sbin" command -v "${pair%%=*}" >/dev/null 2>&1; then
+        elif has_program "${pair%%=*}"; then
             continue
         elif [[ -z $has_apt ]]; then
             package=${pair%%=*}
@@ -110,7 +143,10 @@ needs() {
         return 1
     fi
     echo "meshd needs ${missing[*]}" >&2
-    with_progress "installing them" apt_install "${missing[@]}"
+    if ! with_progress "installing them" apt_install --no-remove "${missing[@]}"; then
+        echo "error: apt cannot install ${missing[*]}: see above" >&2
+        return 1
+    fi
 }
 
 # Runs Maven on the JDK that builds meshd, so that all modules share one compiler.

@@ -6,8 +6,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . build/needs.sh
+. build/system.sh
 needs_root_on_x86_64
-needs debootstrap=debootstrap systemd-nspawn=systemd-container ip=iproute2 dnsmasq=dnsmasq-base ssh-keygen=openssh-client
+needs systemd-nspawn=systemd-container ip=iproute2 dnsmasq=dnsmasq-base pgrep=procps
 suite=${1:-trixie}
 kind=all
 [[ $suite == trixie ]] || kind=amd64
@@ -15,25 +16,16 @@ folder=$PWD/.build/newcomer
 system=$folder/$suite
 lan=meshd-newcomer
 hosts="alpha beta"
+# The process id of each host's systemd-nspawn.
+declare -A containers=()
 
-# The user has an account with a key on both, as before meshd.
-make_system() {
-    local work=$folder/making
-    rm -rf "$work"
-    mkdir -p "$work"
-    debootstrap --variant=minbase \
-        --include=systemd-sysv,dbus,udev,procps,iproute2,sudo,openssh-server,openssh-client,ca-certificates \
-        "$suite" "$work" >"$folder/debootstrap.log"
-    install -d -m 700 "$work/root/.ssh"
-    ssh-keygen -q -t ed25519 -N '' -C user -f "$work/root/.ssh/id_ed25519"
-    cp "$work/root/.ssh/id_ed25519.pub" "$work/root/.ssh/authorized_keys"
-    echo 'StrictHostKeyChecking accept-new' >"$work/root/.ssh/config"
-    mv "$work" "$system"
-}
+init_of() { pgrep --oldest --parent "${containers[$1]}"; }
 
 finish() {
-    pkill -f "^systemd-nspawn.*$folder/run/" || true
-    sleep 1
+    for host in "${!containers[@]}"; do
+        kill -KILL "$(init_of "$host")" 2>/dev/null || kill "${containers[$host]}" 2>/dev/null || true
+        wait "${containers[$host]}" || true
+    done
     for host in $hosts; do
         umount -l "$folder/run/$host/system" 2>/dev/null || true
         ip netns delete "$lan-$host" 2>/dev/null || true
@@ -46,13 +38,12 @@ boot() {
     setsid systemd-nspawn --quiet --directory="$folder/run/$1/system" --boot --register=no --keep-unit \
         --network-namespace-path="/run/netns/$lan-$1" --capability=CAP_NET_ADMIN --bind=/dev/net/tun --hostname="$1" \
         --resolv-conf=off --timezone=off </dev/null >>"$folder/run/$1/log" 2>&1 &
+    containers[$1]=$!
 }
-
-container() { pgrep -f "^systemd-nspawn.*$folder/run/$1/"; }
 
 # on HOST COMMAND: types a command there.
 on() {
-    nsenter --target "$(pgrep -P "$(container "$1")" | head -n 1)" --mount --uts --ipc --net --pid --root --wd \
+    nsenter --target "$(init_of "$1")" --mount --uts --ipc --net --pid --root --wd \
         bash -lc "cd /root; $2"
 }
 
@@ -72,13 +63,17 @@ if [[ -z $package ]]; then
     package=$(ls daemon/target/dist/meshd_*_$kind.deb)
 fi
 name=$(basename "$package")
-mkdir -p "$folder"
-[[ -e $system ]] || make_system
+# The user has an account with a key on both, as before meshd.
+make_system "$system" "$suite" \
+    --include=systemd-sysv,dbus,udev,procps,iproute2,sudo,openssh-server,openssh-client,ca-certificates \
+    --chrooted-customize-hook='install -d -m 700 ~root/.ssh && cd ~root/.ssh &&
+        ssh-keygen -q -t ed25519 -N "" -C user -f id_ed25519 && cp id_ed25519.pub authorized_keys &&
+        echo StrictHostKeyChecking accept-new >config'
 cp "$package" "$system/root/"
 # The containers have no way to the archive.
 cp /etc/resolv.conf "$system/etc/resolv.conf"
-chroot "$system" apt-get update -q >"$folder/apt.log"
-chroot "$system" sh -c "cd /root && apt-get install -y -q --download-only ./$name" >>"$folder/apt.log"
+in_system "$system" apt-get update -q >"$folder/apt.log"
+in_system "$system" sh -c "cd /root && apt-get install -y -q --download-only ./$name" >>"$folder/apt.log"
 echo 'nameserver 192.168.64.254' >"$system/etc/resolv.conf"
 
 trap finish EXIT
@@ -127,7 +122,7 @@ while IFS= read -r line <&3; do
 done 3< <(grep -E '^(alpha|beta)\$ ' README.md)
 
 for host in $hosts; do on "$host" "systemctl poweroff"; done
-while container alpha >/dev/null || container beta >/dev/null; do sleep 0.5; done
+wait "${containers[@]}"
 for host in $hosts; do boot "$host"; done
 for host in $hosts; do await_boot "$host"; done
 for _ in $(seq 10); do

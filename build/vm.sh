@@ -17,26 +17,31 @@ modules="tun veth bridge wireguard sch_netem nf_tables nft_chain_nat nft_masq nf
 
 fetch() {
     local work=$folder/making package
-    rm -rf "$work"
-    mkdir -p "$work"
-    package=$(apt-cache depends linux-image-amd64 | awk '/Depends/ { print $2; exit }')
-    (cd "$work" && apt-get download -q "$package" busybox-static >/dev/null 2>&1)
-    dpkg-deb -x "$work"/linux-image-*.deb "$work"
-    dpkg-deb -x "$work"/busybox-static*.deb "$work/busybox"
+    echo "fetching Debian's kernel" >&2
+    rm -rf "$work" "$folder/kernel"
+    mkdir -p "$work"/usr/{lib,bin}
+    # Debian 12 has files in /lib and /bin that later systems have in /usr.
+    ln -s usr/{lib,bin} "$work"
+    apt-get update -qq || true
+    package=$(apt-cache depends linux-image-amd64 | grep -o 'linux-image-[0-9].*')
+    (cd "$work" && apt-get download -qq -o APT::Sandbox::User=root "$package" busybox-static)
+    for package in "$work"/*.deb; do
+        dpkg --fsys-tarfile "$package" | tar -x -C "$work" --keep-directory-symlink
+    done
     rm "$work"/*.deb
     depmod -b "$work" "$(ls "$work/lib/modules")"
     mv "$work" "$folder/kernel"
 }
 
 mkdir -p "$folder"
-[[ -e $folder/kernel ]] || fetch
+[[ -e $folder/kernel/bin/busybox ]] || fetch
 version=$(ls "$folder/kernel/lib/modules")
 
 # All that is needed until the files of this machine are there.
 start=$(mktemp -d "$folder/start.XXXXXX")
 trap 'rm -rf "$start"' EXIT
 mkdir -p "$start"/{bin,proc,modules}
-cp "$folder"/kernel/busybox/bin/busybox "$start/bin/"
+cp "$folder"/kernel/bin/busybox "$start/bin/"
 cp build/vm/init "$start/init"
 for module in $root_modules; do
     modprobe -d "$folder/kernel" -S "$version" --show-depends "$module" | awk '$1 == "insmod" { print $2 }'
