@@ -81,7 +81,10 @@
     </junit.parallel>
     <!-- Most tests are short, so the second compiler costs more than it saves. 4 turns it on, for long fuzzing. -->
     <jit.level>1</jit.level>
-    <surefire.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${jit.level} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djdk.net.hosts.file= </surefire.jvm>
+    <surefire.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${jit.level} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmeshd.unpacked=${tests.unpacked} -Djdk.net.hosts.file= </surefire.jvm>
+    <!-- Where build/programs.sh puts the servers that tests run. -->
+    <tests.unpacked>/var/cache/meshd-tests</tests.unpacked>
+    <tests.path>${tests.unpacked}/bin:${env.PATH}:/usr/sbin:/sbin</tests.path>
   </properties>
 
   <dependencyManagement>
@@ -434,6 +437,9 @@
           <configuration>
             <groups>${unit.groups}</groups>
             <argLine>${surefire.jvm}</argLine>
+            <environmentVariables>
+              <PATH>${tests.path}</PATH>
+            </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -444,6 +450,9 @@
           <configuration>
             <groups>${it.groups}</groups>
             <argLine>${surefire.jvm}</argLine>
+            <environmentVariables>
+              <PATH>${tests.path}</PATH>
+            </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>

@@ -1,33 +1,17 @@
 #!/usr/bin/env bash
-# Resolvers without installing them, since the packages would take over name lookups of this machine.
-#   build/resolved.sh fetch             unpacks systemd-resolved, resolvconf, openresolv and unbound into .build/resolved
-#   build/resolved.sh start DIR SERVER  starts systemd-resolved, which asks SERVER by eth0, with a message bus and polkit.
-#                                       Only for a mount namespace with a /run of its own; DIR gets files. Ends with 77 when
-#                                       it is not there
+# Starts the unpacked systemd-resolved with a message bus. Only for a mount namespace with a /run of its own, which gets
+# /run/bin/resolvectl.
+# Usage: build/resolved.sh DIR SERVER; it asks SERVER by eth0, and DIR gets its files.
 set -euo pipefail
-root="$(cd "$(dirname "$0")/.." && pwd)/.build/resolved"
+. "$(dirname "$0")/programs.sh"
+dir=$1 server=$2
 # The user that the package makes, or another whom the bus knows. Only the first one may ask polkit.
 user=$(id -nu systemd-resolve 2>/dev/null || echo nobody)
 
-fetch() {
-    [ ! -e "$root/unbound/usr/sbin/unbound" ] || return 0
-    mkdir -p "$root"
-    cd "$root"
-    local packages=(systemd-resolved libsystemd-shared resolvconf openresolv unbound)
-    apt-get download -qq "${packages[@]}" || { apt-get update -qq && apt-get download -qq "${packages[@]}"; }
-    dpkg -x systemd-resolved_*.deb . && dpkg -x libsystemd-shared_*.deb .
-    dpkg -x resolvconf_*.deb resolvconf && dpkg -x openresolv_*.deb openresolv && dpkg -x unbound_*.deb unbound
-    rm -f ./*.deb
-}
-
-start() {
-    local dir="$1" server="$2"
-    [ -e "$root/lib/systemd/systemd-resolved" ] && command -v dbus-daemon >/dev/null && mountpoint -q /run \
-        || { echo "no systemd-resolved: build/resolved.sh fetch, with dbus-daemon installed" >&2; exit 77; }
-    export PATH="$root/usr/bin:$PATH" LD_LIBRARY_PATH="$root/usr/lib/$(uname -m)-linux-gnu/systemd"
-    mkdir -p /run/dbus /run/systemd/resolve
-    chown "$user" /run/systemd/resolve
-    cat >"$dir/bus.conf" <<'END'
+link_program /run/bin/resolvectl systemd-resolved usr/bin/resolvectl
+mkdir -p /run/dbus /run/systemd/resolve
+chown "$user" /run/systemd/resolve
+cat >"$dir/bus.conf" <<'END'
 <!DOCTYPE busconfig PUBLIC "-//freedesktop//DTD D-Bus Bus Configuration 1.0//EN"
  "http://www.freedesktop.org/standards/dbus/1.0/busconfig.dtd">
 <busconfig>
@@ -43,16 +27,13 @@ start() {
   </policy>
 </busconfig>
 END
-    dbus-daemon --config-file="$dir/bus.conf" --fork
-    local rights=-all,+setpcap,+net_raw,+net_bind_service
-    setpriv --reuid "$user" --regid nogroup --clear-groups --inh-caps "$rights" --ambient-caps "$rights" \
-        "$root/lib/systemd/systemd-resolved" >>"$dir/resolved.log" 2>&1 </dev/null &
-    for _ in $(seq 100); do
-        resolvectl dns eth0 "$server" >/dev/null 2>&1 && return 0
-        sleep 0.1
-    done
-    cat "$dir/resolved.log" >&2
-    return 1
-}
-
-"$@"
+dbus-daemon --config-file="$dir/bus.conf" --fork
+local rights=-all,+setpcap,+net_raw,+net_bind_service
+setpriv --reuid "$user" --regid nogroup --clear-groups --inh-caps "$rights" --ambient-caps "$rights" \
+    systemd-resolved >>"$dir/resolved.log" 2>&1 </dev/null &
+for _ in $(seq 100); do
+    /run/bin/resolvectl dns eth0 "$server" >/dev/null 2>&1 && exit 0
+    sleep 0.1
+done
+cat "$dir/resolved.log" >&2
+exit 1

@@ -1,8 +1,8 @@
 package io.meshd.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -24,9 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs the completion scripts in real shells. {@link CompletionTest} tests the words that the program offers to them.
  */
 @Tag("long")
+@Needs({"fish", "zsh"})
 final class ShellCompletionTest {
-    private static final Path BINARIES = Path.of("/usr/bin");
-
     @TempDir
     private Path directory;
 
@@ -62,7 +61,6 @@ final class ShellCompletionTest {
 
     /** The words that the shell offers after this text. */
     private List<String> offered(String shell, String behind) throws Exception {
-        assumeTrue(Files.isExecutable(BINARIES.resolve(shell)), shell + " is not installed");
         Path script = directory.resolve("completion." + shell);
         Process printing = new ProcessBuilder(directory.resolve("bin/meshd").toString(), "completion", shell)
                 .redirectOutput(script.toFile()).start();

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -122,16 +124,27 @@ final class TidyTest {
         return found;
     }
 
-    private static List<Path> javaFiles() throws IOException {
+    static List<Path> javaFiles() throws IOException {
         return files(".java");
     }
 
     private static List<Path> files(String suffix) throws IOException {
-        try (Stream<Path> all = Files.walk(ROOT)) {
-            return all.filter(path -> path.toString().endsWith(suffix) && Files.isRegularFile(path))
-                    .filter(path -> Stream.of("/target/", "/.git/", "/.build/").noneMatch(path.toString()::contains))
-                    .toList();
+        return filesIn(ROOT).stream().filter(path -> path.toString().endsWith(suffix)).toList();
+    }
+
+    /** Does not enter the folders of the build, whose files come and go, and may belong to root. */
+    private static List<Path> filesIn(Path folder) throws IOException {
+        List<Path> files = new ArrayList<>();
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(folder)) {
+            for (Path entry : entries) {
+                if (!Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+                    files.add(entry);
+                } else if (Stream.of("target", ".git", ".build").noneMatch(entry::endsWith)) {
+                    files.addAll(filesIn(entry));
+                }
+            }
         }
+        return files;
     }
 
     private static List<String> lines(Path file) throws IOException {

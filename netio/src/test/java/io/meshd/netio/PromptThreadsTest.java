@@ -51,7 +51,7 @@ class PromptThreadsTest {
         }));
         try {
             await(begun);
-            assumeTrue(policy(thread.get()) == SCHED_RR, "CANNOT RUN here: needs the right to use real-time policies");
+            assumeTrue(policy(thread.get()) == SCHED_RR, "needs the right to use real-time policies");
             long now = 1;
             threads.check(now);
             threads.check(now += 1_000_000_000);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.netio.netlink.Netlink;
 import io.meshd.protocol.ip.InternetChecksum;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @NeedsNamespaces
 @Timeout(60)
 @Tag("story")
+@Needs("nft")
 class UdpPortIT {
     private final Namespace.Factory namespaces = new Namespace.Factory("udp");
     private final OneLoop loop = new OneLoop();

@@ -1,10 +1,9 @@
 package io.meshd.daemon.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.daemon.core.EventLog;
-import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.it.NeedsLab;
 import io.meshd.daemon.packets.MeshInterface;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
@@ -35,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
  * Loads the rules into a network namespace, and writes packets as those of peers. A TUN takes the place of the kernel's
  * WireGuard, which the test's machine may lack.
  */
+@NeedsLab
 @Timeout(60)
 final class KernelFilterIT {
     private static final Pattern PACKETS = Pattern.compile("packets (\\d+)");
@@ -151,7 +151,6 @@ final class KernelFilterIT {
     }
 
     private static void inNamespace(Check check) throws Exception {
-        assumeTrue(Lab.possible(), "needs root, /dev/net/tun and network namespaces");
         Callable<Boolean> code = () -> {
             NetworkNamespace.enterNew();
             try (Host host = new Host()) {

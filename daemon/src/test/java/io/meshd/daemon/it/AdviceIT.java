@@ -1,7 +1,6 @@
 package io.meshd.daemon.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -9,6 +8,7 @@ import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -27,11 +27,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * the host, and then each printed command with all changes that it makes to the network, the firewall and the files.
  */
 @NeedsLab
+@Needs({"dbus-daemon", "firewalld", "iptables", "python3", "ufw"})
 class AdviceIT {
     /** Separates the script from the expected output. */
     private static final String LINE = "\n---\n";
-    /** Exit status of a script that lacks a program. */
-    private static final int CANNOT_RUN = 77;
     /** Commands that can be run as they are printed. In other lines, the reader must replace words in capitals. */
     private static final Pattern COMMAND = Pattern
             .compile("(chmod|chown|firewall-cmd|ip|ip6?tables|meshd|nft|sysctl|ufw) .*");
@@ -139,9 +138,7 @@ class AdviceIT {
     void printedCommandsMendTheFaultAndChangeNothingElse(String name) throws IOException {
         String[] parts = read(name + ".txt").split(LINE, 2);
         shell(COUNTERS).orThrow();
-        SystemCommands.Result made = shell(read("common.sh") + parts[0]);
-        assumeTrue(made.status() != CANNOT_RUN, () -> name + " CANNOT RUN here: " + made.err());
-        made.orThrow();
+        shell(read("common.sh") + parts[0]).orThrow();
 
         List<String> transcript = new ArrayList<>();
         List<String> cured = new ArrayList<>();

@@ -11,6 +11,8 @@ import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Router;
 import io.meshd.protocol.PathClass;
+import io.meshd.testing.Needs;
+import io.meshd.testing.TestPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,6 +108,7 @@ class BlockedUdpIT {
     }
 
     @Test
+    @Needs({"nginx", "openssl"})
     void relayBehindAWebServerIsReached() throws IOException {
         start("listen_tcp = \"127.0.0.1:8443\"\ntcp_address = \"" + relay.host().address() + "\"\n");
         Path folder = lab.folder();
@@ -139,6 +142,7 @@ class BlockedUdpIT {
     }
 
     @Test
+    @Needs({"curl", "openssl", "squid"})
     void proxyWithAPasswordIsUsed() throws IOException {
         start("listen_tcp = \"0.0.0.0\"\n");
         LabHost proxy = lab.host("proxy");
@@ -150,11 +154,19 @@ class BlockedUdpIT {
                 access_log none
                 pid_filename %1$s/pid
                 coredump_dir %1$s
-                auth_param basic program /usr/lib/squid/basic_ncsa_auth %1$s/users
+                pinger_enable off
+                netdb_filename none
+                mime_table /dev/null
+                icon_directory %1$s
+                error_directory %3$s
+                unlinkd_program %2$s/unlinkd
+                logfile_daemon %2$s/log_file_daemon
+                auth_param basic program %2$s/basic_ncsa_auth %1$s/users
                 acl known proxy_auth REQUIRED
                 http_access allow known
                 http_access deny all
-                """.formatted(folder));
+                """.formatted(folder, TestPrograms.file("squid", "usr/lib/squid"),
+                TestPrograms.file("squid", "usr/share/squid-langpack/templates")));
         String hash = proxy.run("openssl", "passwd", "-apr1", "secret").orThrow().out().strip();
         Files.writeString(folder.resolve("users"), "worker:" + hash + "\n");
         // Squid drops its rights before it reads the file of users.

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatObject;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.daemon.lab.LabHost;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -29,6 +30,7 @@ import java.util.stream.Stream;
  * Drives a headless Chromium on a host of the lab by the DevTools protocol. The protocol runs over pipes, because the
  * browser's loopback is in another network namespace than the test.
  */
+@Needs("chromium")
 final class Chromium implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Duration SOON = Duration.ofSeconds(20);

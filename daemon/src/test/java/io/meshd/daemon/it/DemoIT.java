@@ -4,6 +4,7 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that {@code meshd demo} prints what it promises and leaves nothing behind. */
 @NeedsLab
+@Needs({"iperf3", "miniupnpd"})
 class DemoIT {
     private static final Path LAUNCHER = Path.of(System.getProperty("meshd.launcher",
             Path.of(System.getProperty("meshd.root", "..")).resolve("meshd").toString()));
@@ -102,6 +104,27 @@ class DemoIT {
         assertThat(scratch.resolve("tmp")).isEmptyDirectory();
         assertThat(ProcessHandle.allProcesses().flatMap(process -> process.info().commandLine().stream()))
                 .noneMatch(line -> line.contains(scratch.toString()));
+    }
+
+    @Test
+    void aFailureIsOneLineAndLeadsToTheDemoInUserSpace() throws IOException {
+        Path nft = Files.writeString(scratch.resolve("nft"), """
+                #!/bin/sh
+                printf 'rules.nft:7:1-5: Error: syntax error\\ntable inet home\\n^^^^^\\n' >&2
+                exit 1
+                """);
+        Files.setPosixFilePermissions(nft, PosixFilePermissions.fromString("rwx------"));
+        String path = "PATH=" + scratch + ":" + System.getenv("PATH");
+
+        SystemCommands.Result demo = SystemCommands.run(List.of("env", path, LAUNCHER.toString(), "demo"), PATIENCE);
+
+        assertThat(demo.status()).isOne();
+        List<String> lines = demo.out().lines().toList();
+        assertThat(lines).hasSize(3).element(1).isEqualTo(
+                "error: the demo failed in setting up: nft ended with status 1: rules.nft:7:1-5: Error: syntax error");
+        assertThat(SystemCommands.run(List.of("env", path, "unshare", "--net", "sh", "-c",
+                "ip link set lo up && " + lines.getLast().split(": ", 2)[1]), PATIENCE).orThrow().out())
+                .contains("in user space", "Everything above worked.");
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.identity.IpAddress;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.ip.IcmpPackets;
+import io.meshd.testing.Needs;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** A peer reaches behind a host that forwards packets only what the host offers, whatever the peer routes there. */
 @NeedsLab
+@Needs({"wg", "wireguard-go"})
 class DestinationsIT {
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final String PHONE = "10.77.0.2";

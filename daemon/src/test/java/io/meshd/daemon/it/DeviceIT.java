@@ -9,6 +9,7 @@ import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.TestInstance;
  */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Needs({"wg", "wg-quick", "wireguard-go"})
 class DeviceIT {
     private static final Duration SOON = Duration.ofSeconds(15);
 

@@ -14,6 +14,7 @@ import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.operator.control.CountersReport;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
  * command must repair the fault.
  */
 @NeedsLab
+@Needs({"wg", "wireguard-go"})
 class DoctorIT {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
     /** Remedies that can be run as they are, up to the condition after the first comma. */

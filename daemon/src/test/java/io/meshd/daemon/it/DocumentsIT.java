@@ -9,6 +9,7 @@ import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Walkthrough;
 import io.meshd.operator.docs.NotTyped;
 import io.meshd.operator.docs.Page;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
  * <p>Most of the time is spent on program starts and waiting, so several pages are followed in parallel.
  */
 @NeedsLab
+@Needs("jq")
 class DocumentsIT {
     private static final int AT_A_TIME = 3;
     private static final Duration PATIENCE = Duration.ofSeconds(20);

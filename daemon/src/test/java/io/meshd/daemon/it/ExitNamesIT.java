@@ -9,6 +9,7 @@ import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Router;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** With an exit node, no DNS query of the host leaves beside it, or {@code status} says so. */
 @NeedsLab
+@Needs({"dig", "dnsmasq"})
 class ExitNamesIT {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final String BY_ROUTER = "192.0.2.1";

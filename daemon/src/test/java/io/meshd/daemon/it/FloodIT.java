@@ -10,6 +10,7 @@ import io.meshd.daemon.lab.MemberFlood;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** A member that floods another one must not stop that host's traffic or delay its changes of trust. */
 @NeedsLab
 @Isolated("compares throughput")
+@Needs("iperf3")
 class FloodIT {
     private static final System.Logger LOG = System.getLogger(FloodIT.class.getName());
 

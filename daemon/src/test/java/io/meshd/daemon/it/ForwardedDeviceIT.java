@@ -11,6 +11,7 @@ import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** A phone and all hosts of a mesh reach each other after one {@code peer add}, and the host forwards nothing else. */
 @NeedsLab
+@Needs({"wg", "wg-quick", "wireguard-go"})
 class ForwardedDeviceIT {
     private static final Duration LIMIT = Duration.ofSeconds(5);
     private static final Duration SOON = Duration.ofSeconds(15);

@@ -9,6 +9,7 @@ import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.StockWireGuard;
+import io.meshd.testing.Needs;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Pings overtake an upload on a slow line with a large buffer. {@code LineTest} has the figures, in virtual time. */
 @NeedsLab
+@Needs({"iperf3", "wg", "wireguard-go"})
 class FullLineIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final int BUFFER_MILLIS = 1_000;

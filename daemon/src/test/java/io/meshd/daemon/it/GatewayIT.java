@@ -5,6 +5,7 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -15,11 +16,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code meshd claim} opens exactly the claimed network, beside every firewall, and takes back exactly that. */
 @NeedsLab
+@Needs({"wg", "wg-quick", "wireguard-go"})
 class GatewayIT extends GatewayLab {
     /** Reload firewalls in the ways of their operators. */
     @ParameterizedTest
     @CsvSource({"none, nft flush ruleset", "nftables, nft flush chain inet filter forward", "ufw, ufw reload",
             "docker, iptables -F DOCKER-USER; iptables -A DOCKER-USER -j RETURN", "firewalld, firewall-cmd --reload"})
+    @Needs({"dbus-daemon", "firewalld", "python3", "ufw"})
     void claimedNetworkIsReachedAndAllIsRestored(String name, String reload) throws IOException {
         firewall(name);
         connect();

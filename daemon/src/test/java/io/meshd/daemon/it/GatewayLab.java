@@ -3,12 +3,12 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -20,14 +20,13 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 
 /** The gateway office with a printer in its LAN, the member alpha, and a stranger. */
+@Needs("iptables")
 abstract class GatewayLab {
     static final Duration SOON = Duration.ofSeconds(15);
     static final String LAN = "192.168.50.0/24";
     static final String LAN6 = "fd50::/64";
     static final String PRINTER = "192.168.50.30";
     static final String PRINTER6 = "fd50::30";
-    /** Exit status of a script that lacks a program. */
-    static final int CANNOT_RUN = 77;
     /** Everything that a claim may change on the host, without counters. */
     private static final String STATE = """
             sysctl -a 2>/dev/null | grep '^net\\.' | grep -v conntrack_count
@@ -70,10 +69,8 @@ abstract class GatewayLab {
             return;
         }
         try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream("advice/" + name + ".txt"))) {
-            SystemCommands.Result made = shell("set -e\n"
-                    + new String(in.readAllBytes(), StandardCharsets.UTF_8).split("\n---\n", 2)[0]);
-            assumeTrue(made.status() != CANNOT_RUN, () -> name + " CANNOT RUN here: " + made.err());
-            made.orThrow();
+            shell("set -e\n"
+                    + new String(in.readAllBytes(), StandardCharsets.UTF_8).split("\n---\n", 2)[0]).orThrow();
         }
     }
 

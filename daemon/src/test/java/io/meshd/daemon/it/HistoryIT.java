@@ -18,6 +18,7 @@ import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.HistoryRequest;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
 
 /** The history of real daemons stays readable, and names what happened to them. HistoryTest has the longer times. */
 @NeedsLab
+@Needs("faketime")
 class HistoryIT {
     /** Some samples, and the end of a minute. */
     private static final Duration SOON = Duration.ofSeconds(90);

@@ -13,6 +13,7 @@ import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Router;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.PathClass;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** A host without native access, /proc and POSIX permissions is a whole member. */
 @NeedsLab
+@Needs({"curl", "nginx"})
 class JdkAloneIT {
     private static final Duration SOON = Duration.ofSeconds(30);
 

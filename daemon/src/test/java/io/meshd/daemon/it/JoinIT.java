@@ -14,6 +14,7 @@ import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Router;
 import io.meshd.operator.Schemas;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 /** Builds a network with a few commands: {@code up} and {@code invite} on one host, {@code join} on another. */
 @NeedsLab
 @Order(100)
+@Needs("miniupnpd")
 class JoinIT {
     /** An idle machine takes three seconds. */
     private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -7,6 +7,7 @@ import io.meshd.daemon.CommandsInProcess;
 import io.meshd.identity.Identity;
 import io.meshd.identity.TunnelPrivateKey;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the kernel's WireGuard as data path. The test needs a kernel that has it, so build/vm/kernel-path.sh runs in a
  * virtual machine and prints its measurements.
  */
+@Tag("kernel")
+@Needs({"ip", "nft", "ping", "sysctl", "wg", "miniupnpd"})
 class KernelPathIT {
     private static final Path CHECKOUT = Path.of(System.getProperty("meshd.launcher", "../meshd")).toAbsolutePath()
             .normalize().resolveSibling("");

@@ -7,6 +7,7 @@ import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.Postgres;
 import io.meshd.daemon.lab.Waits;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Java programs are hosts, on machines whose own name nobody can resolve. */
 @NeedsLab
+@Needs({"curl", "initdb", "pg_isready", "postgres"})
 class LibraryIT {
 
     private static final String CLASS_PATH = System.getProperty("java.class.path");

@@ -12,6 +12,7 @@ import io.meshd.identity.HostPort;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.invitation.MeetingAnswer;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @NeedsLab
 @Order(100)
+@Needs("turnserver")
 class MeetIT {
     private static final System.Logger LOG = System.getLogger(MeetIT.class.getName());
     private static final Duration PATIENCE = Duration.ofSeconds(20);

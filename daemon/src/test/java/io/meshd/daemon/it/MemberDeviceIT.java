@@ -11,6 +11,7 @@ import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Devices are members of the mesh. The phone is wireguard-go, set up by wg-quick from the printed configuration. */
 @NeedsLab
+@Needs({"dig", "wg", "wg-quick", "wireguard-go"})
 class MemberDeviceIT {
     private static final Duration SOON = Duration.ofSeconds(15);
 

@@ -5,7 +5,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
@@ -14,6 +13,8 @@ import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.NameServer;
 import io.meshd.operator.demo.NamespaceCall;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
+import io.meshd.testing.TestPrograms;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -36,12 +37,10 @@ import org.junit.jupiter.params.provider.EnumSource;
  * has its own /run and /etc/resolv.conf, so that the test does not change this machine.
  */
 @NeedsLab
+@Needs("dig")
 class MeshNamesIT {
     private static final Duration EFFECT = Duration.ofSeconds(10);
-    private static final int CANNOT_RUN = 77;
     private static final Path ROOT = Path.of(System.getProperty("meshd.root", "..")).toAbsolutePath().normalize();
-    private static final Path PROGRAMS = ROOT.resolve(".build/resolved");
-    private static final Path POLKIT = Path.of("/usr/lib/polkit-1/polkitd");
     private static final String OTHER = "other.example";
     private static final String OTHER_ADDRESS = "203.0.113.9";
 
@@ -87,19 +86,13 @@ class MeshNamesIT {
     private SystemCommands.Result run(String... command) {
         List<String> words = new ArrayList<>(
                 List.of("nsenter", "--target", Long.toString(holder), "--mount", "--pid", "env",
-                        "PATH=" + PROGRAMS.resolve("usr/bin") + ":" + System.getenv("PATH") + ":/usr/sbin:/sbin",
-                        "LD_LIBRARY_PATH="
-                                + PROGRAMS.resolve("usr/lib/" + System.getProperty("os.arch").replace("amd64", "x86_64")
-                                        + "-linux-gnu/systemd")));
+                        "PATH=/run/bin:" + System.getenv("PATH")));
         words.addAll(List.of(command));
         return alpha.host().run(words.toArray(String[]::new));
     }
 
     private void startResolved() {
-        SystemCommands.Result started = run(ROOT.resolve("build/resolved.sh").toString(), "start",
-                alpha.host().home().toString(), world.address());
-        assumeTrue(started.status() != CANNOT_RUN, () -> "CANNOT RUN here: " + started.err());
-        started.orThrow();
+        run(ROOT.resolve("build/resolved.sh").toString(), alpha.host().home().toString(), world.address()).orThrow();
     }
 
     private void up() {
@@ -168,6 +161,7 @@ class MeshNamesIT {
     }
 
     @Test
+    @Needs({"dbus-daemon", "systemd-resolved"})
     void systemdResolvedAsksForNamesOfTheMeshOnly() throws Exception {
         separate("127.0.0.53", "true");
         startResolved();
@@ -203,6 +197,7 @@ class MeshNamesIT {
     }
 
     @Test
+    @Needs({"dbus-daemon", "systemd-resolved"})
     void systemdResolvedAsksForForwardedDomainsButNotForTheWayIntoTheMesh() throws Exception {
         LabHost office = lab.host("office");
         byte[] inside = InetAddress.ofLiteral("192.0.2.5").getAddress();
@@ -232,18 +227,19 @@ class MeshNamesIT {
      * polkit rule.
      */
     @Test
+    @Needs({"dbus-daemon", "polkitd", "systemd-resolved"})
     void serviceMayRegisterWithoutBeingRoot() throws Exception {
-        assumeTrue(Files.exists(POLKIT) && Files.exists(PROGRAMS.resolve("usr/share")),
-                "CANNOT RUN here: build/resolved.sh fetch, with polkitd installed");
         separate("127.0.0.53", """
                 mkdir /run/etc /run/work
                 mount -t overlay overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/work /etc
-                mount -t overlay overlay -o lowerdir=%s/usr/share:/usr/share /usr/share
+                mount -t overlay overlay -o lowerdir=%s/usr/share:%s/usr/share:/usr/share /usr/share
+                mkdir -p /etc/polkit-1/rules.d
+                id -u polkitd || echo polkitd:x:65500:65500::/:/bin/false >>/etc/passwd
                 echo systemd-resolve:x:65501:65501::/:/bin/false >>/etc/passwd
                 id -u meshd || echo meshd:x:65502:65502::/:/bin/false >>/etc/passwd
-                """.formatted(PROGRAMS));
+                """.formatted(TestPrograms.unpacked("systemd-resolved"), TestPrograms.unpacked("polkitd")));
         startResolved();
-        run("sh", "-c", POLKIT + " --no-debug >/run/polkit.log 2>&1 &").orThrow();
+        run("sh", "-c", "polkitd --no-debug >/run/polkit.log 2>&1 &").orThrow();
         assertThatThrownBy(this::assertRegistersAsService, "without the rule").hasMessageContaining("exit status 0");
 
         run("install", "-m", "644", ROOT.resolve("packaging/polkit.rules").toString(),
@@ -272,14 +268,14 @@ class MeshNamesIT {
         RESOLVED_WITHOUT_STUB("""
                 mkdir -p /run/systemd/resolved.conf.d
                 printf '[Resolve]\\nDNSStubListener=no\\n' >/run/systemd/resolved.conf.d/stub.conf
-                %5$s start %4$s %3$s
+                %4$s %3$s %2$s
                 """),
         RESOLVCONF(RECORDS + "ln -sf /run/resolvconf/resolv.conf /etc/resolv.conf\n" + LEASE),
         OPENRESOLV(RECORDS + "rm /etc/resolv.conf\n" + LEASE),
-        DNSMASQ("dnsmasq --no-resolv --server=%3$s --pid-file=/run/dnsmasq.pid --user=root" + LOCAL),
+        DNSMASQ("dnsmasq --no-resolv --server=%2$s --pid-file=/run/dnsmasq.pid --user=root" + LOCAL),
         /** The dnsmasq that NetworkManager starts when told so, with its options. */
         NETWORK_MANAGER("dnsmasq --no-resolv --no-hosts --bind-interfaces --pid-file=/run/dnsmasq.pid --cache-size=400"
-                + " --listen-address=127.0.0.1 --clear-on-reload --conf-file=/dev/null --server=%3$s" + LOCAL),
+                + " --listen-address=127.0.0.1 --clear-on-reload --conf-file=/dev/null --server=%2$s" + LOCAL),
         UNBOUND("""
                 cat >/run/unbound.conf <<'END'
                 server:
@@ -291,9 +287,9 @@ class MeshNamesIT {
                     module-config: "iterator"
                 forward-zone:
                     name: "."
-                    forward-addr: %3$s
+                    forward-addr: %2$s
                 END
-                %1$s/unbound/usr/sbin/unbound -c /run/unbound.conf""" + LOCAL);
+                unbound -c /run/unbound.conf""" + LOCAL);
 
         private final String preparation;
 
@@ -302,11 +298,11 @@ class MeshNamesIT {
         }
     }
 
-    private static final String LEASE = "echo nameserver %3$s | resolvconf -a eth0.dhclient\n";
+    private static final String LEASE = "echo nameserver %2$s | resolvconf -a eth0.dhclient\n";
     private static final String RECORDS = """
             mkdir -p /run/resolvconf/interface
-            mount -t overlay overlay -o lowerdir=%1$s/%2$s/sbin:/usr/sbin /usr/sbin
-            mount -t overlay overlay -o lowerdir=%1$s/%2$s/lib:/usr/lib /usr/lib
+            mount -t overlay overlay -o lowerdir=%1$s/usr/sbin:/usr/sbin /usr/sbin
+            mount -t overlay overlay -o lowerdir=%1$s/usr/lib:/usr/lib /usr/lib
             touch /run/resolvconf/enable-updates
             """;
     private static final String LOCAL = "\necho nameserver 127.0.0.1 >/etc/resolv.conf\n";
@@ -317,17 +313,18 @@ class MeshNamesIT {
      */
     @ParameterizedTest
     @EnumSource(Kind.class)
+    @Needs({"dbus-daemon", "debian-resolvconf", "dnsmasq", "openresolv", "systemd-resolved", "unbound"})
     void namesAreFoundWithoutAnotherNameServer(Kind kind) throws Exception {
-        String name = kind.name().toLowerCase(Locale.ROOT);
-        assumeTrue(Files.exists(PROGRAMS.resolve("unbound")), "CANNOT RUN here: build/resolved.sh fetch");
+        Path files = TestPrograms
+                .unpacked(kind.preparation.startsWith(RECORDS) ? kind.name().toLowerCase(Locale.ROOT) : "unbound");
         separate(world.address(), """
                 mkdir -p /run/etc /run/work
-                mount -t overlay overlay -o lowerdir=%s/%s/etc:/etc,upperdir=/run/etc,workdir=/run/work /etc
+                mount -t overlay overlay -o lowerdir=%s/etc:/etc,upperdir=/run/etc,workdir=/run/work /etc
                 echo 127.0.0.1 localhost >/etc/hosts
                 rm -f /etc/resolv.conf
                 echo nameserver %s >/etc/resolv.conf
-                """.formatted(PROGRAMS, kind.preparation.startsWith(RECORDS) ? name : "unbound", world.address())
-                + kind.preparation.formatted(PROGRAMS, name, world.address(), alpha.host().home(),
+                """.formatted(files, world.address())
+                + kind.preparation.formatted(files, world.address(), alpha.host().home(),
                         ROOT.resolve("build/resolved.sh")));
         awaitFound(OTHER, OTHER_ADDRESS);
         String before = run("cat", "/etc/resolv.conf", "/etc/hosts").orThrow().out();
@@ -386,6 +383,7 @@ class MeshNamesIT {
 
     /** As for Pi-hole in a container, whose port 53 is that of all addresses. */
     @Test
+    @Needs("dnsmasq")
     void port53IsFreeForOtherNameServers() throws Exception {
         separate(world.address(), "true");
         up();

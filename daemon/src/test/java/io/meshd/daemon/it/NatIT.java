@@ -12,6 +12,7 @@ import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Router;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.PathClass;
+import io.meshd.testing.Needs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Hosts behind real routers find direct paths to each other, or use a relay where none is possible. */
 @NeedsLab
+@Needs("iperf3")
 class NatIT {
     private static final Duration FORMATION = Duration.ofSeconds(20);
 

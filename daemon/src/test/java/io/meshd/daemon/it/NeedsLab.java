@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
 import io.meshd.daemon.lab.Lab;
+import io.meshd.testing.Needs;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("netns")
 @ExtendWith(NeedsLab.Condition.class)
+@Needs({"conntrack", "ip", "kill", "nft", "ping", "ss", "sysctl"})
 public @interface NeedsLab {
     /** Checks the machine once for each class. */
     final class Condition implements ExecutionCondition {
@@ -24,10 +26,7 @@ public @interface NeedsLab {
             if (Lab.possible()) {
                 return ConditionEvaluationResult.enabled("root, /dev/net/tun and network namespaces are there");
             }
-            String reason = context.getDisplayName()
-                    + " CANNOT RUN here: it needs root, /dev/net/tun and network namespaces";
-            System.err.println(reason);
-            return ConditionEvaluationResult.disabled(reason);
+            return ConditionEvaluationResult.disabled("needs root, /dev/net/tun and network namespaces");
         }
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.TestInstance;
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("story")
+@Needs({"curl", "tmux"})
 class ObservabilityIT {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 

@@ -16,6 +16,7 @@ import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.PublicKey;
 import io.meshd.operator.docs.Page;
 import io.meshd.protocol.PathClass;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Needs({"miniupnpd", "wg", "wireguard-go"})
 class OfficeIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(20);

@@ -10,6 +10,7 @@ import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Waits;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.TestReporter;
  * was off.
  */
 @NeedsLab
+@Needs({"wg", "wg-quick", "wireguard-go"})
 class OneCommandIT {
     private static final Duration LIMIT = Duration.ofSeconds(5);
     private static final String PRINTER = "192.168.50.30";

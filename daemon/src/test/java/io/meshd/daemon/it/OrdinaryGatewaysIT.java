@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.operator.docs.Page;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -18,13 +19,15 @@ import org.junit.jupiter.api.Test;
 
 /** A gateway beside the programs and habits of ordinary hosts works, or says what stops it. */
 @NeedsLab
+@Needs({"dbus-daemon", "dig", "dnsmasq", "firewalld", "iperf3"})
 class OrdinaryGatewaysIT extends GatewayLab {
+    private static final int CANNOT_RUN = 77;
     private static final Duration WARNING_ENDS = Duration.ofSeconds(10);
 
     /** Makes a program of Debian 13 the one that office finds. */
     private void ofDebian13(String program, String path) {
         SystemCommands.Result there = shell("trixie.sh run true");
-        assumeTrue(there.status() != CANNOT_RUN, () -> "CANNOT RUN here: " + there.err());
+        assumeTrue(there.status() != CANNOT_RUN, there::err);
         shell("""
                 mkdir -p "$MESHD/bin"
                 cat > "$MESHD/bin/%1$s" <<END
@@ -106,7 +109,7 @@ class OrdinaryGatewaysIT extends GatewayLab {
                 for name in iptables iptables-save; do ln -s "$(command -v xtables-legacy-multi)" "$MESHD/bin/$name"; done
                 """)
                 .orThrow();
-        assumeTrue(shell("hash -r; iptables -P FORWARD DROP").status() == 0, "CANNOT RUN here: no iptables-legacy");
+        assumeTrue(shell("hash -r; iptables -P FORWARD DROP").status() == 0, "needs a kernel with iptables-legacy");
         connect();
         // The rights of the unit, and a TUN device with the usual mode.
         restartUnder("""

@@ -11,6 +11,7 @@ import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Router;
 import io.meshd.daemon.lab.StockWireGuard;
+import io.meshd.testing.Needs;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** When another VPN connects the same hosts, meshd must use the path outside of it. */
 @NeedsLab
+@Needs({"wg", "wireguard-go"})
 class OtherTunnelIT {
     private static final String INSIDE = "10.77.0.";
 

@@ -3,7 +3,6 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.meshd.daemon.lab.FakeServiceManager;
 import io.meshd.daemon.lab.Lab;
@@ -11,6 +10,7 @@ import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MinimalDebian;
 import io.meshd.daemon.lab.StoppedThread;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -49,6 +49,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Order(3)
+@Needs({"rpm", "unzip"})
 class PackageIT {
     private static final Path ROOT = Path.of(System.getProperty("meshd.root", "..")).toAbsolutePath().normalize();
     private static final String RIGHTS = "-all,+net_admin,+net_bind_service";
@@ -445,8 +446,8 @@ class PackageIT {
 
     @Test
     @Order(10)
+    @Needs("systemd-analyze")
     void unitIsWhatSystemdKnows() throws IOException {
-        assumeThat(Path.of("/usr/bin/systemd-analyze")).isExecutable();
         for (String name : List.of("meshd.service", "meshd-closed.service")) {
             Path unit = Objects.requireNonNull(lab).folder().resolve(name);
             Files.writeString(unit, Files.readString(ROOT.resolve("packaging").resolve(name))

@@ -17,6 +17,7 @@ import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.demo.Flow;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.PathClass;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Needs("iperf3")
 class PathGoalsIT {
     private static final int ROUNDS = Integer.getInteger("meshd.rounds", 1);
     private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -12,6 +12,7 @@ import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Router;
 import io.meshd.operator.demo.NamespaceCall;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Needs({"curl", "dig", "dnsmasq"})
 class PolicyNamesIT {
     private static final Duration SOON = Duration.ofSeconds(15);
     private static final String FILES = "192.168.50.7";

@@ -9,6 +9,7 @@ import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MappingRouter;
 import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.testing.Needs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests port mapping with a router that runs miniupnpd, an independent implementation. */
 @NeedsLab
+@Needs("miniupnpd")
 class PortMappingIT {
     private static final int PORT = 51_821;
     private static final Duration SOON = Duration.ofSeconds(10);

@@ -10,6 +10,7 @@ import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.protocol.PathClass;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("story")
 @Order(100)
+@Needs({"iperf3", "tcpdump"})
 class RelayIT {
     private static final String SECRET = "secret-innerdata";
     private static final Duration TRANSFER = Duration.ofSeconds(40);

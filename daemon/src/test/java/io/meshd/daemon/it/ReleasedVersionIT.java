@@ -27,11 +27,7 @@ class ReleasedVersionIT {
 
     @BeforeAll
     static void requireReleasedVersion() {
-        String reason = "ReleasedVersionIT CANNOT RUN here: build/released.sh builds the version that it needs";
-        if (!ReleasedMeshd.Version.FIRST.isThere()) {
-            System.err.println(reason);
-        }
-        assumeTrue(ReleasedMeshd.Version.FIRST.isThere(), reason);
+        assumeTrue(ReleasedMeshd.Version.FIRST.isThere(), ReleasedMeshd.MISSING);
     }
 
     private static void assertReachEachOther(MeshdHost one, MeshdHost other) {

@@ -28,6 +28,7 @@ import io.meshd.operator.control.InviteRequest;
 import io.meshd.operator.control.ReloadReport;
 import io.meshd.operator.demo.Flow;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -58,6 +59,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Needs({"wg", "wireguard-go"})
 class ReloadIT {
     private static final Duration EFFECT = Duration.ofSeconds(8);
     private static final Duration START = Duration.ofSeconds(30);

@@ -4,6 +4,7 @@ import static io.meshd.daemon.it.LabMesh.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -75,6 +76,7 @@ class RemovalIT {
     }
 
     @Test
+    @Needs("faketime")
     void removalOutlivesTheClockTheKeyAndTheOfficeOfItsAdministrator() throws IOException {
         MeshdHost alpha = mesh.found("alpha");
         MeshdHost beta = mesh.join(alpha, "beta");

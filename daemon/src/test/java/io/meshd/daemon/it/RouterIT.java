@@ -10,6 +10,7 @@ import io.meshd.daemon.lab.NatProbe;
 import io.meshd.daemon.lab.NetworkImpairment.Way;
 import io.meshd.daemon.lab.Router;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Checks with real datagrams, by the tests of RFC 5780, that the lab's routers behave as their names say. */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Needs("tcpdump")
 class RouterIT {
     private static final String INDEPENDENT = "endpoint-independent";
     private static final String BY_ADDRESS = "address-dependent";

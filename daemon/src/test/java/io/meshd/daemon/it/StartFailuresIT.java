@@ -8,6 +8,7 @@ import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
  * nothing behind.
  */
 @NeedsLab
+@Needs({"wg", "wireguard-go"})
 class StartFailuresIT {
     @AutoClose
     private final Lab lab = Lab.open();

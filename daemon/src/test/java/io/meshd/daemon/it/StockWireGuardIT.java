@@ -11,6 +11,7 @@ import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @Order(1)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Needs({"iperf3", "tcpdump", "wg", "wireguard-go"})
 class StockWireGuardIT {
     private static final String DEVICE_V4 = "10.77.0.2";
     private static final String DEVICE_V6 = "fd77::2";

@@ -8,6 +8,7 @@ import io.meshd.daemon.lab.Coturn;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.testing.Needs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** A node asks coturn for its external address, through the kernel's NAT, and reports the result correctly. */
 @NeedsLab
+@Needs("turnserver")
 class StunIT {
     /** The test of the filtering behaviour takes 3.5 s, then the mapping is tested. */
     private static final Duration PATIENCE = Duration.ofSeconds(15);

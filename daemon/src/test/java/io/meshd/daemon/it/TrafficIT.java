@@ -7,6 +7,7 @@ import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests port rules, and networks that exist at two sites, with real programs. */
 @NeedsLab
+@Needs({"curl", "nginx"})
 class TrafficIT {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final String HOME = "192.168.1.0/24";

@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import io.meshd.testing.Needs;
 import io.meshd.trust.story.Step;
 import io.meshd.trust.story.Step.Kind;
 import io.meshd.trust.story.Story;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>{@code -Dmeshd.typed.stories} is the number of stories, and {@code -Dmeshd.typed.seed} the seed of the first.
  */
 @NeedsLab
+@Needs("faketime")
 class TypedStoriesIT {
     private static final int HOSTS_MAX = 5;
     /** After two steps for each host that joins. */

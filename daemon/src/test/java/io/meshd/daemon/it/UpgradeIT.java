@@ -69,11 +69,7 @@ class UpgradeIT {
     @ParameterizedTest(name = "{0}: {1}")
     @MethodSource("upgrades")
     void nobodyIsLostAndNobodyReturns(Version from, String order) {
-        String reason = "UpgradeIT CANNOT RUN here: build/released.sh builds " + from.commit() + ", which it needs";
-        if (!from.isThere()) {
-            System.err.println(reason);
-        }
-        assumeTrue(from.isThere(), reason);
+        assumeTrue(from.isThere(), ReleasedMeshd.MISSING);
         version = from;
         try {
             upgrade(List.of(order.split(" ", -1)), new Random(SEED + order.hashCode() + from.commit().hashCode()));

@@ -13,6 +13,7 @@ import io.meshd.daemon.lab.Router;
 import io.meshd.operator.demo.NamespaceCall;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.operator.docs.Page;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.nio.file.Files;
@@ -34,6 +35,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Needs({"chromium", "curl", "dig", "dnsmasq", "dropbear", "initdb", "nginx", "pg_isready", "postgres", "psql", "rsync",
+        "ssh", "ssh-keygen"})
 class UserspaceIT {
 
     private static final Duration SOON = Duration.ofSeconds(15);

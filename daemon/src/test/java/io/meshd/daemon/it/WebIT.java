@@ -21,6 +21,7 @@ import io.meshd.daemon.lab.NetworkImpairment;
 import io.meshd.daemon.lab.Router;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
+import io.meshd.testing.Needs;
 import java.awt.image.BufferedImage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -50,6 +51,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Needs({"chromium", "curl"})
 class WebIT {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final String PAGE = "http://127.0.0.1:8821";

@@ -9,6 +9,7 @@ import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Needs("chromium")
 class WebOfficeIT {
     private static final Duration SOON = Duration.ofSeconds(30);
 

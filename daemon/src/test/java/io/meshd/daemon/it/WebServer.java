@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
 import io.meshd.daemon.lab.LabHost;
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +9,7 @@ import java.util.Arrays;
 import java.util.stream.Collectors;
 
 /** Runs nginx on a lab host, with its own configuration. */
+@Needs("nginx")
 final class WebServer {
     private WebServer() {}
 
@@ -38,6 +40,6 @@ final class WebServer {
                     %2$s
                 }
                 """.formatted(folder, http));
-        host.start("nginx.log", "nginx", "-p", folder.toString(), "-c", configuration.toString());
+        host.start("nginx.log", "nginx", "-e", "stderr", "-p", folder.toString(), "-c", configuration.toString());
     }
 }

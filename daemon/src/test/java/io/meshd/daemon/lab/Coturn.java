@@ -3,9 +3,11 @@ package io.meshd.daemon.lab;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.Needs;
 import java.time.Duration;
 
 /** A public STUN server with two addresses (RFC 5780): coturn on its own host. */
+@Needs("turnserver")
 public final class Coturn {
     private static final int PORT = 3478;
 

@@ -1,6 +1,7 @@
 package io.meshd.daemon.lab;
 
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.TestPrograms;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -175,6 +176,8 @@ public final class LabHost {
     }
 
     private Process begin(String log, Map<String, String> environment, String... command) {
+        // Nobody looks at the status of such a program, so the test would fail later and for another reason.
+        TestPrograms.require(command[0]);
         try {
             ProcessBuilder builder = new ProcessBuilder(inNamespace(List.of(command)))
                     .redirectInput(Path.of("/dev/null").toFile())

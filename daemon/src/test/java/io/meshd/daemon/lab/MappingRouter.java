@@ -3,6 +3,7 @@ package io.meshd.daemon.lab;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.Needs;
 import java.time.Duration;
 
 /**
@@ -12,6 +13,7 @@ import java.time.Duration;
  * <p>miniupnpd needs an outside address that it considers public. Addresses for documentation and benchmarks do not
  * count as public, so the router uses others, which exist only on the lab's switch.
  */
+@Needs("miniupnpd")
 public final class MappingRouter {
     private static final String OUTSIDE = "11.22.33.";
     private static final String INSIDE = "192.168.77.";

@@ -1,12 +1,12 @@
 package io.meshd.daemon.lab;
 
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It refuses to map ports if its outside address is not public. Addresses for documentation and benchmarks do not
  * count as public.
  */
+@Needs("miniupnpd")
 public final class Miniupnpd {
     private static final String PROGRAM = "miniupnpd";
     /** The chains into which miniupnpd writes its mappings. The router itself does the filtering. */
@@ -68,12 +69,6 @@ public final class Miniupnpd {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    /** Whether miniupnpd is installed on this machine. */
-    public static boolean isInstalled() {
-        String path = System.getenv().getOrDefault("PATH", "") + ":/usr/sbin:/sbin";
-        return Stream.of(path.split(":")).anyMatch(folder -> Files.isExecutable(Path.of(folder, PROGRAM)));
     }
 
     private String file(String name) {

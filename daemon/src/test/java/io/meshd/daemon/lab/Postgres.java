@@ -3,9 +3,11 @@ package io.meshd.daemon.lab;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 
+import io.meshd.testing.Needs;
 import java.time.Duration;
 
 /** A PostgreSQL server at port 5432 of a lab host. User and database are "postgres", without a password. */
+@Needs({"initdb", "pg_isready", "postgres"})
 public final class Postgres {
 
     private Postgres() {}
@@ -15,9 +17,8 @@ public final class Postgres {
         host.start("postgres.log", "unshare", "--mount", "--ipc", "sh", "-ec", """
                 mount -t tmpfs none /dev/shm
                 cd /dev/shm
-                PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -1):$PATH
-                as='setpriv --reuid postgres --regid postgres --clear-groups'
-                $as initdb --no-sync --no-locale --auth=trust data
+                as='setpriv --reuid nobody --regid nogroup --clear-groups'
+                $as initdb --no-sync --no-locale --auth=trust --username=postgres data
                 echo 'host all all all trust' >>data/pg_hba.conf
                 exec $as postgres -D data -h '*' -p 5432 -k /dev/shm
                 """);

@@ -13,6 +13,8 @@ import java.util.List;
  * directly after an upgrade.
  */
 public final class ReleasedMeshd {
+    public static final String MISSING = "needs the earlier versions, which build/released.sh builds from the history";
+
     /** The earlier versions. {@code build/released.sh} has the same list. */
     public enum Version {
         /** Members follow one introducer, which admits and removes hosts. */

@@ -3,6 +3,7 @@ package io.meshd.daemon.lab;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** An independent implementation of WireGuard: Debian's wireguard-go, configured with {@code wg}. */
+@Needs({"wg", "wireguard-go"})
 public final class StockWireGuard {
     private static final String LOG = "wireguard-go.log";
 

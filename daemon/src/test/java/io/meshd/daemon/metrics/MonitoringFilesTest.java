@@ -1,11 +1,11 @@
 package io.meshd.daemon.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.operator.control.FakeNode;
+import io.meshd.testing.Needs;
 import io.prometheus.metrics.expositionformats.ExpositionFormats;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +95,7 @@ final class MonitoringFilesTest {
     }
 
     @Test
+    @Needs("promtool")
     void prometheusTakesTheRulesAndTheyFire() throws Exception {
         promtool("check", "rules", FOLDER.resolve("meshd-alerts.yml").toString());
         promtool("test", "rules", FOLDER.resolve("meshd-alerts.test.yml").toString());
@@ -103,6 +103,7 @@ final class MonitoringFilesTest {
     }
 
     @Test
+    @Needs("promtool")
     void prometheusTakesTheExpressionsOfTheDashboard() throws Exception {
         JsonNode dashboard = new ObjectMapper().readTree(FOLDER.resolve("meshd-dashboard.json").toFile());
         StringBuilder rules = new StringBuilder("groups:\n  - name: dashboard\n    rules:\n");
@@ -120,6 +121,7 @@ final class MonitoringFilesTest {
     }
 
     @Test
+    @Needs("promtool")
     void prometheusFindsNothingToBlameInTheMetrics() throws Exception {
         Path file = directory.resolve("metrics");
         Files.writeString(file, exposition());
@@ -132,8 +134,6 @@ final class MonitoringFilesTest {
     }
 
     private void run(ProcessBuilder command) throws Exception {
-        assumeTrue(Arrays.stream(System.getenv("PATH").split(":", -1))
-                .anyMatch(place -> Files.isExecutable(Path.of(place, "promtool"))), "promtool is not installed");
         Path output = directory.resolve("output");
         int status = command.redirectErrorStream(true).redirectOutput(output.toFile()).start().waitFor();
 

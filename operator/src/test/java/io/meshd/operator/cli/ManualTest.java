@@ -1,11 +1,11 @@
 package io.meshd.operator.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.config.KeySpec;
 import io.meshd.config.KeySpecs;
 import io.meshd.operator.cli.common.CommandSpec;
+import io.meshd.testing.Needs;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,8 +36,8 @@ final class ManualTest {
     }
 
     @Test
+    @Needs("groff")
     void pagesAreSoundRoff() throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/bin/groff")), "groff is not installed");
         for (Map.Entry<String, String> file : FILES.entrySet()) {
             Path path = directory.resolve(file.getKey());
             Files.createDirectories(path.resolveSibling("."));
