@@ -223,6 +223,11 @@ final class InboundBatch implements InboundSink {
     }
 
     @Override
+    public long waitedNanos() {
+        return batch.ageNanos(current, wallNanos);
+    }
+
+    @Override
     public void cookieReply(Endpoint to, byte[] reply) {
         // A reply that cannot be sent counts as lost: the other side tries again.
         UdpTarget replyTarget = replyTarget();

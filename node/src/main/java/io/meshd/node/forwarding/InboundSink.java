@@ -34,6 +34,11 @@ public interface InboundSink {
     /** Returns whether so many handshakes wait for the node thread that senders must prove their addresses. */
     boolean isUnderLoad();
 
+    /** Returns how long the present datagram has waited in the socket; 0 if that is unknown. */
+    default long waitedNanos() {
+        return 0;
+    }
+
     /** Sends a cookie reply to the present datagram, by the socket that received it. */
     void cookieReply(Endpoint to, byte[] reply);
 

@@ -35,6 +35,7 @@ public final class PacketForwarder {
     private final DataPlane plane;
     private final DataPath path;
     private final HandshakeFilter handshakeFilter;
+    private final HandshakeBacklog backlog = new HandshakeBacklog();
     private final ServiceFilter services;
     private final Counters counters;
     private final RelayForwarder forwarder;
@@ -234,8 +235,9 @@ public final class PacketForwarder {
 
     private void admit(long nowNanos, byte[] buffer, int offset, int length, Endpoint from, InboundSink sink,
             HandshakeFilter.Challenge challenge) {
-        DropReason refused = handshakeFilter.refuse(nowNanos, buffer, offset, length, from, sink.isUnderLoad(),
-                challenge);
+        DropReason refused = backlog.skips(nowNanos, sink.waitedNanos())
+                ? DropReason.OVERFLOW
+                : handshakeFilter.refuse(nowNanos, buffer, offset, length, from, sink.isUnderLoad(), challenge);
         if (refused != null) {
             counters.dropped(refused);
         } else {
