@@ -39,6 +39,11 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
     static final String OF_DOCKER = "DOCKER-USER";
     private static final String ZONE = "filter_IN_";
     private static final String ZONE_OF_IPTABLES = "IN_";
+    /** Since firewalld 2.5, a chain with this ending leads to that of the zone. */
+    private static final String TO_HOST = "_to_HOST";
+    /** The chains by which firewalld 0.x to 2.5 reaches its zones when it uses iptables. */
+    private static final Pattern FIREWALLD_IN_IPTABLES = Pattern
+            .compile("(INPUT|FORWARD)_(IN_ZONES|ZONES|POLICIES|dispatch)");
     private static final String POLICY = "policy_";
     /** A chain of a policy for what the host sends, or one that it jumps to. */
     private static final Pattern POLICY_CHAIN = Pattern
@@ -165,8 +170,8 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
     }
 
     private static boolean isOfFirewalld(Stop stop) {
-        return stop.chain().table().equals("firewalld") || stop.seenBy().contains("INPUT_ZONES")
-                || stop.seenBy().contains("FORWARD_IN_ZONES");
+        return stop.chain().table().equals("firewalld")
+                || stop.seenBy().stream().anyMatch(FIREWALLD_IN_IPTABLES.asMatchPredicate());
     }
 
     private String ofNft(Stop stop) {
@@ -242,7 +247,7 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
         } else if (sport > 0) {
             words = "--policy=" + policy(stop) + " --add-source-port=" + sport + "/udp";
         } else {
-            words = TRUSTED_ZONE + " --add-interface=" + (in.isEmpty() ? out : in);
+            words = TRUSTED_ZONE + " --change-interface=" + (in.isEmpty() ? out : in);
         }
         return "firewall-cmd " + words + " && firewall-cmd --permanent " + words;
     }
@@ -251,7 +256,7 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
     private static String zone(Stop stop) {
         return stop.seenBy().stream().flatMap(chain -> Stream.of(ZONE, ZONE_OF_IPTABLES).filter(chain::startsWith)
                 .map(start -> chain.substring(start.length()))).filter(zone -> !zone.startsWith(POLICY)).findFirst()
-                .orElse("");
+                .map(zone -> zone.replaceFirst(TO_HOST + "$", "")).orElse("");
     }
 
     /** The firewalld policy that dropped a packet of this host. Zones only have rules for packets that arrive. */

@@ -152,8 +152,9 @@ final class NftRules {
             return packet.state();
         }
         if (left.has("fib")) {
+            // Version 1.1.4 prints a single flag without the array.
             boolean isType = left.path("fib").path("result").asText().equals("type")
-                    && left.path("fib").path("flags").toString().equals("[\"daddr\"]");
+                    && Set.of("[\"daddr\"]", "\"daddr\"").contains(left.path("fib").path("flags").toString());
             return isType ? packet.destinationType() : null;
         }
         String meta = left.path("meta").path("key").asText();

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the commands that {@code doctor} prints for each firewall. {@code AdviceIT} runs them. */
 final class FirewallOpeningTest {
@@ -88,6 +90,25 @@ final class FirewallOpeningTest {
                 new InspectedPacket(false, "", "eth0", "udp", 0, PORT, true))).isEqualTo(
                         "firewall-cmd --policy=lock_down --add-source-port=51821/udp "
                                 + "&& firewall-cmd --permanent --policy=lock_down --add-source-port=51821/udp");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"INPUT_ZONES, IN_work", "INPUT_POLICIES, IN_work", "INPUT_dispatch, IN_work_to_HOST"})
+    void eachVersionOfFirewalldIsKnownByItsChains(String dispatch, String zone) {
+        Ruleset rules = iptables("""
+                *filter
+                :INPUT ACCEPT [0:0]
+                :%1$s - [0:0]
+                :%2$s - [0:0]
+                -A INPUT -j %1$s
+                -A %1$s -j %2$s
+                -A %2$s -j REJECT
+                COMMIT
+                """.formatted(dispatch, zone));
+
+        assertThat(remedy(new FirewallOpening("", "", PORT, 0, List.of()), rules, "input",
+                new InspectedPacket(false, "eth0", "", "udp", PORT, 0, true)))
+                .startsWith("firewall-cmd --zone=work --add-port=51821/udp && ");
     }
 
     @Test
