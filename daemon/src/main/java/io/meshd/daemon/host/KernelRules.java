@@ -96,7 +96,7 @@ record KernelRules(String device, int received, int mesh, int port, List<IpAddre
         return removal(device) + """
                 table inet %1$s {
                     set %2$s {
-                        type mark; size 64; flags dynamic,timeout; timeout %3$ds; elements = { 0x0 }
+                        typeof meta mark; size 64; flags dynamic,timeout; timeout %3$ds; elements = { 0x0 }
                     }
                     chain received {
                         type filter hook prerouting priority -350; policy accept;
@@ -196,12 +196,19 @@ record KernelRules(String device, int received, int mesh, int port, List<IpAddre
             names.forEach((owners, name) -> {
                 Set<Prefix> quotable = new TreeSet<>();
                 owners.forEach(peer -> quotable.addAll(owned.getOrDefault(peer, Set.of())));
-                chains.append(chain(name, List.of(quotedDestination + " " + set(quotable, Family::raw)
-                        + " goto receivers" + version, "drop")));
+                // For all addresses, nft 1.1 would list a field without bits, and then refuse its own listing.
+                String quotes = quotable.stream().anyMatch(prefix -> prefix.length() == 0)
+                        ? ""
+                        : quotedDestination + " " + set(quotable, Family::raw) + " ";
+                chains.append(chain(name, List.of(quotes + "goto receivers" + version, "drop")));
             });
-            return chains + chain("errors" + version, senders.isEmpty()
-                    ? List.of("drop")
-                    : List.of(word + " saddr vmap " + set(senders, text -> text), "drop"));
+            if (senders.isEmpty()) {
+                return chain("errors" + version, List.of("drop"));
+            }
+            // Named, because nft 1.0.6 crashes at an anonymous map that nft 1.1 has loaded.
+            String map = "    map senders%d { typeof %s saddr : verdict; flags interval; elements = %s; }\n"
+                    .formatted(version, word, set(senders, text -> text));
+            return chains + map + chain("errors" + version, List.of(word + " saddr vmap @senders" + version, "drop"));
         }
 
         private String fromReceiver(List<Prefix> prefixes) {

@@ -94,16 +94,27 @@ public final class Firewall {
         if (last != null && last.table.equals(table) && now - last.atNanos < RETRY_NANOS) {
             return last.problem;
         }
-        String problem = isLoaded.test(table)
-                ? ""
-                : nft.apply(removal(table.path()) + "table " + table.path() + " {\nset " + table.version()
-                        + " { type mark; elements = { 0x0 }; }\n" + table.body + "}\n");
+        String problem = isLoaded.test(table) ? "" : replace(table);
         if (problem.isEmpty()) {
             failures.remove(table.path());
         } else {
             failures.put(table.path(), new Failure(table, now, problem));
         }
         return problem;
+    }
+
+    /**
+     * The host's nft 1.0.6 crashes at every command once nft 1.1, as in meshd's container, has loaded a set without
+     * typeof. Versions before 0.9.4 do not know that word.
+     */
+    private String replace(Table table) {
+        String problem = replace(table, "typeof meta mark");
+        return problem.contains("syntax error") ? replace(table, "type mark") : problem;
+    }
+
+    private String replace(Table table, String type) {
+        return nft.apply(removal(table.path()) + "table " + table.path() + " {\nset " + table.version() + " { " + type
+                + "; elements = { 0x0 }; }\n" + table.body + "}\n");
     }
 
     /** Removes tables, given as "FAMILY NAME", if they are there. A host without nft has none. */
