@@ -14,6 +14,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -82,8 +85,12 @@ class NetworksIT {
         assertThat(desk.json("peers").get("peers").get(0).get("state").asText()).isEqualTo("left");
         assertThat(alpha.meshd("up", OFFICE).orThrow().out()).contains("mesh-office");
         await(SOON, () -> log(alpha), () -> assertSucceeds(alpha.ping(inDesk)));
-        alpha.host().run("kill", "-INT", Long.toString(pings.pid())).orThrow();
-        await(SOON, () -> assertThat(alpha.host().log("pings.log")).contains(" 0% packet loss"));
+        // Ping's own summary would count the request that is under way at its end as lost.
+        int before = answeredPings(alpha).size();
+        await(SOON, () -> assertThat(answeredPings(alpha)).hasSizeGreaterThan(before + 1));
+        pings.destroy();
+        List<Integer> answered = answeredPings(alpha);
+        assertThat(answered).as(log(alpha)).isEqualTo(IntStream.rangeClosed(1, answered.size()).boxed().toList());
 
         // Both networks start again with the daemon.
         alpha.kill9();
@@ -129,6 +136,11 @@ class NetworksIT {
         alpha.host().run("kill", "-HUP", alpha.json("status").get("pid").asText()).orThrow();
 
         await(SOON, () -> assertThat(log(alpha)).contains("lab: not reloaded: "));
+    }
+
+    private static List<Integer> answeredPings(MeshdHost host) {
+        return Pattern.compile("bytes from .* icmp_seq=(\\d+) ").matcher(host.host().log("pings.log")).results()
+                .map(answer -> Integer.valueOf(answer.group(1))).sorted().toList();
     }
 
     private static String log(MeshdHost host) {
