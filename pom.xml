@@ -439,6 +439,7 @@
             <argLine>${surefire.jvm}</argLine>
             <environmentVariables>
               <PATH>${tests.path}</PATH>
+              <LC_ALL>C.UTF-8</LC_ALL>
             </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -452,6 +453,7 @@
             <argLine>${surefire.jvm}</argLine>
             <environmentVariables>
               <PATH>${tests.path}</PATH>
+              <LC_ALL>C.UTF-8</LC_ALL>
             </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>

@@ -45,7 +45,6 @@ mkdir -p "$downloads"
 [[ ! -d /usr/local/share/ca-certificates ]] || cp -rL /usr/local/share/ca-certificates "$system/usr/local/share"
 apt-config dump Acquire | { grep -i proxy || true; } >"$system/etc/apt/apt.conf.d/proxy"
 echo "127.0.0.1 localhost $HOSTNAME" >"$system/etc/hosts"
-echo 'LANG=C.UTF-8' >"$system/etc/environment"
 echo 'MAVEN_OPTS=-Dmaven.repo.local.tail=/srv/downloads' >"$system/etc/mavenrc"
 echo 'user ALL=(ALL) NOPASSWD: ALL' >"$system/etc/sudoers.d/user"
 # A server would listen in this machine's network.
@@ -54,7 +53,7 @@ git bundle create --quiet "$system/srv/meshd.bundle" HEAD
 in_system "$system" env -i PATH=/usr/sbin:/usr/bin sh -ec '
     update-ca-certificates >/dev/null 2>&1
     useradd --create-home --shell /bin/bash user
-    runuser --login user --command "git -c advice.detachedHead=false clone --quiet /srv/meshd.bundle meshd"'
+    runuser --login user --command "git --no-advice clone --quiet /srv/meshd.bundle meshd"'
 services=$(enabled_services)
 
 for command in "${commands[@]}"; do

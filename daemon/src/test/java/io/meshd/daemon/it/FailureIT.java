@@ -50,7 +50,7 @@ class FailureIT {
     private SystemCommands.Result asNobody(String... arguments) {
         List<String> words = new ArrayList<>(
                 List.of("setpriv", "--reuid", "65534", "--regid", "65534", "--clear-groups"));
-        words.addAll(node.command(arguments));
+        words.addAll(node.publicCommand(arguments));
         return node.host().run(words.toArray(String[]::new));
     }
 

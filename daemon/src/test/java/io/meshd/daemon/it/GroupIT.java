@@ -72,11 +72,11 @@ class GroupIT {
     }
 
     private SystemCommands.Result asMember(String... arguments) {
-        return as("--groups=" + GROUP, node.command(arguments));
+        return as("--groups=" + GROUP, node.publicCommand(arguments));
     }
 
     private SystemCommands.Result asRoot(String... arguments) {
-        return node.host().run(node.command(arguments).toArray(String[]::new));
+        return node.host().run(node.publicCommand(arguments).toArray(String[]::new));
     }
 
     /** The modification times of all files that operators change. */
@@ -137,7 +137,7 @@ class GroupIT {
     void thePageOfAMemberOnlyLooks() {
         List<String> command = new ArrayList<>(
                 List.of("setpriv", "--reuid", USER, "--regid", USER, "--groups=" + GROUP));
-        command.addAll(node.command("web"));
+        command.addAll(node.publicCommand("web"));
 
         Process web = node.host().start("../web.log", command.toArray(String[]::new));
 
@@ -148,7 +148,7 @@ class GroupIT {
     @Test
     void othersAreToldHowToJoinTheGroup() {
         for (String command : List.of("status", "peers", "top", "export")) {
-            SystemCommands.Result result = as("--clear-groups", node.command(command));
+            SystemCommands.Result result = as("--clear-groups", node.publicCommand(command));
 
             assertThat(result.status()).isEqualTo(1);
             assertThat(result.err()).contains("permission denied: use sudo", "`sudo usermod -aG meshd $USER`");

@@ -41,7 +41,7 @@ class OrdinaryGatewaysIT extends GatewayLab {
     /** Starts the daemon of office again, with the programs in its folder and under this command. */
     private void restartUnder(String command) {
         office.meshd("down").orThrow();
-        shell(command + " " + String.join(" ", office.command("up")) + " </dev/null >\"$MESHD/up.log\" 2>&1 &");
+        shell(command + " " + String.join(" ", office.publicCommand("up")) + " </dev/null >\"$MESHD/up.log\" 2>&1 &");
         await(SOON.multipliedBy(2), () -> host.log("up.log"), () -> assertSucceeds(office.ping(alpha.overlay(false))));
     }
 
@@ -76,6 +76,18 @@ class OrdinaryGatewaysIT extends GatewayLab {
         await(WARNING_ENDS, () -> assertThat(warnings()).isEqualTo("[]"));
         assertThat(alpha.host().run("iperf3", "-c", office.overlay(false), "-n", "1", "--connect-timeout", "2000")
                 .status()).as("a service of the gateway").isNotZero();
+    }
+
+    /** The container of meshd has the nft of Debian 13, and shares the network of a host that may be older. */
+    @Test
+    void nftOfTheHostReadsWhatANewerOneHasLoaded() {
+        ofDebian13("nft", "nft");
+        connect();
+        restartUnder("");
+        claim(LAN);
+        await(SOON, () -> assertSucceeds(alpha.ping(PRINTER)));
+
+        assertThat(host.run("nft", "list", "ruleset").orThrow().out()).contains(LAN);
     }
 
     @Test

@@ -159,7 +159,7 @@ class StartFailuresIT {
                 "mount -t tmpfs none /dev/net && mknod -m 666 /dev/net/tun c 10 200 && exec \"$@\"", "sh", "setpriv",
                 "--reuid", "nobody", "--clear-groups", "--inh-caps", "+net_admin", "--ambient-caps", "+net_admin",
                 "--no-new-privs"));
-        words.addAll(node.command("up", "--detach"));
+        words.addAll(node.publicCommand("up", "--detach"));
 
         node.host().run(words.toArray(String[]::new)).orThrow();
 

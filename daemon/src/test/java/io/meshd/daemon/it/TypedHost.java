@@ -3,6 +3,7 @@ package io.meshd.daemon.it;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.PublicLauncher;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.operator.control.StatusReport;
@@ -56,8 +57,6 @@ final class TypedHost {
     final List<String> keys = new ArrayList<>();
     private final LabHost host;
     private final boolean isPackage;
-    private final String launcher;
-    private final boolean hasServiceUser;
     private int yearsAhead;
     /** Null while the daemon does not run. */
     private volatile @Nullable ProcessHandle daemon;
@@ -67,14 +66,10 @@ final class TypedHost {
         this.host = host;
         this.isPackage = isPackage;
         this.meshd = MeshdHost.onBareHost(host);
-        this.launcher = Path.of(meshd.command().getFirst()).toAbsolutePath().toString();
-        // A checkout in a private directory can only be run by root.
-        this.hasServiceUser = isPackage
-                && SystemCommands.run(concat(AS_SERVICE, List.of("test", "-x", launcher))).status() == 0;
         meshd.configure("");
         if (isPackage) {
             shell("mkdir -p points/meshd etc/authorized_keys; mkdir -m 700 state run; mv meshd.toml etc; "
-                    + "chmod -R a+rX points etc" + (hasServiceUser ? "; chown 65534:65534 state run" : ""));
+                    + "chmod -R a+rX points etc" + (isPackage ? "; chown 65534:65534 state run" : ""));
         }
     }
 
@@ -92,14 +87,14 @@ final class TypedHost {
             words.addAll(List.of("unshare", "--mount", "sh", "-ec", AT_SYSTEM_PATHS, host.home().toString(),
                     isDaemon ? "ro" : "rw"));
         }
-        if (isDaemon && hasServiceUser) {
+        if (isDaemon && isPackage) {
             words.addAll(AS_SERVICE);
         }
         if (yearsAhead != 0) {
             words.addAll(List.of("env", "FAKETIME_FORCE_MONOTONIC_FIX=0", "faketime", "-m", "--exclude-monotonic",
                     "-f", "%+dy".formatted(yearsAhead)));
         }
-        words.addAll(isPackage ? List.of(launcher) : meshd.command());
+        words.addAll(isPackage ? List.of(PublicLauncher.PATH.toString()) : meshd.command());
         return concat(words, arguments);
     }
 

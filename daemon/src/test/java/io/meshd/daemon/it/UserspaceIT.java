@@ -9,6 +9,7 @@ import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Postgres;
+import io.meshd.daemon.lab.PublicLauncher;
 import io.meshd.daemon.lab.Router;
 import io.meshd.operator.demo.NamespaceCall;
 import io.meshd.operator.demo.SystemCommands;
@@ -84,7 +85,7 @@ class UserspaceIT {
     }
 
     Path launcher(Path folder) throws IOException {
-        return Path.of(db.command().getFirst()).toAbsolutePath();
+        return PublicLauncher.PATH;
     }
 
     @AfterAll

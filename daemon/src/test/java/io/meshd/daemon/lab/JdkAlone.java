@@ -13,7 +13,7 @@ public final class JdkAlone {
 
     /** Writes a launcher into a directory. */
     public static Path launcher(Path directory, boolean hasPlainFiles) throws IOException {
-        Path lib = MeshdHost.launcher().toAbsolutePath().resolveSibling("daemon/target/dist/lib");
+        Path lib = PublicLauncher.PATH.resolveSibling("daemon/target/dist/lib");
         String files = hasPlainFiles
                 ? "-Djava.nio.file.spi.DefaultFileSystemProvider=" + PlainFiles.class.getName()
                 : "";

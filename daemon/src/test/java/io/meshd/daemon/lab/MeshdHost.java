@@ -100,6 +100,13 @@ public final class MeshdHost {
         return command;
     }
 
+    /** Like {@link #command}, for another user than root. */
+    public List<String> publicCommand(String... arguments) {
+        List<String> command = command(arguments);
+        command.set(0, PublicLauncher.PATH.toString());
+        return command;
+    }
+
     /** The launcher of the running program or, in a test, that of the checkout. */
     static Path launcher() {
         String running = System.getProperty("meshd.launcher");

@@ -91,8 +91,8 @@ class TunDeviceIT {
 
     @Test
     void needsTheRight() throws Exception {
-        // The process still runs as the owner of the class path and /dev/net/tun, but without any capability.
-        assertThat(openElsewhere("setpriv --inh-caps=-all --bounding-set=-all \"$@\""))
+        // The one capability that stays lets root read the classes in another user's home.
+        assertThat(openElsewhere("setpriv --inh-caps=-all --bounding-set=-all,+dac_override \"$@\""))
                 .isEqualTo("cannot create the interface mesh0: CAP_NET_ADMIN is missing\nNOT_PERMITTED");
     }
 
