@@ -15,18 +15,17 @@ final class RunSummaryTest {
 
     @Test
     void namesWhatFailedWasSkippedOrNeededASecondTry() throws Exception {
-        summary.read(Files.writeString(folder.resolve("report.xml"),
-                """
-                        <testsuite>
-                          <testcase name="a" classname="io.meshd.NatIT"/>
-                          <testcase name="b" classname="io.meshd.NatIT"><flakyFailure message="no&#10;  answer"/></testcase>
-                          <testcase name="c" classname="io.meshd.NatIT"><failure message="1"/><rerunError message="2"/></testcase>
-                          <testcase name="" classname="io.meshd.LanIT"><error>java.io.IOException&#10;at Lab</error></testcase>
-                          <testcase name="d" classname="io.meshd.WebIT"><skipped message="needs root"/></testcase>
-                          <testcase name="e" classname="io.meshd.SetupTest">
-                            <skipped>org.opentest4j.TestAbortedException: Assumption failed: needs root&#10;at Setup</skipped>
-                          </testcase>
-                        </testsuite>"""));
+        summary.read(Files.writeString(folder.resolve("report.xml"), """
+                <testsuite>
+                <testcase name="a" classname="it.NatIT"/>
+                <testcase name="b" classname="it.NatIT"><flakyFailure message="no&#10;  answer"/></testcase>
+                <testcase name="c" classname="it.NatIT"><failure message="1"/><rerunError message="2"/></testcase>
+                <testcase name="" classname="it.LanIT"><error>java.io.IOException&#10;at Lab</error></testcase>
+                <testcase name="d" classname="it.WebIT"><skipped message="needs root"/></testcase>
+                <testcase name="e" classname="SetupTest">
+                <skipped>org.opentest4j.TestAbortedException: Assumption failed: needs root&#10;at Setup</skipped>
+                </testcase>
+                </testsuite>"""));
 
         assertThat(summary.lines()).containsExactly("skipped: 2 of SetupTest, WebIT: needs root", "failed: NatIT#c: 1",
                 "failed: LanIT: java.io.IOException", "passed only at a second try: NatIT#b: no answer",

@@ -69,7 +69,7 @@ final class TypedHost {
         meshd.configure("");
         if (isPackage) {
             shell("mkdir -p points/meshd etc/authorized_keys; mkdir -m 700 state run; mv meshd.toml etc; "
-                    + "chmod -R a+rX points etc" + (isPackage ? "; chown 65534:65534 state run" : ""));
+                    + "chmod -R a+rX points etc; chown 65534:65534 state run");
         }
     }
 
