@@ -451,7 +451,8 @@ final class Path {
                 ? null
                 : probes.lost(nowNanos, withinNanos) / (double) Math.max(1, probes.settled(nowNanos, withinNanos));
         return new PathView(endpoint, kind(), List.copyOf(evidence), state, rtt, loss, nowNanos - namedNanos, isChosen,
-                signaler, probedNanos != Deadlines.NEVER, isHeld(nowNanos) ? heldUntilNanos - nowNanos : 0);
+                signaler, probedNanos != Deadlines.NEVER, isHeld(nowNanos) ? heldUntilNanos - nowNanos : 0,
+                state == PathState.DEAD && PathTimings.since(diedNanos, nowNanos) < PathTimings.PAUSE_NANOS);
     }
 
     /** Returns the path and its measurements as text, for the reasons of decisions. */

@@ -77,6 +77,8 @@ final class PathTimings {
     static final long SILENCE_MIN_NANOS = 150 * MILLIS;
     /** One-way flows are legitimate. While probes are answered, silence causes no more than one probe in this time. */
     static final long SILENCE_ONE_WAY_NANOS = 400 * MILLIS;
+    /** A path dies within half a second, so that another takes over. A busy peer may answer again within this time. */
+    static final long PAUSE_NANOS = 2 * SECONDS;
     /** A peer counts as active for this time after the last packet to it. */
     static final long ACTIVE_NANOS = 10 * SECONDS;
 

@@ -17,10 +17,11 @@ import org.jspecify.annotations.Nullable;
  * @param signaler  the third peer that last carried a signal with this endpoint; null if none did
  * @param isTried   whether it was probed in this session
  * @param heldNanos how long it stays blocked after a failure; 0 if it is not blocked
+ * @param hasJustFailed whether it is dead, but for no longer than a busy peer or its Wi-Fi may pause
  */
 public record PathView(Endpoint endpoint, CandidateKind kind, List<CandidateKind> evidence, PathState state,
         @Nullable Double rttMillis, @Nullable Double loss, long ageNanos, boolean chosen,
-        @Nullable PublicKey signaler, boolean isTried, long heldNanos) {
+        @Nullable PublicKey signaler, boolean isTried, long heldNanos, boolean hasJustFailed) {
     public PathView {
         evidence = List.copyOf(evidence);
     }

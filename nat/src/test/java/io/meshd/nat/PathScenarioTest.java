@@ -358,6 +358,9 @@ final class PathScenarioTest {
         nodes.run(2 * SECONDS);
         assertThat(nodes.a.chosen()).isEqualTo(straight.atB);
         assertThat(nodes.a.paths().pathClass()).isEqualTo(PathClass.NONE);
+        assertThat(nodes.a.paths().candidates(nodes.now())).extracting(PathView::hasJustFailed).containsExactly(true);
+        nodes.run(SECONDS);
+        assertThat(nodes.a.paths().candidates(nodes.now())).extracting(PathView::hasJustFailed).containsExactly(false);
         nodes.run(MINUTES);
         straight.cut(false);
         nodes.run(5 * SECONDS);

@@ -32,7 +32,7 @@ public final class OverviewBuilder {
         for (NeighbourView view : neighbours.stream()
                 .sorted(Comparator.comparing((NeighbourView each) -> each.grant().name())).toList()) {
             String name = view.grant().name();
-            if (isReached(view)) {
+            if (isReached(view) || mayBePausing(view)) {
                 reached.add(name);
             } else {
                 notReached.add(new Overview.Missing(name, reportBuilder.time(ReportBuilder.lastSeen(view))));
@@ -53,6 +53,12 @@ public final class OverviewBuilder {
             case SUSPECT -> view.pathClass() != PathClass.NONE;
             case DEAD, LEFT, UNKNOWN -> false;
         };
+    }
+
+    /** A moment without answers must not send people looking for a fault. */
+    private static boolean mayBePausing(NeighbourView view) {
+        return (view.state() == MemberState.ALIVE || view.state() == MemberState.SUSPECT)
+                && view.candidates().stream().anyMatch(path -> path.chosen() && path.hasJustFailed());
     }
 
     /** The owner of the default route, first of one that is in use. */
