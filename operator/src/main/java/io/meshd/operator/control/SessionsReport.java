@@ -56,7 +56,7 @@ public record SessionsReport(int configuredPeers, ByClass byClass, List<Session>
      * @param kind     how it was learned, such as "configured", "lan", "reflexive", "relay"
      * @param rttMs    smoothed round trip time in milliseconds; null when not measured
      * @param loss     share of probes lost, 0 to 1; null when not measured
-     * @param state    such as "chosen", "standby", "probing", "failed"
+     * @param state    "chosen", "alive", "unsound", "unproven" or "dead"
      */
     public record Candidate(String endpoint, String kind, @Nullable Double rttMs, @Nullable Double loss,
             String state) {}

@@ -9,16 +9,16 @@ import io.meshd.config.files.PidFile;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Parsed;
 import io.meshd.operator.control.NetcheckReport;
-import io.meshd.operator.control.PeersReport;
+import io.meshd.operator.control.SessionsReport;
 import io.meshd.operator.control.SnapshotReport;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -125,12 +125,19 @@ public final class Doctor {
         return subject;
     }
 
-    private static Map<String, IpAddress> addresses(@Nullable SnapshotReport snapshot) {
-        Map<String, IpAddress> addresses = new HashMap<>();
-        for (PeersReport.Peer peer : snapshot == null ? List.<PeersReport.Peer>of() : snapshot.peers().peers()) {
-            String host = Objects.requireNonNullElse(peer.path().endpoint(), "").replaceAll("^\\[|]?:[0-9]+$", "");
-            if (peer.peerId() != null && IpAddress.parse(host) instanceof Parsed.Valid(IpAddress address)) {
-                addresses.put(peer.name(), address);
+    /** Of all paths that work, because the one in use may be of either family. */
+    private static Map<String, Set<IpAddress>> addresses(@Nullable SnapshotReport snapshot) {
+        Map<String, Set<IpAddress>> addresses = new HashMap<>();
+        if (snapshot == null) {
+            return addresses;
+        }
+        for (SessionsReport.Session session : snapshot.sessions().sessions()) {
+            for (SessionsReport.Candidate path : session.candidates()) {
+                String host = path.endpoint().replaceAll("^\\[|]?:[0-9]+$", "");
+                if (session.peerId() != null && Set.of("chosen", "alive", "unsound").contains(path.state())
+                        && IpAddress.parse(host) instanceof Parsed.Valid(IpAddress address)) {
+                    addresses.computeIfAbsent(session.peer(), _ -> new LinkedHashSet<>()).add(address);
+                }
             }
         }
         return addresses;

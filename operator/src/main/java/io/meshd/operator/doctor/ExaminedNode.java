@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 record ExaminedNode(HostView host, Home home, Path file, Config config, @Nullable PublicKey key,
         List<TrustedPeer> peers,
-        @Nullable StatusReport running, Map<String, IpAddress> addresses, Instant now) {
+        @Nullable StatusReport running, Map<String, Set<IpAddress>> addresses, Instant now) {
     ExaminedNode {
         peers = List.copyOf(peers);
         addresses = Map.copyOf(addresses);

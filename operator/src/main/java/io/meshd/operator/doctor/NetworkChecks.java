@@ -10,6 +10,7 @@ import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteType;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -43,8 +44,9 @@ final class NetworkChecks {
             // Prefixes in the mesh's own ranges always take precedence. The ranges are checked below.
             for (Prefix prefix : peer.prefixes().stream().filter(prefix -> !isInRanges(prefix)).toList()) {
                 // A laptop at home is in the very network that its gateway claims.
-                IpAddress at = subject.addresses().get(peer.name());
-                locals.stream().filter(local -> at == null || !local.network().equals(prefix) || !prefix.contains(at))
+                boolean isReachedThere = subject.addresses().getOrDefault(peer.name(), Set.of()).stream()
+                        .anyMatch(prefix::contains);
+                locals.stream().filter(local -> !(isReachedThere && local.network().equals(prefix)))
                         .forEach(local -> conflict(prefix, "of " + peer.name(), local, remedy(peer, prefix)));
             }
         }
@@ -181,8 +183,8 @@ final class NetworkChecks {
 
     /** A member sends its answers to peers into its own tunnel, where its address in the LAN is not granted to it. */
     private void membersIn(Prefix routed) {
-        new TreeMap<>(subject.addresses()).forEach((name, address) -> {
-            if (routed.contains(address)) {
+        new TreeMap<>(subject.addresses()).forEach((name, addresses) -> {
+            for (IpAddress address : addresses.stream().filter(routed::contains).toList()) {
                 findings.warn(Topic.RETURN_ROUTE, name + " is a member, so peers do not reach its address " + address
                         + " while " + routed + " has --no-masquerade",
                         "nothing, if they use its address in the mesh; otherwise meshd claim " + routed);

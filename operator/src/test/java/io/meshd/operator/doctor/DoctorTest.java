@@ -12,6 +12,7 @@ import io.meshd.netio.netlink.RouteType;
 import io.meshd.netio.netlink.RoutingRule;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.RoutesReport;
+import io.meshd.operator.control.SessionsReport;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -188,6 +190,21 @@ final class DoctorTest {
 
         assertThat(healthyNode.found(Topic.SEED_ADDRESSES, Check.Result.PASS).message())
                 .contains("has a route to 1 seed");
+    }
+
+    @Test
+    void aMemberInARoutedLanIsFoundWhicheverPathIsInUse() {
+        healthyNode.config("[node]\nprefixes = [\"192.168.50.0/24\"]\n");
+        healthyNode.host.link(5, "lan0", "", FakeHost.ETHER);
+        healthyNode.host.addresses.add(FakeHost.address(5, "192.168.50.1", 24));
+        healthyNode.sessions.add(new SessionsReport.Session("beta", "id", PathClass.DIRECT, "[fd50::30]:51821", null,
+                false, Instant.EPOCH, null, false,
+                List.of(new SessionsReport.Candidate("[fd50::30]:51821", "lan", 1.0, 0.0, "chosen"),
+                        new SessionsReport.Candidate("192.168.50.9:51821", "lan", null, null, "unproven"),
+                        new SessionsReport.Candidate("192.168.50.30:51821", "lan", 1.0, 0.0, "alive"))));
+
+        assertThat(healthyNode.found(Topic.RETURN_ROUTE, Check.Result.WARN).message())
+                .startsWith("beta is a member, so peers do not reach its address 192.168.50.30 ");
     }
 
     @Test

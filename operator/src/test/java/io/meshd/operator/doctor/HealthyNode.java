@@ -55,6 +55,7 @@ final class HealthyNode {
     List<String> warnings = new ArrayList<>();
     List<StatusReport.Cipher> ciphers = List.of(new StatusReport.Cipher("chacha20-poly1305", "OpenSSL 3.0.17", 1_400,
             StatusReport.OpenSsl.USED));
+    List<SessionsReport.Session> sessions = new ArrayList<>();
     List<PeersReport.Peer> peers = new ArrayList<>();
     List<RoutesReport.Route> routes = new ArrayList<>();
     long quietSeconds;
@@ -180,7 +181,7 @@ final class HealthyNode {
                 new CountersReport.Lan(0, 0, 0, 0, 0, 0, 0, 0), new CountersReport.Searches(0, 0, 0, 0, 0),
                 CountersReport.Kernel.NONE, 0);
         return new SnapshotReport(status, new PeersReport(peers), new RoutesReport(routes),
-                new SessionsReport(1, new SessionsReport.ByClass(1, 0, 0), List.of()), counters,
+                new SessionsReport(1, new SessionsReport.ByClass(1, 0, 0), sessions), counters,
                 knocks > 0 ? quietSeconds : null);
     }
 
