@@ -54,9 +54,11 @@ trap 'rm -rf "$start" "$start.gz"' EXIT
 
 printf '%q ' "$@" >"$folder/command"
 log=$folder/last.log
-timeout --kill-after=10 "${MESHD_VM_SECONDS:-580}" qemu-system-x86_64 -accel tcg,thread=multi -cpu max -smp 2 -m 3072 \
+# QEMU translates code again at each random address, and is slow at AVX, which Westmere lacks, and at the HPET as clock.
+for_speed="norandmaps tsc=reliable mitigations=off init_on_alloc=0"
+timeout --kill-after=10 "${MESHD_VM_SECONDS:-580}" qemu-system-x86_64 -accel tcg,thread=multi -cpu Westmere -smp 2 -m 3072 \
     -nic none -display none -monitor none -serial stdio -no-reboot \
     -kernel "$folder/kernel/boot/vmlinuz-$version" -initrd "$start.gz" \
     -virtfs local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap \
-    -append "console=ttyS0 quiet panic=-1 meshd=$PWD modules=${modules// /,}" </dev/null | tee "$log"
+    -append "console=ttyS0 quiet panic=-1 $for_speed meshd=$PWD modules=${modules// /,}" </dev/null | tee "$log"
 grep -q '^vm: ended with 0' "$log"

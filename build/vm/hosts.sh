@@ -22,17 +22,20 @@ up() { # NAME OPTION...
     rm -f "$homes/$name/ready"
     in_host "$name" ./meshd --home "$homes/$name" up "$@" >"$homes/$name/ready" 2>"$homes/$name/log" &
 }
+# To wait without starting programs, which would take one of the two emulated cores from the daemons.
+mkfifo /run/silent
+exec {silent}<>/run/silent
 await() { # SECONDS COMMAND...: waits until it succeeds
     local until=$((SECONDS + $1))
     shift
     until "$@" >/dev/null 2>&1; do
         ((SECONDS < until)) || return 1
-        sleep 0.1
+        read -r -t 0.2 -u "$silent"
     done
 }
-is_ready() { grep -q 'is ready' "$homes/$1/ready"; }
+is_ready() { [[ -s $homes/$1/ready ]] && grep -q 'is ready' "$homes/$1/ready"; }
 address() { ip -n "$1" -4 -o addr show dev mesh0 | awk '{ sub("/.*", "", $4); print $4 }'; }
-goes_by() { ip -n "$1" route get "$2" | grep -q "dev $3 "; }
+goes_by() { [[ $(ip -n "$1" route get "$2") == *"dev $3 "* ]]; }
 answers() { in_host "$1" ping -n -c 1 -W 1 "$2"; }
 tell() { echo "saw: $*"; }
 all_ready() { # NAME...

@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.meshd.daemon.CommandsInProcess;
 import io.meshd.identity.Identity;
 import io.meshd.identity.TunnelPrivateKey;
-import io.meshd.operator.demo.SystemCommands;
 import io.meshd.testing.Needs;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -33,8 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
 class KernelPathIT {
     private static final Path CHECKOUT = Path.of(System.getProperty("meshd.launcher", "../meshd")).toAbsolutePath()
             .normalize().resolveSibling("");
-    /** The time limit of the virtual machine. */
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
     /** On a real machine the gap is below a second. The emulated one takes several times as long for everything. */
     private static final int GAP_MILLIS_MAX = 3_000;
     /** Five seconds, and the last ping, which waits for one. */
@@ -91,11 +89,19 @@ class KernelPathIT {
     }
 
     /** Runs a script in the virtual machine and returns the values that it prints, by their names. */
-    private Map<String, List<String>> tell(String script) {
+    private Map<String, List<String>> tell(String script) throws IOException {
         assumeTrue(Files.isDirectory(CHECKOUT.resolve(".build/vm/kernel")),
-                "KernelPathIT does not run here: ./test kernel fetches Debian's kernel for it");
-        said = SystemCommands.run(List.of(CHECKOUT.resolve("build/vm.sh").toString(), "build/vm/" + script,
-                homes.toString()), PATIENCE).out();
+                "needs Debian's kernel, which ./test kernel fetches");
+        Process machine = new ProcessBuilder(CHECKOUT.resolve("build/vm.sh").toString(), "build/vm/" + script,
+                homes.toString()).redirectErrorStream(true).start();
+        // A script takes minutes, so its steps are shown as they come.
+        try (BufferedReader output = machine.inputReader(StandardCharsets.UTF_8)) {
+            for (String line = output.readLine(); line != null; line = output.readLine()) {
+                System.out.println(script + ": " + line);
+                said += line + "\n";
+            }
+        }
+        assertThat(said).as("the machine ends within the time limit of build/vm.sh").contains("vm: ended");
         return said.lines().filter(line -> line.startsWith("saw: ")).map(line -> line.strip().split(" ", 3))
                 .collect(Collectors.groupingBy(words -> words[1],
                         Collectors.mapping(words -> words[2], Collectors.toList())));
