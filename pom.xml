@@ -81,7 +81,7 @@
     </junit.parallel>
     <!-- Most tests are short, so the second compiler costs more than it saves. 4 turns it on, for long fuzzing. -->
     <jit.level>1</jit.level>
-    <surefire.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${jit.level} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmeshd.unpacked=${tests.unpacked} -Djdk.net.hosts.file= </surefire.jvm>
+    <surefire.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${jit.level} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djdk.net.hosts.file= </surefire.jvm>
     <!-- Where build/programs.sh puts the servers that tests run. -->
     <tests.unpacked>/var/cache/meshd-tests</tests.unpacked>
     <tests.path>${tests.unpacked}/bin:${env.PATH}:/usr/sbin:/sbin</tests.path>
@@ -439,6 +439,7 @@
             <argLine>${surefire.jvm}</argLine>
             <environmentVariables>
               <PATH>${tests.path}</PATH>
+              <UNPACKED_PACKAGES>${tests.unpacked}</UNPACKED_PACKAGES>
               <LC_ALL>C.UTF-8</LC_ALL>
             </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
@@ -453,6 +454,7 @@
             <argLine>${surefire.jvm}</argLine>
             <environmentVariables>
               <PATH>${tests.path}</PATH>
+              <UNPACKED_PACKAGES>${tests.unpacked}</UNPACKED_PACKAGES>
               <LC_ALL>C.UTF-8</LC_ALL>
             </environmentVariables>
             <trimStackTrace>false</trimStackTrace>

@@ -28,7 +28,7 @@ cat >"$dir/bus.conf" <<'END'
 </busconfig>
 END
 dbus-daemon --config-file="$dir/bus.conf" --fork
-local rights=-all,+setpcap,+net_raw,+net_bind_service
+rights=-all,+setpcap,+net_raw,+net_bind_service
 setpriv --reuid "$user" --regid nogroup --clear-groups --inh-caps "$rights" --ambient-caps "$rights" \
     systemd-resolved >>"$dir/resolved.log" 2>&1 </dev/null &
 for _ in $(seq 100); do

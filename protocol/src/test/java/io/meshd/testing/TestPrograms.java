@@ -32,7 +32,7 @@ public final class TestPrograms {
 
     /** The folder into which a package is unpacked. */
     public static Path unpacked(String debianPackage) {
-        return Path.of(System.getProperty("meshd.unpacked"), debianPackage);
+        return Path.of(System.getenv("UNPACKED_PACKAGES"), debianPackage);
     }
 
     /** A file of an unpacked package or of its dependencies, which this system may have installed. */

@@ -50,6 +50,7 @@ class GatewayIT extends GatewayLab {
     @ParameterizedTest
     @CsvSource({"none, nft flush ruleset", "nftables, nft flush chain inet filter forward", "ufw, ufw reload",
             "docker, iptables -F DOCKER-USER; iptables -A DOCKER-USER -j RETURN", "firewalld, firewall-cmd --reload"})
+    @Needs({"dbus-daemon", "firewalld", "python3", "ufw"})
     void phoneIsReachedAndAllIsRestored(String name, String reload) throws IOException {
         firewall(name);
         connect();

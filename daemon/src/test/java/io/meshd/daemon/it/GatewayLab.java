@@ -12,6 +12,7 @@ import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,6 +68,11 @@ abstract class GatewayLab {
     void firewall(String name) throws IOException {
         if (name.equals("none")) {
             return;
+        }
+        if (name.equals("firewalld")) {
+            // Since 2.2 it locks its table by default, and meshd can only advise: see OrdinaryGatewaysIT.
+            Files.writeString(Files.createDirectories(host.home().resolve("firewalld")).resolve("firewalld.conf"),
+                    "DefaultZone=public\nNftablesTableOwner=no\n");
         }
         try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream("advice/" + name + ".txt"))) {
             shell("set -e\n"

@@ -18,8 +18,13 @@ final class OwnEtc implements AutoCloseable {
     OwnEtc(LabHost host) {
         folder = Path.of("/etc/netns").resolve(host.namespace());
         try {
-            Files.createDirectories(folder.resolve("sysctl.d"));
-            Files.createDirectories(folder.resolve("modules-load.d"));
+            Files.createDirectories(folder);
+            for (String name : List.of("sysctl.d", "modules-load.d")) {
+                // Without a folder to mount it on, ip complains at each command.
+                if (Files.isDirectory(Path.of("/etc", name))) {
+                    Files.createDirectories(folder.resolve(name));
+                }
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
