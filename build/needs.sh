@@ -1,9 +1,11 @@
 # Sourced by ./test, ./meshd and scripts in build/: finds a JDK, installs programs that are missing, and shows progress.
 java_version=25
+# After su, root has the path of the user.
+[[ :$PATH: == *:/usr/sbin:* ]] || PATH=$PATH:/usr/sbin:/sbin
 
 # Whether $1 is a Java home of version 25 or newer that has the file $2. Its "release" file is read: faster than java.
 is_java() {
-    [[ -x $1/$2 && -r $1/release ]] || return 1
+    [[ -x $1/$2 && -r $1/release && -r $1/lib/modules ]] || return 1
     local line
     while IFS= read -r line; do
         if [[ $line =~ ^JAVA_VERSION=\"([0-9]+) ]]; then
@@ -52,19 +54,48 @@ with_progress() {
     return "$status"
 }
 
-# A new machine may still be installing its updates.
+# A new machine may still be fetching or installing its updates, and apt waits only for the latter. A failure is no end:
+# the source that is out of reach need not be the one that matters.
+apt_update() {
+    local said until=$((SECONDS + 300))
+    while ! said=$(LC_ALL=C apt-get update -qq 2>&1) && [[ $said == *'Could not get lock'* ]] && ((SECONDS < until)); do
+        sleep 2
+    done
+    [[ -z $said ]] || echo "$said" >&2
+}
+
 apt_install() {
     local install=(apt-get install -qq -y --no-install-recommends -o DPkg::Lock::Timeout=600 "$@")
     export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
     "${install[@]}" && return
-    # The update fails if one source is out of reach, which need not be the one with these packages.
-    apt-get update -qq || true
-    "${install[@]}"
+    # 100 is a failure of apt itself, such as missing lists, and no signal.
+    (($? == 100)) && apt_update && "${install[@]}"
+}
+
+java_alternatives() {
+    update-alternatives --get-selections | awk '$3 ~ "^/usr/lib/jvm/" { print $1, $3 }'
+}
+
+# install_packages PACKAGE...: a newer JDK would become the Java of all services of this machine, so that is undone.
+install_packages() {
+    local before name file status=0 is_interrupted=
+    before=$(java_alternatives)
+    # Apt ignores Ctrl-C while dpkg works, and bash would then go on.
+    trap is_interrupted=1 INT
+    with_progress "installing them" apt_install --no-remove "$@" || status=$?
+    trap - INT
+    while read -r name file; do
+        [[ -z $name ]] || update-alternatives --quiet --set "$name" "$file"
+        [[ $name != java ]] || echo "the default Java stays $file; update-java-alternatives --auto selects the newest" >&2
+    done < <(grep -vxFf <(java_alternatives) <<<"$before")
+    [[ -z $is_interrupted ]] || exit 130
+    ((status == 0)) || echo "error: apt cannot install $*: see above" >&2
+    return "$status"
 }
 
 # Whether this program, or the file with this absolute path, is there.
 has_program() {
-    [[ $1 == /* && -e $1 ]] || PATH="$PATH:/usr/sbin:/sbin" command -v "$1" >/dev/null 2>&1
+    [[ $1 == /* && -e $1 ]] || command -v "$1" >/dev/null 2>&1
 }
 
 # Prints the package with a JDK that apt knows. A fresh system knows none until root has fetched the lists.
@@ -78,7 +109,7 @@ jdk_package() {
             fi
         done
         if [[ $try == known ]] && ((EUID == 0)); then
-            with_progress "meshd: looking for a JDK" apt-get update -qq || true
+            with_progress "meshd: looking for a JDK" apt_update
         fi
     done
     # Without the lists, only the release tells.
@@ -91,7 +122,8 @@ jdk_package() {
 # container images (adoptium/containers).
 explain_jdk() {
     local version=25.0.4 build=7 machine sum sudo='sudo '
-    echo "error: meshd needs a JDK, version $java_version or newer. If you have one, set JAVA_HOME to it."
+    echo "error: meshd needs a JDK, version $java_version or newer." \
+        "If you have one, name it: ${SUDO_UID:+sudo }JAVA_HOME=FOLDER $0 ..."
     case $(uname -sm) in
         'Linux x86_64') machine=x64 sum=e58fcdcd637b25c03ca84cbbcefc70d11efb8f4b4cbd05decc9f661769d77f94 ;;
         'Linux aarch64') machine=aarch64 sum=621f7196f0b682fb557da58bec89bd7dfe5419811fe1c0ba75c9cc8432f084c7 ;;
@@ -106,7 +138,8 @@ explain_jdk() {
     cat <<END
     curl -fLo temurin.tar.gz $release/OpenJDK25U-jdk_${machine}_linux_hotspot_${version}_$build.tar.gz &&
     echo '$sum  temurin.tar.gz' | sha256sum -c &&
-    ${sudo}mkdir -p /usr/lib/jvm && ${sudo}tar -xzf temurin.tar.gz --no-same-owner -C /usr/lib/jvm && rm temurin.tar.gz
+    ${sudo}install -d -m 755 /usr/lib/jvm &&
+    ${sudo}tar -xzf temurin.tar.gz --no-same-owner -C /usr/lib/jvm && rm temurin.tar.gz
 
 END
 }
@@ -143,15 +176,39 @@ needs() {
         return 1
     fi
     echo "meshd needs ${missing[*]}" >&2
-    if ! with_progress "installing them" apt_install --no-remove "${missing[@]}"; then
-        echo "error: apt cannot install ${missing[*]}: see above" >&2
-        return 1
-    fi
+    install_packages "${missing[@]}"
 }
 
 # Runs Maven on the JDK that builds meshd, so that all modules share one compiler.
 maven() {
-    JAVA_HOME=$(find_java bin/javac) mvn -B -Dstyle.color=never "$@"
+    local settings options=()
+    # The user's mirror or proxy also serves root, whose downloads stay out of the user's home.
+    if ((EUID == 0)) && [[ -n ${SUDO_UID:-} && ! -e ~/.m2/settings.xml ]]; then
+        settings=$(getent passwd "$SUDO_UID" | cut -d: -f6)/.m2/settings.xml
+        [[ ! -e $settings ]] || options=(--settings "$settings" "-Dmaven.repo.local=$HOME/.m2/repository")
+    fi
+    JAVA_HOME=$(find_java bin/javac) mvn -B -Dstyle.color=never "${options[@]}" "$@"
+}
+
+# in_build_folders CHECKOUT ACTION...: find(1) on what builds write. It follows no link.
+in_build_folders() {
+    find "$1" -maxdepth 2 -type d \( -name target -o -name .build \) -prune "${@:2}"
+}
+
+# return_build CHECKOUT: after root, the owner of the checkout must be able to build again.
+return_build() {
+    ((EUID != 0)) || [[ -O $1 ]] || in_build_folders "$1" -exec chown -hR --reference="$1" {} + 2>/dev/null || true
+}
+
+# needs_own_build CHECKOUT: fails if a build of root was killed before it returned its files.
+needs_own_build() {
+    local folders file
+    mapfile -t folders < <(in_build_folders "$1" -print)
+    ((EUID != 0 && ${#folders[@]} > 0)) || return 0
+    file=$(find "${folders[@]}" -path '*/.build/*/*' -prune -o -type f -user 0 ! -writable -print -quit 2>/dev/null) || true
+    [[ -n $file ]] || return 0
+    echo "error: $file belongs to root. Run: sudo chown -hR $(id -un): $(printf %q "$1")" >&2
+    return 1
 }
 
 # Ends a script that makes systems and machines of its own.

@@ -40,11 +40,12 @@ unpack_servers() (
     mkdir -p "$unpacked"
     exec 9<"$unpacked"
     flock 9
-    # The files depend on the libraries of this release.
-    if ! cmp -s /etc/os-release "$unpacked/os-release"; then
+    # The files depend on this release, and on the packages that were installed.
+    system=$(cat /etc/os-release && dpkg-query -W -f '${db:Status-Status} ${Package}\n' | grep '^installed ')
+    if [[ -e $unpacked/system ]] && grep -qvxFf <(echo "$system") "$unpacked/system"; then
         rm -rf "${unpacked:?}"/*
-        cp /etc/os-release "$unpacked"
     fi
+    echo "$system" >"$unpacked/system"
     for server in "$@"; do
         read -r program package file <<<"$server"
         if [[ ! -e $unpacked/$package ]] && ! with_progress "unpacking $package into $unpacked" unpack "$package"; then

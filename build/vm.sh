@@ -22,7 +22,7 @@ fetch() {
     mkdir -p "$work"/usr/{lib,bin}
     # Debian 12 has files in /lib and /bin that later systems have in /usr.
     ln -s usr/{lib,bin} "$work"
-    apt-get update -qq || true
+    apt_update
     package=$(apt-cache depends linux-image-amd64 | grep -o 'linux-image-[0-9].*')
     (cd "$work" && apt-get download -qq -o APT::Sandbox::User=root "$package" busybox-static)
     for package in "$work"/*.deb; do
