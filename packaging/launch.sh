@@ -35,6 +35,12 @@ for place in /usr/lib/locale/C.utf8 /usr/lib/locale/C.UTF-8 /lib/ld-musl-*; do
     fi
 done
 
+# After su and under cron, the path lacks the folders of nft and iptables.
+case :$PATH: in
+    *:/usr/sbin:*) ;;
+    *) export PATH="$PATH:/usr/sbin:/sbin" ;;
+esac
+
 # run_java FLAG... CLASS ARGUMENT...: runs Java; "exec" in $replace makes it take the place of this shell.
 run_java() {
     case ${HOSTTYPE:-$(uname -m)} in

@@ -1,8 +1,10 @@
 package io.meshd.operator.demo;
 
+import io.meshd.config.files.ShellText;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +51,7 @@ public final class Demo {
             screen.print(screen.paint(DemoScreen.Ink.BAD, "error: the demo failed in " + failure));
             if (namespaces != null) {
                 screen.print("A smaller demo needs neither root nor other programs: "
-                        + System.getProperty("meshd.launcher", "meshd") + " demo --userspace");
+                        + ShellText.word(System.getProperty("meshd.launcher", "meshd")) + " demo --userspace");
             }
         });
         return 1;
@@ -103,7 +105,7 @@ public final class Demo {
     private void explainKeeping(DemoNetwork network, String removal) {
         screen.say("The hosts keep running. To see the sessions of a host, run as root:");
         for (DemoHost host : network.hosts()) {
-            screen.say(String.join(" ", host.command("sessions")));
+            screen.say(host.command("sessions").stream().map(ShellText::word).collect(Collectors.joining(" ")));
         }
         screen.say("Instead of sessions, try why beta, netcheck, status, peers, routes or help.");
         screen.say("To remove all hosts, run as root:");

@@ -216,14 +216,18 @@ final class DemoScript {
         boolean worked = !straight.isEmpty() && !byRelay.isEmpty();
         return end(worked, "throughput", worked
                 ? straight + " direct, " + byRelay + " relayed"
-                : "no result: check that iperf3 is installed");
+                : "iperf3 gave no result");
     }
 
     private String bitrate(DemoHost from, DemoHost to) {
         demoMonitor.until(Duration.ofSeconds(3), () -> to.run("ss", "-tln").out().contains(":5201"));
         SystemCommands.Result result = from.run("iperf3", "-c", to.meshAddress(), "-O", "1", "-t", "2");
         Matcher bitrate = BITRATE.matcher(result.out());
-        return bitrate.find() ? bitrate.group(1).replace("bits/sec", "bit/s") : "";
+        if (bitrate.find()) {
+            return bitrate.group(1).replace("bits/sec", "bit/s");
+        }
+        screen.say(result.err());
+        return "";
     }
 
     private boolean cut() {

@@ -50,7 +50,7 @@ public final class Namespaces implements AutoCloseable {
     }
 
     /** Whether this process has root, the TUN device and the program ip. */
-    public static boolean arePossible() {
+    static boolean arePossible() {
         return "root".equals(System.getProperty("user.name")) && Files.isReadable(Path.of("/dev/net/tun"))
                 && SystemCommands.run(List.of("ip", "netns", "list")).status() == 0;
     }
