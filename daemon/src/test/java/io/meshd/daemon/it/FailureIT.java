@@ -130,7 +130,7 @@ class FailureIT {
 
     @Test
     void aClosedPipeEndsACommandQuietlyAndAFullOutputIsToldOf() {
-        String meshd = String.join(" ", node.command());
+        String meshd = node.line();
         SystemCommands.Result closed = shell(meshd + " peers | true; " + meshd + " ping -c 3 -i 0.2 beta | head -c 1");
         assertThat(closed.err()).as(closed.toString()).doesNotContain("Exception", "Broken pipe");
         assertThat(shell(meshd + " help | head -1").orThrow().err()).isEmpty();
@@ -141,7 +141,7 @@ class FailureIT {
     /** Nobody has to read what a command says about a change. */
     @Test
     void aChangeAppliesWhoeverReadsTheOutput() {
-        String meshd = String.join(" ", node.command());
+        String meshd = node.line();
         for (String reader : List.of("| true", "| head -c 1", ">/dev/full", ">&-", ">&- 2>&-")) {
             for (String rules : List.of("deny", "allow")) {
                 shell(meshd + " service default " + rules + " " + reader);

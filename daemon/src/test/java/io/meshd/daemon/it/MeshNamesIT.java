@@ -268,7 +268,7 @@ class MeshNamesIT {
         RESOLVED_WITHOUT_STUB("""
                 mkdir -p /run/systemd/resolved.conf.d
                 printf '[Resolve]\\nDNSStubListener=no\\n' >/run/systemd/resolved.conf.d/stub.conf
-                %4$s %3$s %2$s
+                '%4$s' %3$s %2$s
                 """),
         RESOLVCONF(RECORDS + "ln -sf /run/resolvconf/resolv.conf /etc/resolv.conf\n" + LEASE),
         OPENRESOLV(RECORDS + "rm /etc/resolv.conf\n" + LEASE),

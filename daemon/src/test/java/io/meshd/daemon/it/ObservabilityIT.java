@@ -66,7 +66,7 @@ class ObservabilityIT {
     void theLogOfTheDaemonIsReadFromOutside() {
         assertThat(alpha.meshd("log").orThrow().out()).contains("node: beta is alive, was unknown");
         SystemCommands.Result followed = alpha.host().run("sh", "-c",
-                "timeout 20 " + String.join(" ", alpha.command("log", "-f", "--level", "debug")) + " | head -n 2");
+                "timeout 20 " + alpha.line("log", "-f", "--level", "debug") + " | head -n 2");
         assertThat(followed.out().lines()).hasSize(2);
     }
 
@@ -81,7 +81,7 @@ class ObservabilityIT {
 
     @Test
     void topShowsTheMeshOnARealTerminalAndGivesItBack() {
-        String top = String.join(" ", alpha.command("top"));
+        String top = alpha.line("top");
         tmux("-f", "/dev/null", "new-session", "-d", "-x", "110", "-y", "15", "env LC_ALL=C.UTF-8 bash --norc");
         tmux("send-keys", top, "Enter");
         await(PATIENCE, () -> {

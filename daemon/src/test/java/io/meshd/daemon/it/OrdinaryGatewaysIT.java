@@ -32,7 +32,7 @@ class OrdinaryGatewaysIT extends GatewayLab {
                 mkdir -p "$MESHD/bin"
                 cat > "$MESHD/bin/%1$s" <<END
                 #!/bin/sh
-                DBUS_SYSTEM_BUS_ADDRESS=unix:path=$MESHD/bus exec $(command -v trixie.sh) run %2$s "\\$@"
+                DBUS_SYSTEM_BUS_ADDRESS=unix:path=$MESHD/bus exec "$(command -v trixie.sh)" run %2$s "\\$@"
                 END
                 chmod +x "$MESHD/bin/%1$s"
                 """.formatted(program, path)).orThrow();

@@ -34,11 +34,6 @@ public final class Lab implements AutoCloseable {
         this.outside = new Switch(namespaces.ofSwitch(), "br0", network4, NETWORK_V6, GATEWAY_NUMBER, null);
     }
 
-    /** Whether this machine can run a lab: it needs root, the TUN device and the ip tool. */
-    public static boolean possible() {
-        return Namespaces.arePossible();
-    }
-
     /** Creates an empty lab with a switch. */
     public static Lab open() {
         return open(NETWORK_V4);

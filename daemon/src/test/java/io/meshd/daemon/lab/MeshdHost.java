@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
+import io.meshd.config.files.ShellText;
 import io.meshd.daemon.CommandsInProcess;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -98,6 +100,11 @@ public final class MeshdHost {
         command.addAll(List.of("--home", host.home().toString()));
         command.addAll(List.of(arguments));
         return command;
+    }
+
+    /** Like {@link #command}, as a line for the shell. */
+    public String line(String... arguments) {
+        return command(arguments).stream().map(ShellText::word).collect(Collectors.joining(" "));
     }
 
     /** Like {@link #command}, for another user than root. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.config.ConfigException;
 import io.meshd.config.IdentityStore;
+import io.meshd.config.files.ShellText;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.operator.docs.NotTyped;
@@ -204,7 +205,7 @@ public final class Walkthrough {
                 cd %s
                 exec ip netns exec %s unshare --uts bash -c 'hostname "$0"; exec bash -c "$1"' %s "$1"
                 """.formatted(bin, host.host().home(), here, host.host().namespace(), host.name()));
-        write(bin.resolve("meshd"), "exec %s \"$@\"\n".formatted(host.command().getFirst()));
+        write(bin.resolve("meshd"), "exec %s \"$@\"\n".formatted(ShellText.word(host.command().getFirst())));
         write(bin.resolve("sudo"), "exec env \"$@\"\n");
         write(bin.resolve("ssh"), "host=$1; shift; exec %s/../$host/bin/on \"$*\"\n".formatted(desk));
         write(bin.resolve("scp"), """
