@@ -54,43 +54,47 @@ with_progress() {
     return "$status"
 }
 
-# A new machine may still be fetching or installing its updates, and apt waits only for the latter. A failure is no end:
-# the source that is out of reach need not be the one that matters.
-apt_update() {
-    local said until=$((SECONDS + 300))
-    while ! said=$(LC_ALL=C apt-get update -qq 2>&1) && [[ $said == *'Could not get lock'* ]] && ((SECONDS < until)); do
-        sleep 2
+# A new machine may still be fetching or installing its updates, and apt cannot wait for all of its locks.
+apt_get() {
+    local errors status until=$((SECONDS + 600))
+    errors=$(mktemp)
+    while status=0; do
+        LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get -qq "$@" 2>"$errors" || status=$?
+        ((status != 0 && SECONDS < until)) && grep -q 'Could not get lock' "$errors" && sleep 2 || break
     done
-    [[ -z $said ]] || echo "$said" >&2
+    cat "$errors" >&2
+    rm "$errors"
+    return "$status"
+}
+
+# A failure is no end: the source that is out of reach need not be the one that matters.
+apt_update() {
+    apt_get update || true
 }
 
 apt_install() {
-    local install=(apt-get install -qq -y --no-install-recommends -o DPkg::Lock::Timeout=600 "$@")
-    export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
-    "${install[@]}" && return
-    # 100 is a failure of apt itself, such as missing lists, and no signal.
-    (($? == 100)) && apt_update && "${install[@]}"
+    local install=(apt_get install -y --no-install-recommends "$@")
+    "${install[@]}" || { apt_update && "${install[@]}"; }
 }
 
-java_alternatives() {
-    update-alternatives --get-selections | awk '$3 ~ "^/usr/lib/jvm/" { print $1, $3 }'
+# A newer JDK would become the Java of all services of this machine.
+keep_default_java() {
+    local name mode file
+    while read -r name mode file; do
+        [[ $mode == auto && -e ${file%/*/*}/bin/java && -e ${file%/*/*}/release ]] || continue
+        update-alternatives --quiet --set "$name" "$file"
+        [[ $name != java ]] || echo "the default Java stays $file; for the newest: sudo update-java-alternatives --auto" >&2
+    done < <(update-alternatives --get-selections)
 }
 
-# install_packages PACKAGE...: a newer JDK would become the Java of all services of this machine, so that is undone.
 install_packages() {
-    local before name file status=0 is_interrupted=
-    before=$(java_alternatives)
+    [[ $* != *-jdk* ]] || keep_default_java
     # Apt ignores Ctrl-C while dpkg works, and bash would then go on.
-    trap is_interrupted=1 INT
-    with_progress "installing them" apt_install --no-remove "$@" || status=$?
-    trap - INT
-    while read -r name file; do
-        [[ -z $name ]] || update-alternatives --quiet --set "$name" "$file"
-        [[ $name != java ]] || echo "the default Java stays $file; update-java-alternatives --auto selects the newest" >&2
-    done < <(grep -vxFf <(java_alternatives) <<<"$before")
-    [[ -z $is_interrupted ]] || exit 130
-    ((status == 0)) || echo "error: apt cannot install $*: see above" >&2
-    return "$status"
+    trap 'exit 130' INT
+    if ! with_progress "installing them" apt_install --no-remove "$@"; then
+        echo "error: apt cannot install $*: see above" >&2
+        return 1
+    fi
 }
 
 # Whether this program, or the file with this absolute path, is there.
@@ -124,6 +128,7 @@ explain_jdk() {
     local version=25.0.4 build=7 machine sum sudo='sudo '
     echo "error: meshd needs a JDK, version $java_version or newer." \
         "If you have one, name it: ${SUDO_UID:+sudo }JAVA_HOME=FOLDER $0 ..."
+    [[ -z ${JAVA_HOME:-} ]] || echo "JAVA_HOME is $JAVA_HOME, which has no bin/javac of such a version."
     case $(uname -sm) in
         'Linux x86_64') machine=x64 sum=e58fcdcd637b25c03ca84cbbcefc70d11efb8f4b4cbd05decc9f661769d77f94 ;;
         'Linux aarch64') machine=aarch64 sum=621f7196f0b682fb557da58bec89bd7dfe5419811fe1c0ba75c9cc8432f084c7 ;;
@@ -173,6 +178,9 @@ needs() {
     if ((EUID != 0)) || [[ -n ${only_tell:-} ]]; then
         echo "error: programs are missing. To install them, run:" \
             "sudo apt-get update && sudo apt-get install --no-install-recommends ${missing[*]}" >&2
+        if [[ ${missing[*]} == *-jdk* ]] && has_program java; then
+            echo "That changes the default Java. To choose it again: sudo update-alternatives --config java" >&2
+        fi
         return 1
     fi
     echo "meshd needs ${missing[*]}" >&2
@@ -181,34 +189,36 @@ needs() {
 
 # Runs Maven on the JDK that builds meshd, so that all modules share one compiler.
 maven() {
-    local settings options=()
+    local settings options=() repository=~root/.m2/repository
     # The user's mirror or proxy also serves root, whose downloads stay out of the user's home.
-    if ((EUID == 0)) && [[ -n ${SUDO_UID:-} && ! -e ~/.m2/settings.xml ]]; then
+    if ((EUID == 0)) && [[ -n ${SUDO_UID:-} && -z ${MAVEN_ARGS:-} && ! -e ~root/.m2/settings.xml ]]; then
         settings=$(getent passwd "$SUDO_UID" | cut -d: -f6)/.m2/settings.xml
-        [[ ! -e $settings ]] || options=(--settings "$settings" "-Dmaven.repo.local=$HOME/.m2/repository")
+        [[ ! -e $settings ]] || options=(--settings "$settings" "-Dmaven.repo.local=$repository")
     fi
     JAVA_HOME=$(find_java bin/javac) mvn -B -Dstyle.color=never "${options[@]}" "$@"
 }
 
-# in_build_folders CHECKOUT ACTION...: find(1) on what builds write. It follows no link.
-in_build_folders() {
-    find "$1" -maxdepth 2 -type d \( -name target -o -name .build \) -prune "${@:2}"
+# built_by_root CHECKOUT ACTION...: find(1) on root's files among those that builds write. It follows no link, and leaves
+# out whole systems, whose files must keep their owners.
+built_by_root() {
+    local folder
+    while IFS= read -r folder; do
+        find "$folder" -regex '.*/\.build/\(newcomer\|boot\|arm64\|trixie-programs.*\)' -prune \
+            -o -user 0 "${@:2}" 2>/dev/null || true
+    done < <(find "$1" -maxdepth 2 -type d \( -name target -o -name .build \) -prune)
 }
 
 # return_build CHECKOUT: after root, the owner of the checkout must be able to build again.
 return_build() {
-    ((EUID != 0)) || [[ -O $1 ]] || in_build_folders "$1" -exec chown -hR --reference="$1" {} + 2>/dev/null || true
+    ((EUID != 0)) || [[ -O $1 ]] || built_by_root "$1" -exec chown -h --reference="$1" {} +
 }
 
 # needs_own_build CHECKOUT: fails if a build of root was killed before it returned its files.
 needs_own_build() {
-    local folders file
-    mapfile -t folders < <(in_build_folders "$1" -print)
-    ((EUID != 0 && ${#folders[@]} > 0)) || return 0
-    file=$(find "${folders[@]}" -path '*/.build/*/*' -prune -o -type f -user 0 ! -writable -print -quit 2>/dev/null) || true
-    [[ -n $file ]] || return 0
-    echo "error: $file belongs to root. Run: sudo chown -hR $(id -un): $(printf %q "$1")" >&2
-    return 1
+    if ((EUID != 0)) && [[ -n $(built_by_root "$1" ! -type l ! -writable -print -quit) ]]; then
+        echo "error: files of an earlier build belong to root. Repeat this command once as root, which returns them" >&2
+        return 1
+    fi
 }
 
 # Ends a script that makes systems and machines of its own.

@@ -25,7 +25,7 @@ collect_libraries() (
     sed -i '/<scope>provided</d' pom.xml
     export JAVA_HOME=$jdk MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
         --sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
-    mvn -q -B -ntp -DskipTests -Dspotless.check.skip=true -Denforcer.skip=true -Dpackages.skip=true package
+    maven -q -ntp -DskipTests -Dspotless.check.skip=true -Denforcer.skip=true -Dpackages.skip=true package
     rm "$dist"/lib/meshd-*.jar
 )
 
