@@ -194,7 +194,7 @@ final class DoctorTest {
 
     @Test
     void aMemberInARoutedLanIsFoundWhicheverPathIsInUse() {
-        healthyNode.config("[node]\nprefixes = [\"192.168.50.0/24\"]\n");
+        healthyNode.up().config("[node]\nprefixes = [\"192.168.50.0/24\"]\n");
         healthyNode.host.link(5, "lan0", "", FakeHost.ETHER);
         healthyNode.host.addresses.add(FakeHost.address(5, "192.168.50.1", 24));
         healthyNode.sessions.add(new SessionsReport.Session("beta", "id", PathClass.DIRECT, "[fd50::30]:51821", null,
