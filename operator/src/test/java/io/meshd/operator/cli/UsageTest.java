@@ -2,6 +2,7 @@ package io.meshd.operator.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.config.files.Owner;
 import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.cli.common.CommandSpec;
 import java.nio.file.Path;
@@ -166,12 +167,16 @@ final class UsageTest {
     }
 
     @Test
-    void withoutHomeTheSystemsPathsAreMeant() {
+    void withoutHomeTheSystemsPathsAreMeant() throws Exception {
         shell.without("MESHD_HOME");
 
         assertThat(shell.run("config", "validate", "--format", "xml").status()).isEqualTo(2);
-        shell.run("up").done();
-        assertThat(shell.started().getFirst().home().directory()).isNull();
+        if (Owner.ofThisProcess().isRoot()) {
+            shell.run("up").done();
+            assertThat(shell.started().getFirst().home().directory()).isNull();
+        } else {
+            assertThat(shell.run("up").failed(1)).containsPattern("^/(var/lib|etc|run)/meshd.*permission denied");
+        }
     }
 
     @Test

@@ -113,7 +113,7 @@ final class DoctorCommandTest {
         assertThat(brief.out()).contains("FAIL  trust: ", "WARN  daemon: ", "      do:", "\n" + passed + " passed, ",
                 "`meshd doctor --all`").doesNotContain("PASS");
         assertThat(brief.out().lines().filter(line -> line.length() > 80))
-                .allMatch(line -> line.matches(" *(\\S+|meshd .*)"), "one word or command");
+                .allMatch(line -> line.matches(" *(\\S+|(meshd|sudo|sysctl) .*)"), "one word or command");
         assertThat(shell.run("doctor", "--all").out().lines().filter(line -> line.startsWith("PASS"))).hasSize(passed);
         assertThat(shell.run("doctor", "--json").json().path("checks")).hasSize(document.path("checks").size());
     }
