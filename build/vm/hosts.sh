@@ -30,7 +30,7 @@ await() { # SECONDS COMMAND...: waits until it succeeds
     shift
     until "$@" >/dev/null 2>&1; do
         ((SECONDS < until)) || return 1
-        read -r -t 0.2 -u "$silent"
+        read -r -t 0.2 -u "$silent" || true
     done
 }
 is_ready() { [[ -s $homes/$1/ready ]] && grep -q 'is ready' "$homes/$1/ready"; }
