@@ -48,9 +48,9 @@ section_crowd() {
 
 section_decisions() {
     heading Decisions
-    program trust trust.LogCost hosts 2000
-    program trust trust.LogCost write 20000 "$work/decisions"
-    program trust trust.LogCost open "$work/decisions"
+    program trust trust.log.LogCost hosts 2000
+    program trust trust.log.LogCost write 20000 "$work/decisions"
+    program trust trust.log.LogCost open "$work/decisions"
 }
 
 section_policy() {

@@ -78,7 +78,7 @@ public final class ConfigLoader {
     }
 
     /** Reads the text of a configuration like {@link #load}, to edit it. */
-    static String text(Path file) throws ConfigException, IOException {
+    public static String text(Path file) throws ConfigException, IOException {
         return text(file, content(file));
     }
 

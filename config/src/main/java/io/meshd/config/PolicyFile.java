@@ -5,8 +5,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.toml.TomlMapper;
 import io.meshd.identity.Fault;
 import io.meshd.identity.Parsed;
+import io.meshd.identity.PublicKey;
 import io.meshd.identity.Suggestion;
 import io.meshd.trust.policy.Parties;
+import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.PolicyEditor;
 import io.meshd.trust.policy.PolicyText;
@@ -22,10 +24,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -40,19 +44,37 @@ public final class PolicyFile {
     private final KeyLines lines;
     private final Policy present;
     private final Parties parties;
+    private final Parties withRemoved;
     private final String domain;
+    private final Set<String> listedGroups = new HashSet<>();
+    private final Set<String> names = new HashSet<>();
     private final List<Fault> faults = new ArrayList<>();
     private final Set<Statement> statements = new LinkedHashSet<>();
 
-    private PolicyFile(String text, Policy present, Parties parties, String domain) {
+    private PolicyFile(String text, Policy present, Parties parties, List<Party> removed, String domain) {
         this.lines = KeyLines.scan(text);
         this.present = present;
         this.parties = parties;
+        this.withRemoved = parties.with(removed);
         this.domain = domain;
     }
 
-    /** Returns the policy with the file applied, or the errors with their lines. */
-    public static Parsed<Policy> read(String text, Policy present, Parties parties, String domain) {
+    /**
+     * What a file says.
+     *
+     * @param policy   the present one with all of the file applied
+     * @param isListed tells the statements of which the file says whether they are in force
+     * @param absent   the names of removed hosts in it; their statements are left out
+     */
+    public record Content(Policy policy, Predicate<Statement> isListed, List<String> absent) {}
+
+    /**
+     * Returns the content, or the errors with their lines.
+     *
+     * @param removed the hosts that a word means if it has no other meaning
+     */
+    public static Parsed<Content> read(String text, Policy present, Parties parties, List<Party> removed,
+            String domain) {
         if (text.lines().map(String::strip).filter(line -> !line.isEmpty() && !line.startsWith("//")).limit(1)
                 .anyMatch(line -> line.startsWith("{"))) {
             return Parsed.invalid("expected TOML, found JSON: `meshd policy show` prints the form, and "
@@ -69,12 +91,26 @@ public final class PolicyFile {
             // As a failed `meshd policy show > FILE` leaves it.
             return Parsed.invalid("the file is empty. To close everything, write default = \"deny\"");
         }
-        PolicyFile file = new PolicyFile(text, present, parties, domain);
+        PolicyFile file = new PolicyFile(text, present, parties, removed, domain);
         file.read(root);
         return file.faults.isEmpty()
-                ? Parsed.valid(new Policy(file.statements))
+                ? Parsed.valid(file.content(root))
                 : new Parsed.Invalid<>(
                         file.faults.stream().sorted(Comparator.comparingInt(Fault::line)).limit(FAULTS_MAX).toList());
+    }
+
+    private Content content(JsonNode root) {
+        Predicate<PublicKey> isAbsent = key -> parties.member(key) == null;
+        return new Content(new Policy(statements).without(one -> one.keys().anyMatch(isAbsent)),
+                statement -> switch (statement) {
+                    case Statement.InGroup in -> listedGroups.contains(in.group());
+                    case Statement.Name _ -> root.has("names");
+                    case Statement.Forward _ -> root.has("forward");
+                    default -> true;
+                },
+                statements.stream().flatMap(Statement::keys).filter(isAbsent).map(withRemoved::member)
+                        .filter(Objects::nonNull)
+                        .map(Party::name).distinct().toList());
     }
 
     private void read(JsonNode root) {
@@ -84,8 +120,6 @@ public final class PolicyFile {
             statements.add(new Statement.Closed());
         } else if (!mode.equals("allow")) {
             fault("default", "default must be \"deny\" or \"allow\"");
-        } else if (!root.path("allow").isEmpty()) {
-            fault("default", "with default = \"allow\", the rules have no effect: write default = \"deny\"");
         }
         statements.addAll(present.all(Statement.Device.class));
 
@@ -95,9 +129,13 @@ public final class PolicyFile {
             PolicyWords words = new PolicyWords(new Policy(statements).groups(), present.names().keySet(), parties,
                     domain);
             table(root, "names").forEach((key, targets) -> each("names." + key, words.newWord(key, false),
-                    name -> values("names." + key, targets, words::target)
-                            .forEach(target -> statements.add(new Statement.Name(name, target)))));
+                    name -> {
+                        names.add(name);
+                        values("names." + key, targets, new PolicyWords(present, withRemoved, domain)::target)
+                                .forEach(target -> statements.add(new Statement.Name(name, target)));
+                    }));
         } else {
+            names.addAll(present.names().keySet());
             statements.addAll(present.all(Statement.Name.class));
         }
         if (root.has("forward")) {
@@ -108,23 +146,28 @@ public final class PolicyFile {
             statements.addAll(present.all(Statement.Forward.class));
         }
 
-        PolicyWords words = new PolicyWords(new Policy(statements), parties, domain);
+        PolicyWords words = new PolicyWords(new Policy(statements).groups(), names, withRemoved, domain);
         entries(root, "allow", List.of("ports"), words, (_, rule) -> rule);
         entries(root, "test", List.of("allow", "deny"), words,
                 (key, rule) -> new Statement.Test(rule.from(), rule.to(), rule.ports(), key.equals("allow")));
+        // Version 0.2.0 has left the rules for expired devices in a mesh that it opened.
+        if (mode.equals("allow") && !new Policy(new Policy(statements).rules())
+                .minus(present.isClosed() ? Policy.NONE : present).isEmpty()) {
+            fault("default", "with default = \"allow\", the rules have no effect: write default = \"deny\"");
+        }
     }
 
     private void groups(Map<String, JsonNode> table, PolicyWords words) {
-        Set<String> listed = new HashSet<>();
+        PolicyWords hosts = new PolicyWords(present, withRemoved, domain);
         table.forEach((key, members) -> each("groups." + key, words.newWord(key, true), name -> {
-            listed.add(name);
+            listedGroups.add(name);
             statements.add(new Statement.Group(name));
-            values("groups." + key, members, words::member)
+            values("groups." + key, members, hosts::member)
                     .forEach(member -> statements.add(new Statement.InGroup(name, member.key())));
         }));
         present.groups().forEach(name -> statements.add(new Statement.Group(name)));
         present.all(Statement.InGroup.class).stream()
-                .filter(in -> !listed.contains(in.group()) || !PolicyText.isListed(in, parties))
+                .filter(in -> !listedGroups.contains(in.group()) || !PolicyText.isListed(in, parties))
                 .forEach(statements::add);
     }
 
@@ -179,8 +222,9 @@ public final class PolicyFile {
                             + "destination and range of ports: use groups");
                     return;
                 }
-                sources.forEach(from -> destinations.forEach(to -> PolicyEditor.rules(from, to, ports)
-                        .forEach(rule -> statements.add(statement.apply(key, rule)))));
+                sources.forEach(from -> destinations
+                        .forEach(to -> statement.apply(key, new Statement.Allow(from, to, ports)).ranges()
+                                .forEach(statements::add)));
             }
         }
     }

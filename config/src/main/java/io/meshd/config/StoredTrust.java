@@ -8,10 +8,12 @@ import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.StateFileReader;
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.KeySuccession;
+import io.meshd.trust.OwnStanding;
 import io.meshd.trust.TrustDisk;
 import io.meshd.trust.TrustFile;
 import io.meshd.trust.TrustMemory;
@@ -37,6 +39,7 @@ public final class StoredTrust implements TrustDisk {
     /** Enough for the largest log, in base64. */
     private static final int MEMORY_BYTES_MAX = 128 << 20;
     private static final int LIST_BYTES_MAX = 1 << 21;
+    private static final String UNSAVED = "decisions.unsaved";
     /** Earlier versions kept these, and the decisions have replaced them. */
     private static final String LAST_TRUSTED = "last_trusted";
     private static final String INTRODUCED = "introduced";
@@ -152,11 +155,29 @@ public final class StoredTrust implements TrustDisk {
 
     @Override
     public String memory() {
+        return text(home.decisions());
+    }
+
+    @Override
+    public String unsaved() {
+        return text(home.state().resolve(UNSAVED));
+    }
+
+    private String text(Path file) {
         try {
-            return Objects.requireNonNullElse(StateFileReader.text(home.decisions(), MEMORY_BYTES_MAX), "");
+            return Objects.requireNonNullElse(StateFileReader.text(file, MEMORY_BYTES_MAX), "");
         } catch (IOException e) {
-            unread = "cannot read " + home.decisions() + ", so the daemon starts without it: " + FileException.line(e);
+            unread = "cannot read " + file + ", so the daemon starts without it: " + FileException.line(e);
             return "";
+        }
+    }
+
+    @Override
+    public void rememberUnsaved(String text) throws IOException {
+        try {
+            AtomicFile.write(home.state().resolve(UNSAVED), text, Access.SECRET);
+        } catch (IOException e) {
+            throw new IOException(FileException.line(e), e);
         }
     }
 
@@ -165,6 +186,7 @@ public final class StoredTrust implements TrustDisk {
         try {
             AtomicFile.makeDirectory(home.state(), Access.SECRET);
             AtomicFile.writeWithoutReserve(home.decisions(), text.getBytes(UTF_8), Access.SECRET);
+            AtomicFile.delete(home.state().resolve(UNSAVED));
             AtomicFile.delete(home.state().resolve(LAST_TRUSTED));
             AtomicFile.delete(home.state().resolve(INTRODUCED));
         } catch (IOException e) {
@@ -178,10 +200,28 @@ public final class StoredTrust implements TrustDisk {
         byte[] salt = new byte[PublicKey.BYTES];
         new SecureRandom().nextBytes(salt);
         String left = text == null || self == null ? "" : TrustMemory.afterLeaving(text, self, PublicKey.of(salt));
+        AtomicFile.delete(home.state().resolve(UNSAVED));
         if (left.isEmpty()) {
             AtomicFile.delete(home.decisions());
         } else {
             AtomicFile.write(home.decisions(), left, Access.SECRET);
+        }
+    }
+
+    /** Whether a host without a running daemon is in its mesh, as far as it knows. */
+    public static OwnStanding standing(Home home, Path identityFile, Instant now) throws ConfigException, IOException {
+        Identity identity = IdentityStore.loadIfThere(identityFile);
+        if (identity == null) {
+            return OwnStanding.OUT;
+        }
+        try {
+            return OwnStanding.of(identity,
+                    Objects.requireNonNullElse(StateFileReader.text(home.decisions(), MEMORY_BYTES_MAX), ""), now);
+        } catch (IOException _) {
+            // The daemon reports that, and fetches the decisions again.
+            return OwnStanding.UNKNOWN;
+        } finally {
+            identity.destroy();
         }
     }
 

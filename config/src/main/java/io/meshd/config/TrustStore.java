@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -58,6 +59,8 @@ public final class TrustStore {
     private final Map<String, TrustFile> comments = new HashMap<>();
     /** The content of files that must be ignored, see {@link #ignore}. */
     private final Map<Path, AuthorizedKey> ignored = new HashMap<>();
+    /** Counts the readings of this store and its successors. */
+    private AtomicLong readings = new AtomicLong();
     private @Nullable Trust last;
     /** The valid entries of the trust files at the last reading. */
     private List<TrustEntry> files = List.of();
@@ -143,6 +146,7 @@ public final class TrustStore {
         successor.ignored.putAll(ignored);
         successor.reader.learn(reader);
         successor.last = last;
+        successor.readings = readings;
         successor.renewedKeys = renewedKeys;
         return successor;
     }
@@ -232,15 +236,18 @@ public final class TrustStore {
         ended.forEach((entry, by) -> problems.add(new Problem(null, 0, "", entry.source()
                 + ": has no effect, because " + by.source()
                 + " has the same key and has expired: remove the one that is wrong")));
+        UndisputedTrust rules = new UndisputedTrust(self, last, configured, forAll,
+                entry -> directories.size() > 1 && isIn(directories.getLast(), entry));
+        TrustReading.Entries all = new TrustReading.Entries(readings.incrementAndGet(), entries,
+                entries.stream().filter(entry -> described(entry).origin() != null).collect(Collectors.toSet()), rules);
         TrustReading reading = switch (Trust.build(self, entries, now)) {
-            case Trust.Consistent(Trust trust, List<Trust.Note> notes) -> new TrustReading(trust, problems, notes);
+            case Trust.Consistent(Trust trust, List<Trust.Note> notes) -> new TrustReading(trust, problems, notes, all);
             case Trust.Contradictory(List<Trust.Conflict> conflicts) -> {
                 conflicts.forEach(conflict -> problems.add(new Problem(null, 0, "", conflict.toString())));
-                yield new TrustReading(new UndisputedTrust(self, last, configured, forAll,
-                        entry -> directories.size() > 1 && isIn(directories.getLast(), entry)).trust(entries, now),
-                        problems, List.of());
+                yield new TrustReading(rules.trust(entries, now), problems, List.of(), all);
             }
         };
+
         last = reading.trust();
         Set<TrustEntry> fromConfiguration = new HashSet<>(configured);
         files = entries.stream().filter(entry -> !fromConfiguration.contains(entry)).toList();

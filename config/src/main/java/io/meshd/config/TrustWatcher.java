@@ -1,8 +1,6 @@
 package io.meshd.config;
 
 import io.meshd.config.files.FilePlatform;
-import io.meshd.identity.Trust;
-import io.meshd.identity.TrustEntry;
 import java.io.IOException;
 import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.FileSystems;
@@ -240,7 +238,7 @@ public final class TrustWatcher implements AutoCloseable {
                     return;
                 }
                 // Trust may have expired while the disk was read.
-                TrustReading current = withoutExpired(reading, now.self(), clock.instant());
+                TrustReading current = reading.at(clock.instant());
                 if (!now.equals(seen) || !isSame(current, reported)) {
                     listener.accept(current);
                 }
@@ -269,23 +267,12 @@ public final class TrustWatcher implements AutoCloseable {
         }
         latest = now;
         if (!closed && !reported.trust().expiredAt(now).isEmpty()) {
-            TrustReading rest = withoutExpired(reported, seen.self(), now);
+            TrustReading rest = reported.at(now);
             listener.accept(rest);
             reported = rest;
             endings++;
             requestCheck();
         }
-    }
-
-    private static TrustReading withoutExpired(TrustReading reading, Trust.Self self, Instant now) {
-        if (reading.trust().expiredAt(now).isEmpty()) {
-            return reading;
-        }
-        List<TrustEntry> entries = reading.trust().peers().stream()
-                .map(peer -> new TrustEntry(peer.entry(), peer.source())).toList();
-        return Trust.build(self, entries, now) instanceof Trust.Consistent(Trust rest, List<Trust.Note> notes)
-                ? new TrustReading(rest, reading.problems(), notes)
-                : new TrustReading(Trust.empty(self), reading.problems(), List.of());
     }
 
     private static boolean isSame(TrustReading one, TrustReading other) {

@@ -33,6 +33,11 @@ import org.jspecify.annotations.Nullable;
 record UndisputedTrust(Trust.Self self, @Nullable Trust last, List<TrustEntry> configured, ServiceRules forAll,
         Predicate<TrustEntry> isDaemons) {
 
+    /** The same with another earlier trust. */
+    UndisputedTrust after(Trust earlier) {
+        return new UndisputedTrust(self, earlier, configured, forAll, isDaemons);
+    }
+
     Trust trust(List<TrustEntry> entries, Instant now) {
         Set<TunnelKey> disputed = Trust.disputed(self, entries, now);
         Set<TunnelKey> left = new HashSet<>();

@@ -2,6 +2,7 @@ package io.meshd.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.meshd.identity.Fault;
 import io.meshd.identity.FileText;
@@ -19,6 +20,7 @@ import io.meshd.trust.policy.Ports;
 import io.meshd.trust.policy.Reach;
 import io.meshd.trust.policy.Statement;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -69,7 +71,10 @@ class PolicyFileTest {
     private final Policy office = read(OFFICE, Policy.NONE).orThrow();
 
     private Parsed<Policy> read(String text, Policy present) {
-        return PolicyFile.read(text, present, parties, "mesh");
+        return switch (PolicyFile.read(text, present, parties, List.of(), "mesh")) {
+            case Parsed.Valid(PolicyFile.Content content) -> Parsed.valid(content.policy());
+            case Parsed.Invalid<PolicyFile.Content>(var faults) -> new Parsed.Invalid<>(faults);
+        };
     }
 
     private String text(Policy policy) {
@@ -160,7 +165,7 @@ class PolicyFileTest {
     void testsNameAPairThatFailsThem() throws DecisionRefused {
         PolicyEditor editor = new PolicyEditor(office, new PolicyWords(office, parties, "mesh"));
         Function<Policy, Stream<String>> failures = policy -> policy.all(Statement.Test.class).stream()
-                .map(new Reach(policy, parties)::failure).filter(Objects::nonNull);
+                .map(new Reach(policy, parties, Instant.EPOCH)::failure).filter(Objects::nonNull);
 
         assertThat(failures.apply(office)).isEmpty();
         assertThat(failures.apply(editor.allow("bob", "servers", "tcp/1-1024")))
@@ -175,9 +180,11 @@ class PolicyFileTest {
                 List.of("bob"));
         Ports web = Ports.parse("tcp/80,tcp/443").orThrow();
 
-        assertThat(AccessChange.between(new Reach(office, parties), new Reach(moved, parties))).containsOnly(
-                new AccessChange(true, List.of("anna"), List.of("bob"), web),
-                new AccessChange(false, List.of("anna"), List.of("nas"), web),
-                new AccessChange(false, List.of("bob"), List.of("nas"), web));
+        assertThat(AccessChange.between(office, moved, parties, Instant.EPOCH))
+                .extracting(AccessChange::isGain, AccessChange::fromNames, AccessChange::toNames, AccessChange::ports)
+                .containsOnly(
+                        tuple(true, List.of("anna"), List.of("bob"), web),
+                        tuple(false, List.of("anna"), List.of("nas"), web),
+                        tuple(false, List.of("bob"), List.of("nas"), web));
     }
 }

@@ -4,16 +4,15 @@ import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.runtime.EmbeddedDaemon;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.identity.IpAddress;
-import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustedPeer;
-import java.nio.file.Path;
 import io.meshd.trust.policy.Party;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -93,9 +92,11 @@ public final class MeshHost implements AutoCloseable {
     public Optional<MeshPeer> peer(InetAddress address) {
         Snapshot now = daemon.snapshot();
         IpAddress wanted = IpAddress.of(address);
-        Party party = now.parties().at(Prefix.host(wanted));
-        PublicKey key = party.key();
-        if (key == null) {
+        Party party = now.parties().members().stream()
+                .filter(member -> member.addresses().stream().anyMatch(own -> own.contains(wanted))).findFirst()
+                .orElse(null);
+        PublicKey key = party == null ? null : party.key();
+        if (party == null || key == null) {
             return now.trust().peers().stream().filter(peer -> now.config().addressesOf(peer).contains(wanted))
                     .findFirst().map(peer -> new MeshPeer(peer.name(), Set.of()));
         }

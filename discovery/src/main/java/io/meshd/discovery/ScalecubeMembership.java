@@ -6,6 +6,8 @@ import java.io.InputStream;
 import java.lang.invoke.MethodHandles;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Defines a copy of scalecube's {@code MembershipProtocolImpl} that does not resolve the name of this host.
@@ -28,14 +30,23 @@ final class ScalecubeMembership {
         try (InputStream in = Objects
                 .requireNonNull(MembershipProtocol.class.getResourceAsStream(ORIGINAL + ".class"))) {
             // Nested classes keep their names, and serve both.
-            String copy = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1)
-                    .replaceAll(ORIGINAL + "(?!\\$|\\.java)", COPY)
-                    .replace(constant("getLocalHost"), constant("getLoopbackAddress"));
+            String renamed = replaced(new String(in.readAllBytes(), StandardCharsets.ISO_8859_1),
+                    ORIGINAL + "(?!\\$|\\.java)", COPY);
+            String copy = replaced(renamed, Pattern.quote(constant("getLocalHost")), constant("getLoopbackAddress"));
             return MethodHandles.privateLookupIn(MembershipProtocol.class, MethodHandles.lookup())
                     .defineClass(copy.getBytes(StandardCharsets.ISO_8859_1));
         } catch (IOException | IllegalAccessException e) {
             throw new ExceptionInInitializerError(e);
         }
+    }
+
+    /** Fails if another version of the library lacks the pattern. */
+    static String replaced(String classFile, String pattern, String replacement) {
+        Matcher found = Pattern.compile(pattern).matcher(classFile);
+        if (!found.find()) {
+            throw new IllegalStateException("this version of scalecube-cluster has no " + pattern + " in " + ORIGINAL);
+        }
+        return found.replaceAll(Matcher.quoteReplacement(replacement));
     }
 
     /** A short name in the constant pool: tag, length and text (JVMS 4.4.7). */

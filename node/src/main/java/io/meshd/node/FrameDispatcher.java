@@ -1,6 +1,5 @@
 package io.meshd.node;
 
-import io.meshd.protocol.time.TokenBucket;
 import io.meshd.discovery.Membership;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.PublicKey;
@@ -17,8 +16,9 @@ import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
-import io.meshd.trust.LogExchange;
+import io.meshd.protocol.time.TokenBucket;
 import io.meshd.trust.ephemeral.TicketExchange;
+import io.meshd.trust.log.LogExchange;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.Tunnel;
 import java.util.List;

@@ -36,10 +36,10 @@ import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.MemberDecision;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.time.Deadlines;
-import io.meshd.trust.LogExchange;
 import io.meshd.trust.earlier.DecisionStore;
 import io.meshd.trust.earlier.EarlierVersions;
 import io.meshd.trust.ephemeral.TicketExchange;
+import io.meshd.trust.log.LogExchange;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.Tai64n;
 import io.meshd.tunnel.Tunnel;
@@ -407,9 +407,24 @@ public final class MeshNode {
         act(nowNanos, () -> logs.share(now, shared, outbox));
     }
 
-    /** Whether a peer has said that it has the same decisions as this node. */
+    /** Opens a session with a peer before a packet needs it. */
+    public void connect(long nowNanos, PublicKey peer) {
+        act(nowNanos, () -> outbox.connect(peer, null));
+    }
+
+    /** Takes how many decisions of each log this host enforces and has saved. */
+    public void settledLogs(long nowNanos, Map<Long, Integer> counts) {
+        act(nowNanos, () -> logs.settled(counts, outbox));
+    }
+
+    /** Whether this host enforces and has saved all decisions that it has. */
+    public boolean hasSettledLogs() {
+        return !logs.isUnsettled();
+    }
+
+    /** Whether a peer has said that it has the same decisions as this node, enforces them, and has saved them. */
     public boolean hasDecisions(PublicKey peer) {
-        return logs.isEqual(peer);
+        return logs.isSettledBy(peer);
     }
 
     /** Whether a peer has said that it does not follow the administrators of this node. */

@@ -385,10 +385,11 @@ public sealed interface Frame {
     /**
      * Says how far the sender's logs of decisions are.
      *
-     * @param isAnswer whether the sender has fetched what it could, and expects no answer
-     * @param founders names the log in which the sender decides as administrator; empty if there is none
+     * @param isAnswer    whether the sender has fetched what it could, and expects no answer
+     * @param isUnsettled whether it does not enforce all of them yet, or would lose some in a restart
+     * @param founders    names the log in which the sender decides as administrator; empty if there is none
      */
-    record LogState(List<Summary> logs, boolean isAnswer, Bytes founders) implements Frame {
+    record LogState(List<Summary> logs, boolean isAnswer, boolean isUnsettled, Bytes founders) implements Frame {
         /** Most logs that a host follows. */
         public static final int LOGS_MAX = 16;
 

@@ -11,16 +11,17 @@ final class LogFrameCodec {
     private LogFrameCodec() {}
 
     static void write(Frame.LogState state, WireWriter writer) {
-        count(state.logs(), Frame.LogState.LOGS_MAX, writer.u8(state.isAnswer() ? 1 : 0));
+        count(state.logs(), Frame.LogState.LOGS_MAX,
+                writer.u8((state.isAnswer() ? 1 : 0) | (state.isUnsettled() ? 2 : 0)));
         state.logs().forEach(log -> writer.i64(log.log()).i32(log.size()).i64(log.digest()));
         writer.u16(state.founders().length()).bytes(state.founders());
     }
 
     static Frame.LogState readState(WireReader body) {
-        boolean isAnswer = (body.u8() & 1) != 0;
+        int flags = body.u8();
         List<Frame.LogState.Summary> logs = list(body, Frame.LogState.LOGS_MAX,
                 () -> new Frame.LogState.Summary(body.i64(), body.i32(), body.i64()));
-        return new Frame.LogState(logs, isAnswer, body.bytes(body.u16()));
+        return new Frame.LogState(logs, (flags & 1) != 0, (flags & 2) != 0, body.bytes(body.u16()));
     }
 
     static void write(Frame.LogAsked asked, WireWriter writer) {

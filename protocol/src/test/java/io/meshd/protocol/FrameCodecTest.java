@@ -58,8 +58,8 @@ class FrameCodecTest {
     @Test
     void logFramesAreThoseOfTheDescription() {
         Bytes two = Bytes.copyOf(new byte[]{5, 6});
-        assertBytes(new Frame.LogState(List.of(new Frame.LogState.Summary(1, 2, 3)), true, two),
-                "10211a00" + "01" + "01" + "0100000000000000" + "02000000" + "0300000000000000" + "0200" + "0506");
+        assertBytes(new Frame.LogState(List.of(new Frame.LogState.Summary(1, 2, 3)), true, true, two),
+                "10211a00" + "03" + "01" + "0100000000000000" + "02000000" + "0300000000000000" + "0200" + "0506");
         assertBytes(new Frame.LogAsked(1, 2, 1_200, List.of(3L)),
                 "10221700" + "0100000000000000" + "02000000" + "b004" + "01" + "0300000000000000");
         assertBytes(new Frame.LogTold(1, 2, 3, List.of(two)),

@@ -143,7 +143,7 @@ public final class Samples {
             case 32 -> new Frame.ForwardedAnswer(key(random), bytes(random, 0, 1001), bytes(random, 64, 65));
             case 33 -> new Frame.LogState(IntStream.range(0, random.nextInt(Frame.LogState.LOGS_MAX + 1))
                     .mapToObj(_ -> new Frame.LogState.Summary(random.nextLong(), random.nextInt(), random.nextLong()))
-                    .toList(), random.nextBoolean(), bytes(random, 0, 300));
+                    .toList(), random.nextBoolean(), random.nextBoolean(), bytes(random, 0, 300));
             case 34 -> new Frame.LogAsked(random.nextLong(), random.nextInt(), random.nextInt(65_536),
                     random.longs(random.nextInt(Frame.LogAsked.KNOWN_MAX + 1)).boxed().toList());
             case 36 -> new Frame.TicketState(random.nextLong());

@@ -4,6 +4,12 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.invitation.RecoveryLine;
+import io.meshd.trust.log.Authority;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Roster;
+import io.meshd.trust.replay.TheftReview;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -96,8 +102,8 @@ public final class AdministratorCommands {
     public void end(PublicKey key) throws DecisionRefused {
         if (!administrators().contains(key)) {
             withdraw(proposal -> key.equals(proposal.add()));
-        } else if (local.isUntrusted(key) && !keeper.memory.gone.containsKey(key)) {
-            endStolen(key, null, List.of());
+        } else if (local.isUntrusted(key) && !keeper.memory.missing.contains(key)) {
+            endStolen(key, null, TheftReview.Choice.NONE);
         } else {
             requireAnother();
             vote(new Change.Proposal(null, key, false, null), null);
@@ -113,25 +119,36 @@ public final class AdministratorCommands {
      * Votes to remove a stolen administrator from the mesh.
      *
      * @param since see {@link Mesh#vote}
-     * @param kept  hosts that stay as they are now, in or out, whatever it has decided about them
      */
-    public void endStolen(PublicKey key, @Nullable Instant since, List<PublicKey> kept) throws DecisionRefused {
-        if (key.equals(self)) {
-            throw new DecisionRefused(
-                    "this host cannot remove itself as stolen: run the command on another administrator");
-        }
-        for (PublicKey one : kept) {
-            if (mesh.roster().host(one) == null) {
-                throw new DecisionRefused("nobody has decided anything about " + name(one) + " that could be kept");
-            }
-        }
-        for (PublicKey one : kept) {
+    public void endStolen(PublicKey key, @Nullable Instant since, TheftReview.Choice choice) throws DecisionRefused {
+        TheftReview review = review(key, since, choice);
+        for (PublicKey one : review == null ? choice.hosts() : review.hosts()) {
             Roster.Host host = Objects.requireNonNull(mesh.roster().host(one));
             mesh.decide(host.state() == Roster.State.REMOVED
                     ? new Change.Remove(host.key())
                     : new Change.Admit(host.facts(local.host().ranges()), host.forInvited(), false, null), local.now());
         }
+        if (review != null && mesh instanceof LoggedMesh logged) {
+            review.sign(logged);
+        }
         vote(new Change.Proposal(null, key, true, null), since);
+    }
+
+    /** What {@link #endStolen} would do to the policy; null without a time or a log. */
+    public @Nullable TheftReview review(PublicKey key, @Nullable Instant since, TheftReview.Choice choice)
+            throws DecisionRefused {
+        if (key.equals(self)) {
+            throw new DecisionRefused(
+                    "this host cannot remove itself as stolen: run the command on another administrator");
+        }
+        for (PublicKey one : choice.hosts()) {
+            if (mesh.roster().host(one) == null) {
+                throw new DecisionRefused("nobody has decided anything about " + name(one) + " that could be kept");
+            }
+        }
+        return since != null && mesh instanceof LoggedMesh logged
+                ? new TheftReview(logged, key, since, choice, local.now())
+                : null;
     }
 
     private void requireAnother() throws DecisionRefused {

@@ -1,11 +1,18 @@
 package io.meshd.trust;
 
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
+import io.meshd.identity.TrafficOptions;
+import io.meshd.identity.Trust;
+import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.log.Change;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.Statement;
+import io.meshd.trust.replay.LoggedMesh;
+import java.io.IOException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -71,9 +78,18 @@ public final class DeviceCommands {
         if (keeper.meshes.home() == null) {
             Founding.beginOwn(keeper, local);
         }
-        policy.amend(statements(), new Policy(Stream.concat(
-                others.statements().stream().map(one -> one.withKeys(key -> key.equals(former) ? device.key() : key)),
-                Stream.of(device)).toList()));
+        if (device.home().equals(local.host().key())) {
+            // The command writes its file, with the options of the operator.
+            keeper.memory.devices.add(device.key());
+        }
+        Statement.Device replaced = former == null || former.equals(device.key()) ? null : statements().device(former);
+        if (replaced == null) {
+            policy.amend(statements(), statements().with(List.of(device)));
+        } else {
+            policy.succeed(replaced.key(), device.key());
+            // The removal counts also where the succession is void or unknown.
+            policy.amend(new Policy(List.of(replaced)), new Policy(List.of(device)));
+        }
         policy.join(device.key(), groups);
     }
 
@@ -161,12 +177,68 @@ public final class DeviceCommands {
     /** Deletes the files of removed devices, and returns whether there were any. Expiry deletes none: clocks err. */
     boolean deleteRemoved(Consumer<String> news) {
         Set<PublicKey> removed = removed();
+        keeper.memory.devices.removeAll(removed);
         List<TrustFile> files = local.listing().files().stream().filter(file -> isOf(removed, file)).toList();
         for (TrustFile file : files) {
+            PublicKey key = Statement.Device.keyOf(file.entry().key().tunnelKey());
+            keeper.memory.keep(key, file);
             keeper.save();
             keeper.disk.delete(file);
             news.accept(file.entry().key().name() + " is no longer trusted: an administrator removed it");
         }
         return !files.isEmpty();
+    }
+
+    private Stream<Statement.Device> own() {
+        return all().stream().filter(device -> device.home().equals(local.host().key()));
+    }
+
+    /** Version 0.2.0 has not noted which files the operator has deleted. */
+    void takeAllAsSeen() {
+        own().forEach(device -> keeper.memory.devices.add(device.key()));
+    }
+
+    /**
+     * Writes the files of this host's devices that have returned with their decisions, as after a restore or a void
+     * removal. Returns whether there were any.
+     */
+    boolean writeReturned(Consumer<String> news) throws IOException {
+        Set<PublicKey> seen = keeper.memory.devices;
+        for (Statement.Device device : own().filter(one -> !seen.contains(one.key()) && !one.isExpired(local.now()))
+                .toList()) {
+            if (local.listing().files().stream().anyMatch(file -> isOf(Set.of(device.key()), file))) {
+                seen.add(device.key());
+            } else if (entry(device) instanceof AuthorizedKey.Stock entry && fits(entry)) {
+                keeper.disk.write(new TrustFile(new TrustEntry(entry, ""), null, null), null);
+                seen.add(device.key());
+                keeper.memory.kept.remove(device.key());
+                news.accept(
+                        device.name() + " is trusted again: it is a device of this host by the decisions of the mesh");
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** With the operator's former options. Null if only the operator can trust it: by its preshared key or networks. */
+    private @Nullable AuthorizedKey entry(Statement.Device device) {
+        TrustFile kept = keeper.memory.kept.get(device.key());
+        if (kept != null && kept.entry().key() instanceof AuthorizedKey.Stock former) {
+            return former.pskFile() == null ? former.named(device.name(), null) : null;
+        }
+        return device.prefixes().stream()
+                .allMatch(new GrantLimits(local.host().ranges(), Prefix.DEFAULT_ROUTES)::allows)
+                        ? new AuthorizedKey.Stock(device.name(), device.tunnelKey(), device.prefixes(),
+                                TrafficOptions.NONE, true, null, 0, null, "")
+                        : null;
+    }
+
+    private boolean fits(AuthorizedKey.Stock entry) {
+        LoggedMesh mesh = policy.ruling();
+        List<TrustEntry> all = Stream.concat(local.listing().files().stream().map(TrustFile::entry),
+                Stream.of(new TrustEntry(entry, TrustMap.UNWRITTEN))).toList();
+        return mesh != null && mesh.roster().isComplete() && local.listing().isWhole()
+                && !local.listing().names().contains(entry.name())
+                && !Trust.disputed(local.host().self(), all, local.now()).contains(entry.tunnelKey());
     }
 }

@@ -4,7 +4,9 @@ import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.NodeRecord;
-import java.time.Duration;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Roster;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -24,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  * edit. No edit admits a removed host again: a file may return by accident, so that takes a command.
  */
 final class Edits {
-    /** Editors and tools take a file away for a moment. Only after this time is its host removed for all. */
-    static final Duration GRACE = Duration.ofSeconds(5);
-
     private final TrustMemory memory;
     private final Meshes meshes;
     private boolean isFirstLook = true;
@@ -54,6 +53,11 @@ final class Edits {
                 memory.seen.put(present, facts.renewed(present, local.host().ranges()));
             }
         }
+        if (isFirstLook && !memory.isNew && !memory.seen.containsKey(self)) {
+            // These are the files of another host, such as a template. That one has no file here, and nobody has deleted it.
+            memory.seen.keySet().removeIf(key -> local.file(key) == null && !local.isUntrusted(key));
+            memory.called = "";
+        }
         boolean hasOtherEdits = false;
         for (PublicKey key : local.members().keySet()) {
             hasOtherEdits |= see(local, Objects.requireNonNull(local.file(key)), key);
@@ -69,21 +73,21 @@ final class Edits {
                 if (isCommanded) {
                     commanded.add(key);
                 } else {
-                    memory.gone.put(key, local.now());
+                    memory.missing.deleted(key, local.now());
                     untrust(key);
                 }
             }
         }
-        long missing = memory.gone.entrySet().stream().filter(gone -> !isAwaited(local, gone)
-                || !removing(gone.getKey()).isEmpty()).count();
+        long missing = memory.missing.keys().stream().filter(key -> !isAwaited(local, key) || !removing(key).isEmpty())
+                .count();
         if (missing > 1 || local.members().isEmpty() || hasOtherEdits) {
             // That is a restore or a tool, rather than a person who removes a host.
-            memory.gone.replaceAll((_, _) -> Instant.MAX);
+            memory.missing.takeAllAsLost();
         }
         isFirstLook = false;
         local.untrusted().removeAll(again);
         local.untrusted().addAll(ended);
-        local.untrusted().addAll(memory.gone.keySet());
+        local.untrusted().addAll(memory.missing.keys());
     }
 
     /** Notes an entry, and returns whether it has changed. */
@@ -91,10 +95,10 @@ final class Edits {
         Facts facts = Facts.of(file.host());
         Facts before = memory.seen.put(key, facts);
         boolean isChanged = !facts.equals(before);
-        if (isChanged && !memory.isNew && !memory.gone.containsKey(key) && !changed.containsKey(key)) {
+        if (isChanged && !memory.isNew && !memory.missing.contains(key) && !changed.containsKey(key)) {
             changed.put(key, before);
         }
-        boolean isUntrusted = local.isUntrusted(key) || ended.contains(key) || memory.gone.containsKey(key);
+        boolean isUntrusted = local.isUntrusted(key) || ended.contains(key) || memory.missing.contains(key);
         if (file.origin() == null && facts.isExpired(local.now())) {
             if (!isUntrusted) {
                 untrust(key);
@@ -112,7 +116,7 @@ final class Edits {
 
     /** Lets administrators admit a key again. */
     void trust(PublicKey key) {
-        memory.gone.remove(key);
+        memory.missing.forget(key);
         commanded.remove(key);
         ended.remove(key);
         again.add(key);
@@ -129,17 +133,17 @@ final class Edits {
                     boolean _ = sign(local, file, edit.getValue());
                 }
             }
-            for (Map.Entry<PublicKey, Instant> gone : List.copyOf(memory.gone.entrySet())) {
-                if (removing(gone.getKey()).isEmpty()) {
+            for (PublicKey key : memory.missing.keys()) {
+                if (removing(key).isEmpty()) {
                     // It is on the list of untrusted keys by now, and concerns nobody else.
-                    if (!ended.contains(gone.getKey()) && !isAwaited(local, gone)) {
-                        memory.gone.remove(gone.getKey());
+                    if (!ended.contains(key) && !isAwaited(local, key)) {
+                        memory.missing.forget(key);
                     }
-                } else if (!gone.getValue().equals(Instant.MAX)
-                        && Duration.between(gone.getValue(), local.now()).abs().compareTo(GRACE) >= 0) {
-                    commanded.add(gone.getKey());
+                } else if (memory.missing.isDeletedForGood(key, local.now())) {
+                    commanded.add(key);
                 }
             }
+
             for (PublicKey key : commanded) {
                 boolean _ = remove(key, local.now());
             }
@@ -153,11 +157,10 @@ final class Edits {
      * Whether an own file may return after an accident. It must not look like a new one then, and if it names a former
      * key, the renewal must still count.
      */
-    private boolean isAwaited(LocalTrust local, Map.Entry<PublicKey, Instant> gone) {
-        return gone.getValue().equals(Instant.MAX)
-                && (memory.logs().stream().allMatch(log -> log.roster().host(gone.getKey()) == null)
-                        || local.renewals().renewals().values().stream()
-                                .anyMatch(one -> one.next().equals(gone.getKey())));
+    private boolean isAwaited(LocalTrust local, PublicKey key) {
+        boolean isOwnPeer = memory.logs().stream().allMatch(log -> log.roster().host(key) == null);
+        boolean isRenewed = local.renewals().renewals().values().stream().anyMatch(one -> one.next().equals(key));
+        return memory.missing.isLost(key) && (isOwnPeer || isRenewed);
     }
 
     /** The meshes from which this host can remove a host alone. */
@@ -174,7 +177,7 @@ final class Edits {
             mesh.decide(new Change.Remove(Objects.requireNonNull(mesh.roster().host(key)).key()), now);
         }
         if (!ended.contains(key)) {
-            memory.gone.remove(key);
+            memory.missing.forget(key);
         }
         return !from.isEmpty();
     }
@@ -251,8 +254,4 @@ final class Edits {
         }
     }
 
-    /** Whether a host will be removed for all when the {@link #GRACE} is over. */
-    boolean isWaiting() {
-        return memory.gone.values().stream().anyMatch(time -> !time.equals(Instant.MAX));
-    }
 }

@@ -8,7 +8,14 @@ import io.meshd.identity.TrustEntry;
 import io.meshd.trust.ephemeral.Ticket;
 import io.meshd.trust.ephemeral.TicketExchange;
 import io.meshd.trust.ephemeral.Tickets;
+import io.meshd.trust.log.Authority;
+import io.meshd.trust.log.Change;
 import io.meshd.trust.policy.Party;
+import io.meshd.trust.replay.Fleet;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Replay;
+import io.meshd.trust.replay.Roster;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -62,8 +69,8 @@ public final class EphemeralHosts {
             String name = trust(ticket.facts(), admission, local);
             if (name != null) {
                 readers.add(ticket.host());
-                parties.add(new Party(Party.Kind.HOST, name, ticket.host(), List.of(), List.of(),
-                        groups.getOrDefault(ticket.invitation(), Set.of()), ticket.facts().expires()));
+                parties.add(Party.of(Party.Kind.HOST, name, ticket.host(), ticket.facts().expires())
+                        .in(groups.getOrDefault(ticket.invitation(), Set.of())));
             }
         }
     }

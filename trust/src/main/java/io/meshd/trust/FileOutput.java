@@ -6,6 +6,10 @@ import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
+import io.meshd.protocol.Warning;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Roster;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,7 +25,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the daemon's trust files say what the administrators have decided. Each instance is used once. */
+/** Computes the entries of the hosts that administrators admit, and writes them as files. Each instance is used once. */
 final class FileOutput {
     /** The most hosts that administrators admit here: as many as membership holds. */
     static final int HOSTS_MAX = 4_096;
@@ -41,7 +45,9 @@ final class FileOutput {
     private final Map<PublicKey, Facts> held = new LinkedHashMap<>();
     /** The present key of each wanted host, by all its keys. */
     private final Map<PublicKey, PublicKey> presentKeys = new HashMap<>();
-    private final Set<String> refusals = new LinkedHashSet<>();
+    private final Set<Warning> refusals = new LinkedHashSet<>();
+    private final Map<PublicKey, TrustEntry> admitted = new LinkedHashMap<>();
+    private @Nullable IOException failure;
     private @Nullable Admission admission;
     private @Nullable GrantLimits limits;
     /** The names of the peers in the operator's own files, by the addresses that they derive from their keys. */
@@ -61,6 +67,8 @@ final class FileOutput {
                     .forEach(host -> want(mesh, anchor, host));
         }
         held.keySet().removeIf(wanted::containsKey);
+        local.listing().files().stream().filter(file -> file.origin() != null && whyOutdated(file, file.host()) == null)
+                .forEach(file -> admitted.put(file.host().key(), file.entry()));
     }
 
     private void want(Mesh mesh, @Nullable Anchor anchor, Roster.Host host) {
@@ -84,13 +92,18 @@ final class FileOutput {
         }
     }
 
+    /** The entries, also those whose files {@link #write} could not write. */
+    List<TrustEntry> admitted() {
+        return List.copyOf(admitted.values());
+    }
+
     /** The hosts on hold, which have no file. */
     List<Facts> held() {
         return held.values().stream().filter(facts -> local.file(facts.key()) == null
                 || Objects.requireNonNull(local.file(facts.key())).origin() != null).toList();
     }
 
-    List<String> refusals() {
+    List<Warning> refusals() {
         return List.copyOf(refusals);
     }
 
@@ -188,6 +201,9 @@ final class FileOutput {
                         Objects.requireNonNullElse(origin.by(), local.host().key()), List.of()), origin.anchor(), file);
             }
         }
+        if (failure != null) {
+            throw failure;
+        }
         return hasWritten;
     }
 
@@ -243,20 +259,37 @@ final class FileOutput {
         if (present != null && isSame(present, file)) {
             return false;
         }
-        file = disk.write(file, present);
-        memory.seen.remove(before.key());
-        memory.seen.put(entry.key(), Facts.of(entry));
-        memory.kept.remove(entry.key());
+        TrustEntry counting = store(file, present);
+        admitted.remove(before.key());
+        admitted.put(entry.key(), counting);
         if (present != null) {
             admission().forget(present.entry());
         }
-        admission().remember(file.entry());
+        admission().remember(counting);
+        if (failure != null) {
+            return false;
+        }
+        memory.seen.remove(before.key());
+        memory.seen.put(entry.key(), Facts.of(entry));
+        memory.kept.remove(entry.key());
         if (present == null) {
             news.accept(name + " is trusted now: " + name(host.by()) + " admitted it");
         } else if (!Facts.of(entry).equals(Facts.of(before))) {
             news.accept(before.name() + " is trusted with other options now: " + entry.text().strip());
         }
         return true;
+    }
+
+    /** Writes a file, and returns its entry. That counts also if the disk is full. */
+    private TrustEntry store(TrustFile file, @Nullable TrustFile present) {
+        if (failure == null) {
+            try {
+                return disk.write(file, present).entry();
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+        return present == null ? new TrustEntry(file.entry().key(), TrustMap.UNWRITTEN) : file.entry();
     }
 
     /** Ignores the order of prefixes and the administrator's name. */
@@ -350,15 +383,22 @@ final class FileOutput {
             }
         }
         if (!missing.isEmpty()) {
-            refuse(host, "with " + TrustText.join(missing, ", ") + ". Only you can grant that, because it contains "
-                    + "public addresses or overlaps a network of this host: `meshd trust " + entry.name()
-                    + " --add --prefix " + TrustText.join(missing, ",") + "`");
+            refuse(Warning.Kind.OWN_NETWORK, TrustText.join(missing, ","), host,
+                    "with " + TrustText.join(missing, ", ") + ". Only you can grant that, because it contains "
+                            + "public addresses or overlaps a network of this host: `meshd trust " + entry.name()
+                            + " --add --prefix " + TrustText.join(missing, ",") + "`");
         }
     }
 
     private void refuse(Roster.Host host, String what) {
+        refuse(Warning.Kind.OTHER, null, host, what);
+    }
+
+    private void refuse(Warning.Kind kind, @Nullable String subject, Roster.Host host, String what) {
         if (refusals.size() < REFUSALS_MAX) {
-            refusals.add(name(host.by()) + " admits " + host.name() + (what.startsWith("with") ? " " : ", ") + what);
+            String who = host.keys().contains(host.by()) ? "the mesh has " : name(host.by()) + " admits ";
+            refusals.add(new Warning(kind, who + host.name() + (what.startsWith("with") ? " " : ", ") + what, null,
+                    subject));
         }
     }
 

@@ -8,9 +8,16 @@ import io.meshd.protocol.Frame;
 import io.meshd.protocol.JoinRefusal;
 import io.meshd.trust.ephemeral.Ticket;
 import io.meshd.trust.ephemeral.Tickets;
+import io.meshd.trust.log.Authority;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.Founders;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.Statement;
+import io.meshd.trust.replay.Fleet;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Replay;
+import io.meshd.trust.replay.Roster;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -18,7 +25,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -99,9 +105,10 @@ public final class FleetCommands {
     /** Stands for the next host of each open invitation, which the tests of the policy must hold for too. */
     public List<Party> expected() {
         return all().stream().filter(fleet -> end(fleet) == null).map(Fleet::terms)
-                .map(terms -> new Party(Party.Kind.INVITED,
-                        "a host of the invitation " + TrustText.shortName(terms.guest()),
-                        terms.guest(), List.of(), List.of(), Set.copyOf(terms.groups()), null))
+                .map(terms -> Party.of(Party.Kind.INVITED, terms.groups().isEmpty()
+                        ? "a new host without a group"
+                        : "a new host of " + String.join(" and ", terms.groups()), terms.guest(), null)
+                        .in(terms.groups()))
                 .toList();
     }
 

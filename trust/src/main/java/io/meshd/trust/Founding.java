@@ -2,6 +2,12 @@ package io.meshd.trust;
 
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.PublicKey;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Replay;
+import io.meshd.trust.replay.Roster;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +86,7 @@ final class Founding {
         if (before != null && isAlone) {
             // The first version had no removals but this list.
             local.untrusted().stream().sorted()
-                    .filter(key -> local.file(key) == null && !keeper.memory.gone.containsKey(key))
+                    .filter(key -> local.file(key) == null && !keeper.memory.missing.contains(key))
                     .forEach(key -> changes.merge(key, new Change.Remove(key),
                             (admit, removal) -> keeper.meshes.joined() == null ? removal : admit));
         }

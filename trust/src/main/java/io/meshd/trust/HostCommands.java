@@ -6,7 +6,15 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.Statement;
+import io.meshd.trust.policy.Subject;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Replay;
+import io.meshd.trust.replay.Roster;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -192,19 +200,79 @@ public final class HostCommands {
      *
      * @param expires whether the newcomer is admitted only for a time
      * @param groups  those of the newcomer
+     * @param replaced the host that it replaces, which is removed now; else null
      */
-    public void invite(Change.Invite invitation, boolean expires, List<String> groups) throws DecisionRefused {
+    public void invite(Change.Invite invitation, boolean expires, List<String> groups, Roster.@Nullable Host replaced)
+            throws DecisionRefused {
         if (local.devices.stream().anyMatch(device -> device.name().equals(invitation.name()))) {
             throw new DecisionRefused("a device has the name " + invitation.name() + ": choose another one");
         }
         Founding.beginOwn(keeper, local);
-        new PolicyCommands(keeper, local).join(invitation.guest(), groups);
+        PolicyCommands policy = new PolicyCommands(keeper, local);
+        policy.join(invitation.guest(), groups);
+        if (replaced != null) {
+            keeper.edits.remove(replaced.key(), local.now());
+        }
         Mesh mesh = meshes.inviting();
+        List<PublicKey> unused = mesh instanceof LoggedMesh logged && logged.equals(policy.ruling())
+                ? logged.replay().policy().unusedInvitations(invitation.name())
+                : List.of();
         if (mesh != null && !mesh.decide(invitation, local.now()) && expires) {
             throw new DecisionRefused("an administrator has an earlier version of meshd, which knows no expiry for "
                     + "all hosts: upgrade it first");
         }
+        if (mesh instanceof LoggedMesh logged) {
+            inherit(logged, invitation.guest(), groups, unused, replaced);
+        }
         keeper.save();
+    }
+
+    /** Gives an invitation the rules of the unused ones with its name, and those of the host that it replaces. */
+    private void inherit(LoggedMesh mesh, PublicKey guest, List<String> groups, List<PublicKey> unused,
+            Roster.@Nullable Host replaced) throws DecisionRefused {
+        PolicyCommands policy = new PolicyCommands(keeper, local);
+        if (!unused.isEmpty()) {
+            policy.succeed(unused.getLast(), guest);
+            // An invitation with the wrong groups is cancelled, or repeated with the right ones.
+            if (replaced == null && (!groups.isEmpty() || mesh.replay().isCancelled(unused.getLast()))) {
+                Policy before = mesh.replay().policy().statements();
+                policy.amend(before, before.without(
+                        one -> one instanceof Statement.InGroup in && in.member().equals(guest)
+                                && !groups.contains(in.group())));
+            }
+        }
+        if (replaced != null && !mesh.replay().policy().hasSuccessor(replaced.key())) {
+            Policy present = mesh.replay().policy().statements();
+            policy.succeed(replaced.key(), guest);
+            // Since the host was removed, its names may have moved, and its groups may have ended.
+            Policy inherited = mesh.replay().policy().statements();
+            policy.amend(inherited, inherited.without(one -> one.keys().anyMatch(guest::equals) && (present
+                    .hasMoved(one)
+                    || one.subjects().anyMatch(
+                            any -> any instanceof Subject.Group(String name) && !present.groups().contains(name)))));
+        }
+    }
+
+    /** The host that an invitation for this name replaces, also a removed one. */
+    public Roster.Host replaceable(String name) throws DecisionRefused {
+        PolicyCommands policy = new PolicyCommands(keeper, local);
+        policy.requireAdministrator();
+        LoggedMesh mesh = Objects.requireNonNull(policy.ruling());
+        Roster.Host host = mesh.roster().hosts().reversed().stream().filter(one -> one.name().equals(name))
+                .min(Comparator.comparing(Roster.Host::state)).orElse(null);
+        if (host == null || !mesh.equals(meshes.inviting())) {
+            throw new DecisionRefused(local.devices.stream().anyMatch(device -> device.name().equals(name))
+                    ? name + " is a device: run `meshd peer add " + name + " --new-key` on its host"
+                    : "the mesh has never had a host " + name + ": see `meshd group list`");
+        }
+        if (mesh.roster().administrators().contains(host.key())) {
+            throw new DecisionRefused(name + " is an administrator: first run `meshd admin remove " + name + "`");
+        }
+        if (mesh.replay().policy().hasSuccessor(host.key())
+                && mesh.replay().policy().unusedInvitations(name).isEmpty()) {
+            throw new DecisionRefused(name + " was replaced already, by a host that has another name now");
+        }
+        return host;
     }
 
     public void cancel(PublicKey guest) throws DecisionRefused {
@@ -240,8 +308,7 @@ public final class HostCommands {
         TrustFile present = local.file(key);
         boolean isTrusted = present != null && !present.entry().isExpired(local.now());
         // The admission tells which host the policy means by the guest.
-        boolean isInPolicy = mesh instanceof LoggedMesh logged && logged.replay().policy().statements().statements()
-                .stream().flatMap(Statement::keys).anyMatch(guest::equals);
+        boolean isInPolicy = mesh instanceof LoggedMesh logged && logged.replay().policy().isAboutInvitation(guest);
         if (mesh != null && (host == null || !host.isIn() || host.forInvited() || !host.key().equals(key) || !isTrusted
                 || isInPolicy)) {
             mesh.decide(new Change.Admit(Facts.of(entry), false, false, guest), local.now());

@@ -2,6 +2,10 @@ package io.meshd.trust;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.trust.earlier.EarlierVersions;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Roster;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -85,7 +89,7 @@ public final class Meshes {
         Set<PublicKey> served = new HashSet<>();
         memory.anchors.forEach(anchor -> memory.log(anchor.log()));
         LoggedMesh own = own();
-        memory.logs().forEach(log -> log.refresh(local.untrusted()));
+        memory.logs().forEach(log -> log.refresh(local.untrusted(), local.host().ranges()));
         for (Anchor anchor : memory.anchors) {
             LoggedMesh log = memory.log(anchor.log());
             if (log.isBegun(null)) {

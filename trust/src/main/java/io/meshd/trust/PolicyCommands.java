@@ -4,25 +4,31 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
 import io.meshd.protocol.Capability;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.Founders;
 import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.Statement;
-import io.meshd.trust.policy.StatementCodec;
-import java.util.ArrayList;
+import io.meshd.trust.replay.FileKnowledge;
+import io.meshd.trust.replay.FileMerge;
+import io.meshd.trust.replay.FileRevision;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.PolicyReplay;
+import io.meshd.trust.replay.Roster;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and changes the policy of the mesh. An instance serves one command, after {@link TrustKeeper#look}. */
 public final class PolicyCommands {
-
-    /** Leaves room for the parents and the signature of a decision. */
-    private static final int AMEND_BYTES_MAX = SignedDecision.BYTES_MAX - 1_024;
 
     private final Meshes meshes;
     private final LocalTrust local;
@@ -39,11 +45,9 @@ public final class PolicyCommands {
         LoggedMesh mesh = ruling();
         Set<Founders> awaited = meshes.exchanged().stream().filter(this::isAwaited).map(one -> one.log().founders())
                 .collect(Collectors.toSet());
-        MeshPolicy decided = mesh == null
-                ? MeshPolicy.NONE
-                : mesh.replay().policy().at(local.now()).ending(lapsedDevices(mesh))
-                        .with(mesh.equals(meshes.home()) ? ephemeral.parties() : List.of());
-        boolean isAwaited = !awaited.isEmpty() && !decided.policy().isClosed();
+        MeshPolicy decided = mesh == null ? MeshPolicy.NONE : here(mesh, mesh.replay().policy().at(local.now()));
+        boolean hasRules = mesh != null && decided.policy().isClosed() && !isAwaited(mesh);
+        boolean isAwaited = !awaited.isEmpty() && !hasRules;
         if (!isAwaited && (mesh == null || !decided.policy().isClosed())) {
             return decided;
         }
@@ -66,6 +70,25 @@ public final class PolicyCommands {
         return new MeshPolicy(decided.policy(), decided.members(), decided.removedDevices(), exempt, isAwaited);
     }
 
+    /** The policy as commands show and change it; see {@link PolicyReplay#whole}. */
+    public MeshPolicy whole() {
+        LoggedMesh mesh = ruling();
+        return mesh == null ? MeshPolicy.NONE : here(mesh, mesh.replay().policy().whole(local.now()));
+    }
+
+    private MeshPolicy here(LoggedMesh mesh, MeshPolicy decided) {
+        return decided.ending(lapsedDevices(mesh)).with(mesh.equals(meshes.home()) ? ephemeral.parties() : List.of());
+    }
+
+    /** The hosts that were removed, last one first. */
+    public List<Party> removedHosts() {
+        LoggedMesh mesh = ruling();
+        return mesh == null
+                ? List.of()
+                : mesh.roster().hosts().reversed().stream().filter(host -> host.state() == Roster.State.REMOVED)
+                        .map(host -> Party.of(Party.Kind.HOST, host.name(), host.key(), null).ended()).toList();
+    }
+
     /** A host that joins another mesh must not keep for ever the devices that it had added for a time. */
     private List<PublicKey> lapsedDevices(LoggedMesh ruling) {
         return meshes.exchanged().stream().filter(other -> !other.equals(ruling))
@@ -83,10 +106,10 @@ public final class PolicyCommands {
                 .orElse(meshes.home() instanceof LoggedMesh ? all.getFirst() : null);
     }
 
-    /** A host's admission follows all decisions that its inviter knew, the rules among them. */
+    /** The oldest decisions alone may allow what later ones have closed. */
     private boolean isAwaited(LoggedMesh mesh) {
-        return !mesh.equals(meshes.own()) && mesh.roster().host(local.host().key()) == null
-                && !mesh.roster().isComplete();
+        boolean isBeingFetched = !mesh.roster().isComplete() && !mesh.wasWhole;
+        return isBeingFetched && (!mesh.equals(meshes.own()) || mesh.isFirstFetch());
     }
 
     private static boolean isOf(Set<Founders> logs, TrustFile file) {
@@ -130,30 +153,43 @@ public final class PolicyCommands {
         return mesh;
     }
 
-    /** Signs the difference between two policies, in as many decisions as that needs. */
+    /** Signs the difference between two policies. */
     public void amend(Policy before, Policy after) throws DecisionRefused {
+        amend(before, after, null);
+    }
+
+    /** The same for a policy from a file, unless {@code file} is null. */
+    public void amend(Policy before, Policy after, Change.@Nullable AppliedFile file) throws DecisionRefused {
         LoggedMesh mesh = deciding();
-        Set<Object> slots = after.statements().stream().map(Statement::slot).collect(Collectors.toSet());
-        List<Statement> removed = before.minus(after).stream().filter(one -> !slots.contains(one.slot())).toList();
         List<Statement> added = after.minus(before);
-        if (!added.isEmpty() && after.statements().size() > Policy.STATEMENTS_MAX) {
+        if (!added.isEmpty() && after.size() > Policy.STATEMENTS_MAX) {
             throw new DecisionRefused("a policy has at most " + Policy.STATEMENTS_MAX + " statements, one for each "
                     + "source, destination and range of ports in a rule: use groups");
         }
-        List<Statement> all = Stream.concat(removed.stream(), added.stream()).toList();
-        for (int first = 0; first < all.size();) {
-            int end = first;
-            for (int bytes = 0; end < all.size(); end++) {
-                bytes += StatementCodec.length(all.get(end));
-                if (bytes > AMEND_BYTES_MAX) {
-                    break;
-                }
-            }
-            int border = Math.clamp(removed.size(), first, end);
-            mesh.decide(new Change.Amend(all.subList(first, border), all.subList(border, end), end < all.size()),
-                    local.now());
-            first = end;
-        }
+        mesh.amend(before.minus(after).stream()
+                .filter(one -> !(one instanceof Statement.Device device) || after.device(device.key()) == null)
+                .toList(),
+                added, file, local.now());
+        mesh.restate(local.now());
+    }
+
+    /** Lets what the policy says about one host, device or invitation apply to another. */
+    void succeed(PublicKey former, PublicKey next) throws DecisionRefused {
+        deciding().decide(new Change.Succeed(former, next), local.now());
+    }
+
+    /** Puts a comment before the text of the present policy, by which {@link #merge} knows what that has seen. */
+    public String withRevision(String text) {
+        LoggedMesh mesh = ruling();
+        return FileRevision.write(mesh == null ? List.of() : FileKnowledge.heads(mesh.replay()), text);
+    }
+
+    /** Merges a file with this name and text into the {@link #whole} policy. For the others, see {@link FileMerge}. */
+    public FileMerge merge(String name, String text, Policy wanted, Predicate<Statement> isListed, Parties parties,
+            boolean overwrites) throws DecisionRefused {
+        return new FileMerge(deciding().replay(), FileRevision.of(name, text), whole().policy(), wanted, isListed,
+                parties,
+                overwrites);
     }
 
     public Set<PublicKey> ephemeralHosts() {
@@ -191,25 +227,4 @@ public final class PolicyCommands {
                         .toList();
     }
 
-    /** What the operator of an administrator must know about the policy. */
-    List<String> warnings() {
-        LoggedMesh mesh = ruling();
-        if (mesh == null || !isAdministrator()) {
-            return List.of();
-        }
-        List<String> warnings = new ArrayList<>();
-        Replay replay = mesh.replay();
-        if (replay.policy().statements().isClosed() && !earlierHosts().isEmpty()) {
-            warnings.add("the policy does not protect "
-                    + TrustText.names(earlierHosts().stream().map(key -> TrustKeeper.name(key, local, meshes)).toList())
-                    + ", where an earlier version of meshd runs: upgrade it");
-        }
-        replay.entries().reversed().stream().filter(entry -> entry.change() instanceof Change.Amend).limit(1)
-                .filter(entry -> replay.effect(entry) == Replay.Effect.ON_HOLD)
-                .forEach(entry -> warnings
-                        .add("what " + TrustKeeper.name(entry.author(), local, meshes) + " added to the "
-                                + "policy is void, because a thief may have added it: see `meshd decisions`, and run "
-                                + "`meshd policy apply FILE` or `meshd allow`"));
-        return warnings;
-    }
 }

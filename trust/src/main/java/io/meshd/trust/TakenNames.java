@@ -180,7 +180,7 @@ public final class TakenNames {
     }
 
     /** The name with the beginning of the host's peer_id. */
-    static String withKey(String name, PublicKey key) {
+    public static String withKey(String name, PublicKey key) {
         return with(name, "-" + key.peerId().substring(0, SUFFIX_CHARACTERS));
     }
 

@@ -41,7 +41,14 @@ public interface TrustDisk {
     /** The text of {@link TrustMemory}; empty if there is none. */
     String memory() throws IOException;
 
+    /** Writes that text, and deletes the {@link #unsaved} one. */
     void remember(String text) throws IOException;
+
+    /** The decisions for which the memory had no room; mostly empty. */
+    String unsaved();
+
+    /** Writes them, even if the disk is full. */
+    void rememberUnsaved(String text) throws IOException;
 
     /** The keys that the operator has untrusted on this host. */
     Set<PublicKey> untrusted() throws IOException;

@@ -3,6 +3,7 @@ package io.meshd.trust;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.TrustEntry;
+import io.meshd.trust.log.Founders;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 

@@ -5,8 +5,15 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
+import io.meshd.protocol.Warning;
 import io.meshd.trust.earlier.EarlierVersions;
-import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.log.LogExchange;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Roster;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,8 +26,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the trust of one host: signs the operator's edits, and makes the daemon's trust files follow the decisions. The
- * host trusts what its files say afterwards. One thread at a time.
+ * Keeps the trust of one host: signs the operator's edits, computes the {@link TrustMap}, and writes the trust files
+ * that repeat it. One thread at a time.
  */
 public final class TrustKeeper {
     /** Two hosts that swap names or prefixes need a round each. */
@@ -29,20 +36,19 @@ public final class TrustKeeper {
     /**
      * What the node and the operator must know.
      *
-     * @param held      the hosts on hold, which get sessions and no prefixes
-     * @param devices   the prefixes that administrators name for themselves, among them those of their devices
+     * @param settled   for each log by its ID, how many decisions are in the map and on the disk
      * @param newName   the name that the administrators have just given this host, or null; see {@link #renamed}
      * @param news      what has changed, for the log
      * @param isWaiting whether {@link #settle} has more to do soon, although nothing changes
      * @param fleets    the administrators that answer for each reusable invitation, by its guest
      */
-    public record State(List<LogExchange.Shared> logs, List<Facts> held, Map<PublicKey, List<Prefix>> devices,
-            @Nullable String newName, List<String> warnings, List<String> news, boolean isWaiting,
-            EarlierVersions.Offer earlier, MeshPolicy policy, Map<PublicKey, List<PublicKey>> fleets) {
+    public record State(TrustMap map, List<LogExchange.Shared> logs, Map<Long, Integer> settled,
+            @Nullable String newName,
+            List<Warning> warnings, List<String> news, boolean isWaiting, EarlierVersions.Offer earlier,
+            Map<PublicKey, List<PublicKey>> fleets) {
         public State {
             logs = List.copyOf(logs);
-            held = List.copyOf(held);
-            devices = Map.copyOf(devices);
+            settled = Map.copyOf(settled);
             warnings = List.copyOf(warnings);
             news = List.copyOf(news);
         }
@@ -63,7 +69,7 @@ public final class TrustKeeper {
         String text = disk.memory();
         this.identity = identity;
         this.disk = disk;
-        this.memory = new TrustMemory(identity, text);
+        this.memory = new TrustMemory(identity, text, disk.unsaved());
         this.earlier = new EarlierVersions(identity, disk, text);
         this.meshes = new Meshes(identity.publicKey(), memory, earlier);
         this.edits = new Edits(memory, meshes);
@@ -106,13 +112,19 @@ public final class TrustKeeper {
         }
         edits.look(local);
         meshes.follow(local, memory.isNew);
+        if (memory.upgraded == null) {
+            memory.upgraded = now;
+            memory.corrected = new PolicyWarnings(this, local).corrections();
+            new DeviceCommands(this, local).takeAllAsSeen();
+        }
         memory.isNew = false;
         try {
             Founding.succeed(this, local);
             saveEdits(now);
             edits.sign(local);
-            passOnRenewals(local);
+            new Renewals(memory, meshes, local).passOn();
             new DeviceCommands(this, local).addOwn();
+            restate(now);
         } catch (DecisionRefused e) {
             news.add(String.valueOf(e.getMessage()));
         }
@@ -148,18 +160,18 @@ public final class TrustKeeper {
         }
     }
 
-    /** Enters new keys, which members tell each other, into the log, where hosts that join later find them. */
-    private void passOnRenewals(LocalTrust local) throws DecisionRefused {
+    private void restate(Instant now) throws DecisionRefused {
         for (Mesh mesh : meshes.deciding()) {
-            for (KeyRenewal statement : local.renewals().renewals().values()) {
-                Roster.Host host = mesh.roster().host(statement.former());
-                if (host != null && host.state() != Roster.State.REMOVED && host.key().equals(statement.former())
-                        && !host.keys().contains(statement.next()) && mesh.roster().host(statement.next()) == null
-                        && !mesh.roster().administrators().contains(statement.former())) {
-                    mesh.decide(new Change.Renew(statement), local.now());
-                }
+            if (mesh instanceof LoggedMesh logged && logged.mayRestate()) {
+                logged.restate(now);
             }
         }
+    }
+
+    /** Whether a restart would lose a decision of this host. */
+    public boolean hasUnsavedDecision() {
+        return meshes.exchanged().stream().anyMatch(mesh -> mesh.replay().entries().stream().skip(memory.stored(mesh))
+                .anyMatch(entry -> entry.author().equals(identity.publicKey())));
     }
 
     /** The statements that give the host with this key another one. An administrator's is in the log first. */
@@ -173,33 +185,7 @@ public final class TrustKeeper {
 
     /** Makes the new keys that this host knows agree with the logs. Returns whether they have changed. */
     private boolean followRenewals(LocalTrust local) throws IOException {
-        KeySuccession known = local.renewals();
-        for (KeyRenewal statement : local.renewals().renewals().values()) {
-            Roster.Host host = meshes.host(statement.former());
-            PublicKey present = local.renewals().present(statement.former());
-            // The former key is admitted again, or must not lead to the new one if it ever is.
-            boolean isEnded = local.isUntrusted(present) && !Instant.MAX.equals(memory.gone.get(present));
-            if (isEnded || (host != null && !present.equals(identity.publicKey())
-                    && (host.isIn()
-                            ? host.key().equals(statement.former()) && host.keys().contains(statement.next())
-                            : host.state() == Roster.State.REMOVED && meshes.home() instanceof LoggedMesh
-                                    && !meshes.is(present, Roster.State.IN) && local.file(present) == null))) {
-                known = known.refusing(List.of(statement.former()));
-            }
-        }
-        for (LoggedMesh mesh : meshes.exchanged()) {
-            for (Roster.Host host : mesh.roster().hosts()) {
-                for (LogEntry entry : host.isIn() && host.keys().size() > 1
-                        ? mesh.replay().about(host.key())
-                        : List.<LogEntry>of()) {
-                    if (entry.change() instanceof Change.Renew(KeyRenewal statement) && known.accepts(statement)
-                            && !statement.former().equals(host.key()) && local.file(statement.former()) != null
-                            && !local.isUntrusted(statement.next())) {
-                        known = known.with(statement, mesh.wasAdministrator(statement.next()));
-                    }
-                }
-            }
-        }
+        KeySuccession known = new Renewals(memory, meshes, local).agreed();
         boolean hasChanged = !known.equals(local.renewals());
         if (hasChanged) {
             disk.renewals(known);
@@ -220,8 +206,10 @@ public final class TrustKeeper {
             output = new FileOutput(disk, memory, meshes, local, news::add);
             boolean hasChanged = false;
             try {
-                hasChanged = delete(output) || new DeviceCommands(this, local).deleteRemoved(news::add)
-                        || followRenewals(local) || write(output);
+                DeviceCommands devices = new DeviceCommands(this, local);
+                hasChanged = delete(output) || devices.deleteRemoved(news::add) || followRenewals(local)
+                        || write(output)
+                        || devices.writeReturned(news::add);
             } catch (IOException e) {
                 problem = "cannot apply the decisions of administrators, trying again: " + e.getMessage();
             }
@@ -235,16 +223,20 @@ public final class TrustKeeper {
         EarlierVersions.Offer offer = earlier.offer(meshes, local);
         String newName = newName(host);
         save();
-        List<String> warnings = new ArrayList<>(output.refusals());
-        warnings.addAll(new TrustWarnings(meshes, local, memory).all());
-        PolicyCommands policy = new PolicyCommands(this, local);
-        warnings.addAll(policy.warnings());
         FleetCommands fleets = new FleetCommands(this, local);
-        warnings.addAll(fleets.warnings());
-        warnings.addAll(ephemeral.warnings());
-        Stream.of(problem, unsaved).filter(Objects::nonNull).forEach(warnings::add);
-        State state = new State(shared(), output.held(), devices(), newName, warnings, news,
-                problem != null || unsaved != null || hasEndedVotes || edits.isWaiting(), offer, policy.present(),
+        List<Warning> warnings = new ArrayList<>(output.refusals());
+        warnings.addAll(new TrustWarnings(meshes, local, memory).all());
+        Stream.of(new PolicyWarnings(this, local).all(), fleets.warnings(), ephemeral.warnings(),
+                Stream.of(problem, unsaved).filter(Objects::nonNull).toList()).flatMap(List::stream).map(Warning::of)
+                .forEach(warnings::add);
+        PolicyCommands policy = new PolicyCommands(this, local);
+        State state = new State(
+                new TrustMap(output.admitted(), ephemeral.entries(), output.held(), deviceBlocks(), policy.present(),
+                        policy.isAdministrator()),
+                shared(), meshes.exchanged().stream().collect(Collectors.toMap(mesh -> mesh.log().id(),
+                        mesh -> Math.min(mesh.replay().entries().size(), memory.stored(mesh)), Math::min)),
+                newName, warnings, news,
+                problem != null || unsaved != null || hasEndedVotes || memory.missing.isWaiting(), offer,
                 fleets.served());
         news.clear();
         return state;
@@ -307,7 +299,7 @@ public final class TrustKeeper {
                 mesh.equals(first))).toList();
     }
 
-    private Map<PublicKey, List<Prefix>> devices() {
+    private Map<PublicKey, List<Prefix>> deviceBlocks() {
         Map<PublicKey, List<Prefix>> named = new HashMap<>();
         for (Mesh mesh : meshes.all()) {
             mesh.roster().administrators().stream().map(mesh.roster()::host).filter(Objects::nonNull)

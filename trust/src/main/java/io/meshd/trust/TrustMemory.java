@@ -7,10 +7,17 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.log.SignedDecision;
+import io.meshd.trust.log.SignedLog;
+import io.meshd.trust.policy.Statement;
+import io.meshd.trust.replay.LoggedMesh;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -30,6 +37,9 @@ public final class TrustMemory {
     /** Files with options of the operator, of hosts that are not trusted now. */
     private static final int KEPT_MAX = 1_024;
     private static final String FORMAT = "format 3";
+    /** Version 0.2.0 writes the same format without this line, and ignores it. */
+    private static final String UPGRADED = "upgraded";
+    private static final String PARTIAL = "partial log";
     private static final String SEEN = "seen";
     private static final String OWN = "own";
 
@@ -38,21 +48,38 @@ public final class TrustMemory {
     final Set<Anchor> anchors = new LinkedHashSet<>();
     /** The trust entries and this host's own configuration, as the daemon saw them last. A difference is an edit. */
     final Map<PublicKey, Facts> seen = new LinkedHashMap<>();
-    /** Hosts whose files have vanished without a command, with the time; {@link Instant#MAX} if others need a yes. */
-    final Map<PublicKey, Instant> gone = new LinkedHashMap<>();
-    /** The operator's options apply again when such a host returns. */
+    final MissingFiles missing = new MissingFiles();
+    /** The devices of the mesh whose files this host has had. If such a file is missing, the operator has deleted it. */
+    final Set<PublicKey> devices = new LinkedHashSet<>();
+
+    /** The operator's options apply again when such a host or device returns. */
     final Map<PublicKey, TrustFile> kept = new LinkedHashMap<>();
     /** The name that the administrators last gave this host; empty if they gave none. */
     String called = "";
     /** Whether no daemon of this version has run with these files. */
     boolean isNew = true;
+    /** When this version first ran with these files; null if it has not. */
+    @Nullable
+    Instant upgraded;
+    /** What it then read otherwise than version 0.2.0, in words; mostly empty. */
+    String corrected = "";
     /** Tells this host's own log from one that it began before it left a mesh; null if there was none. */
     private @Nullable PublicKey salt;
     private String written = "";
+    /** How many decisions of each log the file has, and how many are on the disk at all. */
+    private final Map<LoggedMesh, Integer> inFile = new HashMap<>();
+    private final Map<LoggedMesh, Integer> stored = new HashMap<>();
 
-    /** Reads the text of an earlier run. */
-    TrustMemory(Identity identity, String text) {
+    /** Reads the text of an earlier run, and the decisions for which it had no room. */
+    public TrustMemory(Identity identity, String text, String unsaved) {
         this.identity = identity;
+        read(text);
+        logs.values().forEach(mesh -> inFile.put(mesh, mesh.log().size()));
+        read(unsaved);
+        logs.values().forEach(mesh -> stored.put(mesh, mesh.log().size()));
+    }
+
+    private void read(String text) {
         Map<Founders, List<String>> entries = new LinkedHashMap<>();
         Founders log = null;
         List<String> ofLog = new ArrayList<>();
@@ -69,6 +96,9 @@ public final class TrustMemory {
                 case "anchor" -> Optional.ofNullable(Anchor.parse(rest)).ifPresent(anchors::add);
                 case OWN -> salt = PublicKey.ofPeerId(rest);
                 case "called" -> called = rest;
+                case UPGRADED -> upgraded = Instant.ofEpochMilli(number(rest));
+                case "corrected" -> corrected = rest;
+                case "partial" -> Optional.ofNullable(log).ifPresent(founders -> log(founders).log().partial(true));
                 case "kept" -> readKept(new String(TrustText.decode(rest).toArray(), UTF_8));
                 case String word -> read(word, rest, log);
             }
@@ -88,7 +118,9 @@ public final class TrustMemory {
         if (facts != null) {
             seen.put(key, facts);
         } else if (word.equals("gone")) {
-            gone.put(key, Instant.MAX);
+            missing.lost(key);
+        } else if (word.equals("device")) {
+            devices.add(key);
         } else if (word.equals("distrust") && log != null) {
             log(log).distrusted.put(key, (int) number(value));
         }
@@ -105,8 +137,13 @@ public final class TrustMemory {
     private void readKept(String text) {
         String name = text.lines().findFirst().orElse("");
         String content = text.substring(name.length());
-        if (AuthorizedKey.parse(name, content).orNull() instanceof AuthorizedKey.Member member) {
-            kept.put(member.key(), TrustFile.of(new TrustEntry(member, ""), content));
+        AuthorizedKey entry = AuthorizedKey.parse(name, content).orNull();
+        if (entry != null) {
+            kept.put(
+                    entry instanceof AuthorizedKey.Member member
+                            ? member.key()
+                            : Statement.Device.keyOf(entry.tunnelKey()),
+                    TrustFile.of(new TrustEntry(entry, ""), content));
         }
     }
 
@@ -124,6 +161,7 @@ public final class TrustMemory {
         }
         SignedLog log = log(founders).log();
         sound.reversed().forEach(entry -> log.add(entry.getKey(), entry.getValue()));
+        log(founders).wasWhole |= log.size() > 0 && !log.isPartial();
     }
 
     /** The keys that had a trust entry when a daemon wrote this text. */
@@ -153,7 +191,7 @@ public final class TrustMemory {
     }
 
     /** The log of these founders, which may be empty. */
-    LoggedMesh log(Founders founders) {
+    public LoggedMesh log(Founders founders) {
         return logs.computeIfAbsent(founders, _ -> new LoggedMesh(founders, identity));
     }
 
@@ -183,23 +221,63 @@ public final class TrustMemory {
         }
         anchors.forEach(one -> line(text, "anchor", one.text()));
         seen.values().forEach(facts -> line(text, SEEN, TrustText.line(facts)));
-        gone.keySet().forEach(key -> line(text, "gone", key.peerId()));
+        missing.keys().forEach(key -> line(text, "gone", key.peerId()));
+        devices.forEach(key -> line(text, "device", key.peerId()));
+        if (upgraded != null) {
+            line(text, UPGRADED, Long.toString(upgraded.toEpochMilli()));
+        }
+        if (!corrected.isEmpty()) {
+            line(text, "corrected", corrected);
+        }
         kept.values().forEach(file -> line(text, "kept",
                 TrustText.encode(Bytes.copyOf((file.entry().key().name() + "\n" + file.text()).getBytes(UTF_8)))));
         // A log only grows, so its size tells whether it has changed.
-        String state = text + logs.values().stream().map(one -> one.log().size() + " " + one.distrusted).toList()
-                .toString();
+        Map<LoggedMesh, List<LogEntry>> all = new LinkedHashMap<>();
+        logs.values().forEach(mesh -> all.put(mesh, mesh.log().entries()));
+        String state = text + all.entrySet().stream()
+                .map(one -> one.getValue().size() + " " + one.getKey().distrusted + one.getKey().isFirstFetch())
+                .toList().toString();
         if (state.equals(written)) {
             return;
         }
-        for (LoggedMesh mesh : logs.values()) {
-            line(text, "log", TrustText.encode(mesh.log().founders().encode()));
+        all.forEach((mesh, entries) -> {
+            log(text, mesh, entries);
             mesh.distrusted.forEach((key, size) -> line(text, "distrust", key.peerId() + " " + size));
-            mesh.log().entries().forEach(entry -> line(text, "entry",
-                    entry.received().toEpochMilli() + " " + TrustText.encode(entry.decision().bytes())));
+            if (mesh.isFirstFetch()) {
+                text.append(PARTIAL).append('\n');
+            }
+        });
+        try {
+            disk.remember(text.toString());
+        } catch (IOException e) {
+            saveNewest(disk, all);
+            throw e;
         }
-        disk.remember(text.toString());
         written = state;
+        all.forEach((mesh, entries) -> inFile.put(mesh, entries.size()));
+        stored.putAll(inFile);
+    }
+
+    /** A full disk may have room for the decisions that the file lacks. Without them, a restart would undo removals. */
+    private void saveNewest(TrustDisk disk, Map<LoggedMesh, List<LogEntry>> all) throws IOException {
+        if (all.entrySet().stream().anyMatch(one -> one.getValue().size() > stored(one.getKey()))) {
+            StringBuilder text = new StringBuilder();
+            all.forEach(
+                    (mesh, entries) -> log(text, mesh, entries.subList(inFile.getOrDefault(mesh, 0), entries.size())));
+            disk.rememberUnsaved(text.toString());
+            all.forEach((mesh, entries) -> stored.put(mesh, entries.size()));
+        }
+    }
+
+    /** How many decisions of a log would survive a restart. */
+    int stored(LoggedMesh mesh) {
+        return stored.getOrDefault(mesh, 0);
+    }
+
+    private static void log(StringBuilder text, LoggedMesh mesh, List<LogEntry> entries) {
+        line(text, "log", TrustText.encode(mesh.log().founders().encode()));
+        entries.forEach(entry -> line(text, "entry",
+                entry.received().toEpochMilli() + " " + TrustText.encode(entry.decision().bytes())));
     }
 
     private static void line(StringBuilder text, String word, String rest) {

@@ -4,6 +4,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.NodeName;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
+import io.meshd.trust.log.Change;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Base64;
@@ -28,11 +29,11 @@ public final class TrustText {
         return key.peerId().substring(0, SHORT_NAME_CHARACTERS);
     }
 
-    static String join(Collection<?> values, String separator) {
+    public static String join(Collection<?> values, String separator) {
         return values.stream().map(Object::toString).collect(Collectors.joining(separator));
     }
 
-    static String granted(List<Prefix> prefixes) {
+    public static String granted(List<Prefix> prefixes) {
         return prefixes.isEmpty() ? "its derived addresses" : join(prefixes, ", ");
     }
 
@@ -71,7 +72,7 @@ public final class TrustText {
                         .flatMap(Stream::ofNullable).distinct().toList();
     }
 
-    static String encode(Bytes bytes) {
+    public static String encode(Bytes bytes) {
         return Base64.getEncoder().encodeToString(bytes.toArray());
     }
 

@@ -1,26 +1,33 @@
 package io.meshd.trust;
 
 import io.meshd.identity.PublicKey;
+import io.meshd.protocol.Warning;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.DecisionSummary;
+import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Replay;
+import io.meshd.trust.replay.Roster;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Finds where this host differs from its mesh, or hosts from each other. Each warning ends with its cause. */
 final class TrustWarnings {
     /** How long the author of a decision that lost is told so. */
-    private static final Duration LATELY = Duration.ofDays(7);
-    private static final int EACH_MAX = 4;
+    static final Duration LATELY = Duration.ofDays(7);
+    static final int EACH_MAX = 4;
 
     private final Meshes meshes;
     private final LocalTrust local;
     private final TrustMemory memory;
     private final PublicKey self;
-    private final List<String> warnings = new ArrayList<>();
+    private final List<Warning> warnings = new ArrayList<>();
 
     TrustWarnings(Meshes meshes, LocalTrust local, TrustMemory memory) {
         this.meshes = meshes;
@@ -29,17 +36,16 @@ final class TrustWarnings {
         this.self = local.host().key();
     }
 
-    List<String> all() {
+    List<Warning> all() {
         if (!meshes.lost().isEmpty()) {
-            warnings.add(
+            warn(
                     "this host has lost the decisions of its mesh. It keeps its peers, and gets the decisions from "
                             + "the first member that connects. Until then, `meshd untrust` applies only here");
         }
         stillTrusted();
-        List<PublicKey> gone = memory.gone.entrySet().stream()
-                .filter(one -> one.getValue().equals(Instant.MAX) && !meshes.deciding().isEmpty()
-                        && meshes.is(one.getKey(), Roster.State.IN))
-                .map(Map.Entry::getKey).toList();
+        List<PublicKey> gone = memory.missing.keys().stream().filter(
+                key -> memory.missing.isLost(key) && !meshes.deciding().isEmpty() && meshes.is(key, Roster.State.IN))
+                .toList();
         add(gone, "the trust files of %s are gone, so this host does not trust them, but the others do. Put the files "
                 + "back or run `meshd trust NAME`; to remove a host for all, run `meshd untrust NAME`");
         for (Mesh mesh : meshes.all()) {
@@ -55,9 +61,17 @@ final class TrustWarnings {
         return TrustKeeper.name(key, local, meshes);
     }
 
+    private void warn(String text) {
+        warnings.add(Warning.of(text));
+    }
+
     private void add(Collection<PublicKey> hosts, String text) {
+        add(Warning.Kind.OTHER, hosts, text);
+    }
+
+    private void add(Warning.Kind kind, Collection<PublicKey> hosts, String text) {
         if (!hosts.isEmpty()) {
-            warnings.add(text.formatted(TrustText.names(hosts.stream().map(this::name).toList())));
+            warnings.add(Warning.of(kind, text.formatted(TrustText.names(hosts.stream().map(this::name).toList()))));
         }
     }
 
@@ -81,19 +95,21 @@ final class TrustWarnings {
                     + (meshes.deciding().contains(home) && !isExpired
                             ? ", or `meshd trust " + name + "` to admit it for all"
                             : ""));
-        }).limit(EACH_MAX).forEach(warnings::add);
+        }).limit(EACH_MAX).forEach(this::warn);
     }
 
     private void administrators(Mesh mesh) {
         Roster roster = mesh.roster();
         boolean decides = roster.administrators().contains(self);
-        add(roster.hosts().stream().filter(host -> host.state() == Roster.State.ON_HOLD).map(Roster.Host::key).toList(),
+        add(Warning.Kind.ON_HOLD,
+                roster.hosts().stream().filter(host -> host.state() == Roster.State.ON_HOLD).map(Roster.Host::key)
+                        .toList(),
                 "on hold, because a former administrator admitted them and a thief may have: %s. "
                         + (decides
                                 ? "Run `meshd admin confirm NAME…` for your own hosts, "
                                         + "and `meshd untrust NAME…` for the others"
                                 : "Run `meshd status` on an administrator"));
-        add(roster.administrators().stream().filter(key -> local.isUntrusted(key) && !memory.gone.containsKey(key))
+        add(roster.administrators().stream().filter(key -> local.isUntrusted(key) && !memory.missing.contains(key))
                 .toList(), "this host does not trust %s, but the others follow it as administrator: see `meshd admin`");
         List<PublicKey> earlier = roster.hosts().stream().filter(Roster.Host::isIn).map(Roster.Host::key)
                 .filter(local.host()::isEarlier).toList();
@@ -115,17 +131,28 @@ final class TrustWarnings {
         for (LogEntry entry : replay.entries()) {
             lacksKind |= entry.change() instanceof Change.Unknown unknown && unknown.isCritical()
                     && replay.effect(entry) == Replay.Effect.COUNTS;
-            if (entry.author().equals(self) && replay.effect(entry) == Replay.Effect.OVERRULED
-                    && Duration.between(entry.received(), local.now()).abs().compareTo(LATELY) < 0
+            // PolicyWarnings tells which statements have lost.
+            if (entry.author().equals(self) && !(entry.change() instanceof Change.Amend)
+                    && replay.effect(entry) == Replay.Effect.OVERRULED && isLately(lostAt(replay, entry), local.now())
                     && !isSettled(replay, entry)) {
                 lost.add("another decision at the same time overruled that of this host, \""
                         + DecisionSummary.of(entry.change(), this::name).text() + "\": see `meshd decisions`");
             }
         }
-        lost.reversed().stream().limit(EACH_MAX).forEach(warnings::add);
+        lost.reversed().stream().limit(EACH_MAX).forEach(this::warn);
         if (lacksKind) {
-            warnings.add("an administrator has made a decision that this version of meshd cannot follow: upgrade it");
+            warn("an administrator has made a decision that this version of meshd cannot follow: upgrade it");
         }
+    }
+
+    static boolean isLately(Instant time, Instant now) {
+        return Duration.between(time, now).abs().compareTo(LATELY) < 0;
+    }
+
+    /** When this host got the last decision that did not know this one. A partition may have lasted for weeks. */
+    private static Instant lostAt(Replay replay, LogEntry lost) {
+        return replay.entries().reversed().stream().filter(entry -> !entry.knows(lost)).findFirst().orElse(lost)
+                .received();
     }
 
     /** Whether this host has decided about the same subject again. */

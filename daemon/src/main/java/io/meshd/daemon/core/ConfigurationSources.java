@@ -29,6 +29,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.identity.ServiceRules;
 import io.meshd.identity.TrafficOptions;
 import io.meshd.identity.Trust;
+import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
 import io.meshd.netio.dns.DnsServer;
@@ -39,7 +40,9 @@ import io.meshd.node.RelaySettings;
 import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.Warning;
 import io.meshd.trust.EphemeralHosts;
+import io.meshd.trust.TrustMap;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import java.io.IOException;
@@ -70,7 +73,7 @@ public final class ConfigurationSources implements AutoCloseable {
     private final InstantSource clock;
     private final KnownPeers known;
     private final DeviceNames names = new DeviceNames();
-    private final DecidedGrants decidedGrants = new DecidedGrants();
+
     private @Nullable TrustWatcher watcher;
 
     public ConfigurationSources(Home home, ConfigLoader loader, InstantSource clock) {
@@ -88,7 +91,7 @@ public final class ConfigurationSources implements AutoCloseable {
     /** Reads everything; creates an identity if there is none. */
     public Snapshot load() throws ConfigException, IOException {
         Setup setup = Setup.read(home, loader, clock.instant());
-        return snapshot(setup, setup.trust());
+        return snapshot(setup, setup.trust(), TrustMap.unknown(MeshPolicy.NONE));
     }
 
     /**
@@ -100,7 +103,7 @@ public final class ConfigurationSources implements AutoCloseable {
 
     /** Reads everything again, without applying anything. */
     public Reread reread(Snapshot before) throws ConfigException, IOException {
-        return reread(before, loader, home.trustDirectories());
+        return reread(before, loader, home.trustDirectories(), before.map());
     }
 
     /**
@@ -114,13 +117,14 @@ public final class ConfigurationSources implements AutoCloseable {
         if (trust != null) {
             directories.set(directories.indexOf(home.operatorTrust()), Path.of(trust));
         }
-        return reread(before, other, directories);
+        // The other directory replaces the files of the admitted hosts too, if they are in the operator's.
+        return reread(before, other, directories, trust == null ? before.map() : before.map().withoutAdmitted());
     }
 
-    private Reread reread(Snapshot before, ConfigLoader from, List<Path> trustDirectories)
+    private Reread reread(Snapshot before, ConfigLoader from, List<Path> trustDirectories, TrustMap map)
             throws ConfigException, IOException {
         Setup.Reread next = before.setup().reread(home, from, trustDirectories, clock.instant());
-        return new Reread(snapshot(next.setup(), next.setup().trust()), next.key());
+        return new Reread(snapshot(next.setup(), next.setup().trust(), map), next.key());
     }
 
     /** Changes this host's name in the configuration file. */
@@ -140,18 +144,21 @@ public final class ConfigurationSources implements AutoCloseable {
                 now.config().self(now.identity().publicKey()));
     }
 
-    /** Combines a configuration with this trust; reads the list of an open node's newcomers again. */
-    public Snapshot snapshot(Setup setup, TrustReading reading) {
+    /** Combines a configuration with the operator's entries and the decisions; reads an open node's newcomers again. */
+    public Snapshot snapshot(Setup setup, TrustReading reading, TrustMap map) {
         Config config = setup.config();
         boolean open = !config.policy().strictAllowlist();
         List<String> warnings = new ArrayList<>(reading.warnings());
         config.warnings().forEach(warning -> warnings.add(warning.toString()));
-        Set<PublicKey> ended = open ? ended(setup, reading.trust(), warnings) : null;
-        MeshPolicy policy = decidedGrants.policy();
-        Trust lasting = ended == null ? reading.trust() : joined(setup, reading.trust(), ended, warnings);
+        List<TrustEntry> admitted = map.admitted();
+        Trust entries = admitted == null ? reading.trust() : reading.with(admitted, clock.instant());
+        Set<PublicKey> ended = open ? ended(setup, entries, warnings) : null;
+        MeshPolicy policy = map.policy();
+        Trust lasting = ended == null ? entries : joined(setup, entries, ended, warnings);
         Trust trust = MemberDevices.applied(
-                decidedGrants.withEphemeral(lasting, config.self(setup.identity().publicKey()), clock.instant()),
+                MapGrants.withEphemeral(lasting, map, config.self(setup.identity().publicKey()), clock.instant()),
                 policy, warnings);
+
         List<Overlay> overlays = config.interfaceAddresses(setup.identity().publicKey()).stream()
                 .map(address -> new Overlay(address.address(), address.length())).toList();
         warnings.addAll(Setup.untrustedSeedWarnings(config, trust));
@@ -161,14 +168,14 @@ public final class ConfigurationSources implements AutoCloseable {
         List<PeerGrant> grants = new ArrayList<>();
         for (TrustedPeer peer : trust.peers()) {
             List<Prefix> prefixes = Stream.concat(peer.prefixes().stream(),
-                    decidedGrants.of(peer, trust, config.tun().deriveFrom()).stream()).toList();
+                    MapGrants.ofDevices(map, peer, trust, config.tun().deriveFrom()).stream()).toList();
             PeerGrant grant = grant(peer, prefixes, config.policy().accept(), isExit,
                     DeviceQueries.service(config, overlays, List.of(peer)), warnings);
             if (grant != null) {
                 grants.add(grant);
             }
         }
-        List<PeerGrant> held = decidedGrants.held(trust);
+        List<PeerGrant> held = MapGrants.held(map, trust);
         grants.addAll(held);
         if (ended != null) {
             held.stream().map(PeerGrant::key).filter(Objects::nonNull).forEach(ended::add);
@@ -187,9 +194,12 @@ public final class ConfigurationSources implements AutoCloseable {
         NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),
                 config.nat().stunServers(), config.policy().allowSignalingUpgrade(),
                 MeshParties.access(policy, parties, self, isExit));
-        return new Snapshot(setup, reading, trust, node, policy, parties, overlays,
+        return new Snapshot(setup, reading, trust, node, map, parties, overlays,
                 ExitGrants.of(config, setup.store(), ExitGrants.read(home.state().resolve(StateFiles.EXITS))),
-                warnings);
+                Stream.concat(warnings.stream().map(Warning::of),
+                        PolicyChecks.warnings(map, parties, trust, self, config.names().domain(), clock.instant())
+                                .stream())
+                        .toList());
     }
 
     /**
@@ -331,11 +341,6 @@ public final class ConfigurationSources implements AutoCloseable {
      */
     public void watchNames(Runnable changed) {
         names.listen(changed);
-    }
-
-    /** What decisions grant apart from trust files. When that changes, {@link #snapshot} must be called again. */
-    public DecidedGrants decidedGrants() {
-        return decidedGrants;
     }
 
     private List<Seed> seeds(Config config, Trust trust) {

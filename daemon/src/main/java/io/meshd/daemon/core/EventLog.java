@@ -5,17 +5,17 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
-import io.meshd.operator.control.StatusReport;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
+import io.meshd.protocol.Warning;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -37,15 +37,16 @@ public final class EventLog implements Part {
     private static final Duration CLONE_RETURNS = Duration.ofMinutes(3);
 
     private final LongSupplier clock;
-    private final List<String> warnings = new ArrayList<>();
+    /** By their texts, oldest first. */
+    private final SequencedMap<String, Warning> warnings = new LinkedHashMap<>();
     /** When warnings of {@link #event} end. Guarded by {@link #warnings}. */
     private final Map<String, Long> ends = new HashMap<>();
     /** When a refused claim of each peer was last logged; the oldest first. */
     private final Map<PublicKey, Long> claims = new LinkedHashMap<>();
     /** Warnings of peers that have removed this host. */
-    private final Map<TunnelKey, String> removedBy = new ConcurrentHashMap<>();
+    private final Map<TunnelKey, Warning> removedBy = new ConcurrentHashMap<>();
     /** Warnings about the present configuration and trust. */
-    private List<String> standing = List.of();
+    private List<Warning> standing = List.of();
     private final RemovedPeers removed = new RemovedPeers(InstantSource.system());
     /** Those that this host follows; none in a mesh that was set up by hand. */
     private volatile Set<PublicKey> administrators = Set.of();
@@ -105,10 +106,11 @@ public final class EventLog implements Part {
                         Field.of("initiated", initiator ? "initiated here" : "initiated there"), relay(via));
             }
             case Event.TrustEnded(var peer) -> {
-                String text = name(peer) + StatusReport.DISTRUSTED;
+                String text = name(peer) + " does not trust this host any more";
                 if (administrators.isEmpty() || administrators.contains(peer)) {
-                    text += ": to join again, ask for a new invitation";
-                    replace(removedBy.put(peer.tunnelKey(), text), text);
+                    Warning warning = Warning.of(Warning.Kind.DISTRUSTED, text,
+                            "to join again, ask for a new invitation");
+                    exchange(removedBy.put(peer.tunnelKey(), warning), warning);
                 } else {
                     // A member says this when it leaves the mesh.
                     LOG.log(System.Logger.Level.INFO, "{0}", text);
@@ -126,15 +128,16 @@ public final class EventLog implements Part {
             case Event.RecordLearned(var record) -> LOG.log(System.Logger.Level.DEBUG,
                     "record {0}/{1} of {2}", Field.of("epoch", Long.toString(record.epoch())),
                     Field.of("sequence", Long.toString(record.sequence())), peer(record.node()), id(record.node()));
-            case Event.IdentityConflict(var node, var epoch) -> event(StatusReport.CLONED_KEY + name(node)
-                    + " (run " + epoch + "): stop meshd on the machine that is the copy", CLONE_RETURNS);
+            case Event.IdentityConflict(var node, var epoch) -> event(new Warning(Warning.Kind.CLONED_KEY,
+                    "two daemons use the key of " + name(node) + " (run " + epoch + ")",
+                    "stop meshd on the machine that is the copy", name(node)), CLONE_RETURNS);
             case Event.ClaimRefused(var node, var kind, var what) -> claimRefused(node, kind, what);
             case Event.Dropped _,Event.HeardFrom _,Event.TimestampReserved _ -> {}
         }
     }
 
     private void trustsAgain(TunnelKey peer) {
-        replace(removedBy.remove(peer), null);
+        exchange(removedBy.remove(peer), null);
     }
 
     /**
@@ -197,24 +200,32 @@ public final class EventLog implements Part {
     /**
      * Logs a warning for the operator, once. {@code status} shows it until it is {@link #resolved} or the daemon stops.
      */
-    public void warning(String text) {
+    public void warning(Warning warning) {
         synchronized (warnings) {
-            if (warnings.contains(text)) {
+            if (warnings.putIfAbsent(warning.text(), warning) != null) {
                 return;
             }
-            if (warnings.size() == WARNINGS_MAX) {
-                ends.remove(warnings.removeFirst());
+            if (warnings.size() > WARNINGS_MAX) {
+                ends.remove(warnings.pollFirstEntry().getKey());
             }
-            warnings.add(text);
         }
-        LOG.log(System.Logger.Level.WARNING, "{0}", text);
+        LOG.log(System.Logger.Level.WARNING, "{0}", warning.text());
+    }
+
+    /** The same for a warning of no special kind. */
+    public void warning(String text) {
+        warning(Warning.of(text));
     }
 
     /** Warns of something that has just happened. The warning ends unless that happens again within this time. */
     public void event(String text, Duration again) {
+        event(Warning.of(text), again);
+    }
+
+    private void event(Warning warning, Duration again) {
         synchronized (warnings) {
-            warning(text);
-            ends.put(text, clock.getAsLong() + again.toNanos());
+            warning(warning);
+            ends.put(warning.text(), clock.getAsLong() + again.toNanos());
         }
     }
 
@@ -236,33 +247,43 @@ public final class EventLog implements Part {
      * Replaces the earlier warning about a subject by the present one. Null stands for none. Both may be the same: if
      * newer warnings have displaced it, {@code status} shows it again.
      */
-    public void replace(@Nullable String before, @Nullable String now) {
+    public void exchange(@Nullable Warning before, @Nullable Warning now) {
         if (before != null && !before.equals(now)) {
-            resolved(before);
+            resolved(before.text());
         }
         if (now != null) {
             warning(now);
         }
     }
 
+    /** The same for warnings of no special kind. */
+    public void replace(@Nullable String before, @Nullable String now) {
+        exchange(before == null ? null : Warning.of(before), now == null ? null : Warning.of(now));
+    }
+
     /** Replaces the warnings about configuration and trust, and logs the new ones. */
-    void standing(List<String> texts) {
-        List<String> fresh;
+    void standing(List<Warning> all) {
+        List<Warning> fresh;
         synchronized (warnings) {
-            List<String> before = standing;
-            standing = texts.stream().distinct().limit(WARNINGS_MAX).toList();
-            fresh = standing.stream().filter(text -> !before.contains(text)).toList();
+            List<Warning> before = standing;
+            standing = all.stream().distinct().limit(WARNINGS_MAX).toList();
+            fresh = standing.stream().filter(one -> !before.contains(one)).toList();
         }
-        fresh.forEach(text -> LOG.log(System.Logger.Level.WARNING, "{0}", text));
+        fresh.forEach(one -> LOG.log(System.Logger.Level.WARNING, "{0}", one.text()));
     }
 
     /** The present warnings: those about configuration and trust, then the others, oldest first. */
-    public List<String> warnings() {
+    public List<Warning> present() {
         synchronized (warnings) {
             long now = clock.getAsLong();
             ends.keySet().stream().filter(text -> now - ends.getOrDefault(text, now) > 0).toList()
                     .forEach(this::resolved);
-            return Stream.concat(standing.stream(), warnings.stream()).distinct().toList();
+            return Stream.concat(standing.stream(), warnings.values().stream()).distinct().toList();
         }
+    }
+
+    /** Their texts. */
+    public List<String> warnings() {
+        return present().stream().map(Warning::text).toList();
     }
 }

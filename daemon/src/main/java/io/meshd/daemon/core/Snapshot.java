@@ -15,8 +15,10 @@ import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
 import io.meshd.node.NodePlan;
 import io.meshd.operator.plan.ComparedSetup;
+import io.meshd.protocol.Warning;
 import io.meshd.trust.EphemeralHosts;
 import io.meshd.trust.TakenNames;
+import io.meshd.trust.TrustMap;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Statement;
@@ -35,15 +37,15 @@ import org.jspecify.annotations.Nullable;
  * @param trust    all trusted peers; on an open node with the newcomers that it admitted
  * @param node     settings of the node; on an open node with the keys that only seeds name, which own nothing until they
  *                 have sent their node record
- * @param policy   that of the mesh
- * @param parties  its members with their addresses
+ * @param map      what the administrators have decided
+ * @param parties  the members of the mesh with their addresses
  * @param overlays the node's addresses on the interface
  * @param exits    the default routes that the operator grants
  * @param warnings problems that the operator should know
  */
-public record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan node, MeshPolicy policy,
+public record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan node, TrustMap map,
         Parties parties, List<Overlay> overlays,
-        ExitGrants exits, List<String> warnings) {
+        ExitGrants exits, List<Warning> warnings) {
     public Snapshot {
         overlays = List.copyOf(overlays);
         warnings = List.copyOf(warnings);
@@ -53,6 +55,10 @@ public record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan 
     @SuppressWarnings("ReferenceEquality")
     public boolean isReadAgain(@Nullable Snapshot before) {
         return before == null || before.setup != setup;
+    }
+
+    public MeshPolicy policy() {
+        return map.policy();
     }
 
     public boolean isOpen() {
@@ -111,7 +117,7 @@ public record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan 
     public TakenNames takenNames() {
         TakenNames names = TakenNames.of(config().names().domain(), config().node().name(), identity().publicKey(),
                 trust);
-        policy.policy().all(Statement.Device.class).forEach(device -> names.add(device.name(), device.key()));
+        policy().policy().all(Statement.Device.class).forEach(device -> names.add(device.name(), device.key()));
         return names;
     }
 

@@ -18,6 +18,7 @@ import io.meshd.operator.doctor.FirewallExceptions;
 import io.meshd.operator.doctor.HostView;
 import io.meshd.operator.doctor.KernelSettings;
 import io.meshd.operator.plan.Devices;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -70,7 +71,7 @@ final class GatewayKeeper implements Part {
     private @Nullable GatewayRules loaded;
     private boolean hasFailed;
     private long retryNanos;
-    private @Nullable String problem;
+    private @Nullable Warning problem;
 
     /**
      * What the operator wants to be forwarded.
@@ -180,7 +181,7 @@ final class GatewayKeeper implements Part {
             } catch (IOException e) {
                 hasFailed = true;
                 retryNanos = nanos + RETRY_NANOS;
-                report(OtherFirewalls.unreachable(now.all()) + e.getMessage());
+                report(Warning.of(Warning.Kind.NOT_FORWARDED, OtherFirewalls.unreachable(now.all()) + e.getMessage()));
             }
         }
     }
@@ -197,8 +198,8 @@ final class GatewayKeeper implements Part {
         isPlanOld = false;
     }
 
-    private void report(@Nullable String now) {
-        log.replace(problem, now);
+    private void report(@Nullable Warning now) {
+        log.exchange(problem, now);
         problem = now;
     }
 
@@ -265,7 +266,7 @@ final class GatewayKeeper implements Part {
             state.writeForwarding(null);
             report(null);
         } catch (IOException e) {
-            report("cannot restore the host's forwarding: " + e.getMessage());
+            report(Warning.of("cannot restore the host's forwarding: " + e.getMessage()));
         }
     }
 

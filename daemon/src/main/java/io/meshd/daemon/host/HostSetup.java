@@ -63,6 +63,11 @@ public interface HostSetup extends Part {
         return true;
     }
 
+    /** Whether programs find the present names of the mesh, as far as they ever will. */
+    default boolean hasAnnouncedNames() {
+        return true;
+    }
+
     /** These addresses without those that the host refuses. */
     default List<Overlay> accepted(List<Overlay> own) {
         return own;

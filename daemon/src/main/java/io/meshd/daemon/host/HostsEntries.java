@@ -125,6 +125,15 @@ final class HostsEntries {
         }
     }
 
+    /** Whether the file still lacks what was requested last. */
+    boolean awaitsUnit() {
+        try {
+            return requested != null && device != null && !file.has(device, requested);
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
     private static void request(Path file, List<String> entries) throws IOException {
         Files.createDirectories(file.getParent());
         Files.write(file, entries, US_ASCII);

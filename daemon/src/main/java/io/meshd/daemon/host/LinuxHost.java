@@ -190,4 +190,9 @@ public final class LinuxHost implements HostSetup {
     public boolean areNamesUnregistered() {
         return Objects.requireNonNull(names).areUnregistered();
     }
+
+    @Override
+    public boolean hasAnnouncedNames() {
+        return Objects.requireNonNull(names).isAnnounced();
+    }
 }

@@ -19,7 +19,7 @@ import io.meshd.netio.dns.NameServerCheck;
 import io.meshd.netio.dns.ResolverProgram;
 import io.meshd.netio.host.Firewall;
 import io.meshd.netio.host.HostProgram;
-import io.meshd.operator.control.StatusReport;
+import io.meshd.protocol.Warning;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -68,8 +69,10 @@ final class MeshNames implements Part, AutoCloseable {
     private volatile NameService service = NameService.NONE;
     private final MeshAnswers answers = new MeshAnswers(() -> zone, asker -> service.devices().contains(asker));
     private @Nullable String deviceProblem;
-    private @Nullable String problem;
-    private @Nullable String refusal;
+    private @Nullable Warning problem;
+    private @Nullable Warning refusal;
+    /** The turns that have not begun. */
+    private final AtomicInteger due = new AtomicInteger();
     private long retryMillis = RETRY_MILLIS_MIN;
     private @Nullable Future<?> again;
     private boolean closed;
@@ -159,9 +162,21 @@ final class MeshNames implements Part, AutoCloseable {
         });
     }
 
+    /** Whether programs find the present names, or never will. */
+    boolean isAnnounced() {
+        if (due.get() > 0) {
+            return false;
+        }
+        synchronized (this) {
+            return refusal != null || !resolver.awaitsUnit();
+        }
+    }
+
     private void soon(Runnable work) {
+        due.incrementAndGet();
         Thread.ofVirtual().name("names").start(faults.guarded("names of the mesh were announced", () -> {
             synchronized (this) {
+                due.decrementAndGet();
                 if (!closed) {
                     work.run();
                 }
@@ -177,8 +192,8 @@ final class MeshNames implements Part, AutoCloseable {
         }
         MeshZone now = zone;
         NameService served = service;
-        String found = listen(now, served);
-        log.replace(problem, found);
+        Warning found = listen(now, served);
+        log.exchange(problem, found);
         problem = found;
         String unserved = devicePort.keep(served,
                 served.addresses().stream().allMatch(address -> servers.containsKey(at(address, port))));
@@ -189,8 +204,11 @@ final class MeshNames implements Part, AutoCloseable {
                         .toList(),
                 isRedirected || servers.keySet().stream().anyMatch(place -> place.getPort() == port),
                 now == null ? List.of() : now.domains()), now == null ? List.of() : HostsFile.entries(now));
-        String unknown = refused.isEmpty() ? null : StatusReport.NAMES_UNKNOWN + refused;
-        log.replace(refusal, unknown);
+        Warning unknown = refused.isEmpty()
+                ? null
+                : Warning.of(resolver.awaitsUnit() ? Warning.Kind.NAMES_UNIT_OFF : Warning.Kind.NAMES_UNKNOWN,
+                        "programs of this host do not find names of the mesh: " + refused);
+        log.exchange(refusal, unknown);
         refusal = unknown;
         forwardCheck.look(resolver.asksDaemon() ? null : now);
         if (problem != null || unknown != null) {
@@ -200,7 +218,7 @@ final class MeshNames implements Part, AutoCloseable {
     }
 
     /** Listens for this host and its devices, and nowhere else. Returns the problem; null if there is none. */
-    private @Nullable String listen(@Nullable MeshZone now, NameService served) {
+    private @Nullable Warning listen(@Nullable MeshZone now, NameService served) {
         List<IpAddress> own = now == null ? List.of() : now.self().addresses();
         Set<InetSocketAddress> places = new LinkedHashSet<>();
         Stream.concat(own.stream(), served.addresses().stream())
@@ -213,7 +231,7 @@ final class MeshNames implements Part, AutoCloseable {
             }
             return isOld;
         });
-        String found = null;
+        Warning found = null;
         for (InetSocketAddress place : places) {
             if (servers.containsKey(place) || refusedPlaces.contains(place)) {
                 continue;
@@ -222,8 +240,9 @@ final class MeshNames implements Part, AutoCloseable {
                 servers.put(place, DnsServer.start(place, loop, answers));
             } catch (IOException e) {
                 if (place.getPort() == DnsServer.OWN_PORT) {
-                    found = StatusReport.NO_NAMES + IpAddress.of(place.getAddress()) + " port " + place.getPort() + ": "
-                            + e.getMessage() + ": see `meshd doctor`. The daemon keeps trying";
+                    found = Warning.of(Warning.Kind.NAME_PORT, "cannot answer for names of the mesh at "
+                            + IpAddress.of(place.getAddress()) + " port " + place.getPort() + ": " + e.getMessage(),
+                            "see `meshd doctor`. The daemon keeps trying");
                 } else {
                     // Another name server has it, and must find it free when it restarts.
                     refusedPlaces.add(place);

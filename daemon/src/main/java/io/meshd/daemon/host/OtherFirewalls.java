@@ -6,9 +6,9 @@ import io.meshd.netio.host.DropMeter;
 import io.meshd.netio.host.Firewall;
 import io.meshd.netio.host.HostProgram;
 import io.meshd.netio.netlink.NftSets;
-import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.doctor.FirewallExceptions;
 import io.meshd.operator.doctor.FirewallExceptions.Passage;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,7 +60,7 @@ final class OtherFirewalls {
      * @param peers the ranges in which peers have their addresses and networks
      */
     @Nullable
-    String keep(long nowNanos, NftSets sets, GatewayPlan plan, List<Prefix> peers) throws IOException {
+    Warning keep(long nowNanos, NftSets sets, GatewayPlan plan, List<Prefix> peers) throws IOException {
         List<Way> ways = plan.ways().stream().distinct().toList();
         if (!ways.equals(measured)) {
             measured = ways;
@@ -74,14 +74,18 @@ final class OtherFirewalls {
         open(nowNanos, sets, plan.passages(), peers, !dropped.isEmpty() && !wasDropping);
         wasDropping = !dropped.isEmpty();
         if (wasDropping) {
-            return unreachable(networks(dropped)) + Objects.requireNonNullElse(obstacle, guess(dropped));
+            return obstacle != null
+                    ? Warning.of(Warning.Kind.NOT_FORWARDED, unreachable(networks(dropped)) + obstacle)
+                    : Warning.of(Warning.Kind.FORWARD_DROPPED, unreachable(networks(dropped))
+                            + "packets come in and do not leave, so a firewall here drops them", guess(dropped));
         }
         List<Way> untried = where(i -> !meter.hasPassed(2 * i));
         return untried.isEmpty() || (obstacle == null && !isHidden)
                 ? null
-                : unreachable(networks(untried)) + Objects.requireNonNullElse(obstacle,
+                : Warning.of(Warning.Kind.NOT_FORWARDED, unreachable(networks(untried)) + Objects.requireNonNullElse(
+                        obstacle,
                         "this is likely if iptables-legacy drops forwarded packets, whose rules only root can read: "
-                                + "run `sudo meshd doctor`");
+                                + "run `sudo meshd doctor`"));
     }
 
     private List<Way> where(IntPredicate holds) {
@@ -94,7 +98,7 @@ final class OtherFirewalls {
 
     /** The beginning of each warning about networks that are not reached. */
     static String unreachable(List<Prefix> networks) {
-        return StatusReport.NOT_FORWARDED + networks.stream().map(Prefix::toString).collect(Collectors.joining(", "))
+        return "peers cannot reach " + networks.stream().map(Prefix::toString).collect(Collectors.joining(", "))
                 + " through this host: ";
     }
 
@@ -123,12 +127,11 @@ final class OtherFirewalls {
 
     /** The advice if no rule is known that drops the packets. */
     private String guess(List<Way> dropped) {
-        String seen = StatusReport.DROPPED + ": ";
         if (dropped.stream().anyMatch(way -> OF_DOCKER.matcher(way.device()).matches())) {
-            return seen + "Docker 28 does so unless the network was created with `-o "
+            return "Docker 28 does so unless the network was created with `-o "
                     + "com.docker.network.bridge.trusted_host_interfaces=" + device + "`";
         }
-        return seen + (isHidden
+        return (isHidden
                 ? "run `sudo meshd doctor`, because only root can read the rules of iptables-legacy"
                 : "let it forward between " + device + " and " + dropped.getFirst().device()
                         + "; `nft list ruleset` shows its rules");

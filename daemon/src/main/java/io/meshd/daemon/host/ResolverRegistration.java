@@ -149,4 +149,9 @@ final class ResolverRegistration {
         values.forEach(command::add);
         return run.apply(command, "");
     }
+
+    /** Whether the unit for the hosts file has yet to write the names. */
+    boolean awaitsUnit() {
+        return hosts.awaitsUnit();
+    }
 }

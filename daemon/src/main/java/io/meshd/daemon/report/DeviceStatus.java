@@ -67,7 +67,8 @@ public final class DeviceStatus {
         for (Statement.Device member : now.policy().policy().all(Statement.Device.class)) {
             if (member.home().equals(now.identity().publicKey()) && files.peer(member.tunnelKey()) == null) {
                 warnings.add("the mesh's device " + member.name() + " has no trust file on this host: restore the "
-                        + "file, or run `meshd untrust " + member.name() + "` on an administrator");
+                        + "file, or write it with `meshd peer add " + member.name() + "`, or run `meshd untrust "
+                        + member.name() + "` on an administrator");
             }
         }
         for (TrustedPeer peer : files.peers().stream().filter(TrustedPeer::isStock).toList()) {

@@ -12,12 +12,12 @@ import io.meshd.node.NeighbourView;
 import io.meshd.node.diagnosis.Cause;
 import io.meshd.node.diagnosis.Verdict;
 import io.meshd.node.shaping.LineView;
-import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.control.WhyReport;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.Warning;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -167,34 +167,35 @@ public final class WhyReportBuilder {
      * Warns of peers that have long been reached only by a relay, and of living peers that are not reached, each with
      * the reason.
      */
-    public List<String> warnings(Collection<NeighbourView> neighbours) {
+    public List<Warning> warnings(Collection<NeighbourView> neighbours) {
         String overTcp = overTcp(neighbours);
         if (overTcp != null && !hasUdp(neighbours)) {
             // This explains all relayed paths.
-            return List.of(overTcp);
+            return List.of(Warning.of(overTcp));
         }
         List<NeighbourView> astray = neighbours.stream().filter(this::isWorthAWarning).toList();
-        List<String> warnings = Stream.concat(Stream.ofNullable(overTcp),
-                astray.stream().limit(WARNINGS_MAX).flatMap(view -> warning(view).stream())).toList();
+        List<Warning> warnings = Stream.concat(Stream.ofNullable(overTcp).map(Warning::of), astray.stream()
+                .limit(WARNINGS_MAX).flatMap(view -> warning(view).stream())
+                .map(text -> Warning.of(Warning.Kind.PEER, text))).toList();
         return astray.size() <= WARNINGS_MAX
                 ? warnings
-                : Stream.concat(warnings.stream(), Stream.of((astray.size() - WARNINGS_MAX)
-                        + " more peers are not reached directly: see `meshd peers`")).toList();
+                : Stream.concat(warnings.stream(), Stream.of(Warning.of((astray.size() - WARNINGS_MAX)
+                        + " more peers are not reached directly: see `meshd peers`"))).toList();
     }
 
     /** Warns of peers that send to addresses which this host does not offer them. */
-    public List<String> refusals(Collection<NeighbourView> neighbours) {
+    public List<Warning> refusals(Collection<NeighbourView> neighbours) {
         return neighbours.stream()
                 .filter(view -> node.inspection().hasRefusedAddresses(reportBuilder.nowNanos(), view))
                 .limit(WARNINGS_MAX).map(view -> view.grant().name()
                         + " sends to addresses that this host does not claim: see `meshd why " + view.grant().name()
                         + "`")
-                .toList();
+                .map(text -> Warning.of(Warning.Kind.PEER, text)).toList();
     }
 
     /** Warns of peers that send from addresses which are not theirs. */
-    public List<String> foreignSources(Collection<NeighbourView> neighbours) {
-        List<String> warnings = new ArrayList<>();
+    public List<Warning> foreignSources(Collection<NeighbourView> neighbours) {
+        List<Warning> warnings = new ArrayList<>();
         for (NeighbourView view : neighbours) {
             IpAddress source = node.foreignSource(reportBuilder.nowNanos(), view.grant().tunnelKey());
             if (source != null && !owns(view, source)) {
@@ -205,7 +206,8 @@ public final class WhyReportBuilder {
                                 + owner.grant().name() + " without --no-masquerade")
                         .orElse("if its network is behind " + name + ", run `meshd claim` there, then `meshd approve "
                                 + name + "`");
-                warnings.add(name + StatusReport.FOREIGN_SOURCE + source + ": " + remedy);
+                warnings.add(Warning.of(Warning.Kind.FOREIGN_SOURCE,
+                        name + " sends packets that are dropped here, because it does not own " + source, remedy));
             }
         }
         return warnings;

@@ -2,6 +2,7 @@ package io.meshd.daemon.runtime;
 
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.NodeThread;
+import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.lan.PortMapper;
 import io.meshd.daemon.metrics.MetricsSnapshot;
 import io.meshd.daemon.packets.Pings;
@@ -12,6 +13,7 @@ import io.meshd.daemon.report.MeetingEndpoints;
 import io.meshd.daemon.report.Netcheck;
 import io.meshd.daemon.report.OverviewBuilder;
 import io.meshd.daemon.report.ReportBuilder;
+import io.meshd.daemon.report.StatusWarnings;
 import io.meshd.daemon.report.WhyReportBuilder;
 import io.meshd.daemon.trust.DecisionHandler;
 import io.meshd.daemon.trust.DeviceHandler;
@@ -65,7 +67,9 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
-import io.meshd.trust.policy.AccessPlan;
+import io.meshd.protocol.Warning;
+import io.meshd.trust.policy.Party;
+import io.meshd.trust.policy.Subject;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -126,9 +130,12 @@ final class ControlHandler implements NodeControl {
             case HistoryRequest history -> history(history);
             case InviteRequest invite -> invite(invite);
             case AdministratorRequest change -> decisions.administrators(change);
-            case DecideRequest decision -> decisions.decide(decision);
-            case DeviceRequest device -> DeviceHandler.answer(device, daemon.trust(), daemon.snapshot());
-            case PolicyRequest policy -> new PolicyHandler(daemon.trust(), decisions, daemon::snapshot).answer(policy);
+            case DecideRequest decision ->
+                decision.action() == DecideRequest.Action.REVIEW
+                        ? decisions.review(decision)
+                        : decisions.decide(decision);
+            case DeviceRequest device -> DeviceHandler.answer(device, daemon.trust());
+            case PolicyRequest policy -> new PolicyHandler(daemon.trust(), decisions).answer(policy);
             case ControlRequest.DecisionLogs(var host) -> decisions.decisions(host);
             case ControlRequest.CancelInvitation(String target, boolean removesHosts) ->
                 daemon.invitations().cancel(target, removesHosts);
@@ -153,6 +160,7 @@ final class ControlHandler implements NodeControl {
             case RELOAD -> daemon.reload();
             case INVITATIONS -> daemon.invitations().invitations();
             case TRUST_ENTRIES -> TrustReport.of(daemon.snapshot().setup().store().entries());
+            case READINESS -> new ReadinessCheck(daemon).look();
             case WATCH -> ask(this::watch);
             // The server calls stop() when the client has this answer.
             case STOP -> Map.of("stopping", true);
@@ -196,6 +204,8 @@ final class ControlHandler implements NodeControl {
                 (int) neighbours.stream().filter(reportBuilder::isByKernel).count());
         Overview overview = new OverviewBuilder(reportBuilder, why).build(neighbours, node.routes(),
                 daemon.snapshot().exits(), log.removed().list(), devices);
+        List<Warning> warnings = StatusWarnings.of(node, reportBuilder, neighbours, log.present(),
+                Stream.concat(daemon.streams().warnings(neighbours).stream(), devices().warnings().stream()).toList());
         return new StatusReport(daemon.program(), daemon.node(),
                 own.publicEndpoints(reportBuilder.nowNanos()).stream()
                         .filter(seen -> !unconfirmed.contains(seen.endpoint()))
@@ -204,18 +214,7 @@ final class ControlHandler implements NodeControl {
                 daemon.uptimeSeconds(), peers, new StatusReport.RouteCounts(routes.routes().size(), installed),
                 node.inspection().seedStatus().stream().map(seed -> seed(seed, reportBuilder)).toList(),
                 daemon.ciphers().report(),
-                Stream.of(log.warnings(), daemon.streams().warnings(neighbours), why.warnings(neighbours),
-                        why.refusals(neighbours), why.foreignSources(neighbours), devices().warnings(),
-                        awaitedDecisions(node.plan().access(), neighbours))
-                        .flatMap(List::stream)
-                        .toList(),
-                daemon.network(), List.of(), overview);
-    }
-
-    private static List<String> awaitedDecisions(@Nullable AccessPlan access, Collection<NeighbourView> neighbours) {
-        boolean drops = access != null && access.isAwaited() && neighbours.stream()
-                .anyMatch(view -> view.hasSession() && !access.exempt().contains(view.grant().tunnelKey()));
-        return drops ? List.of(StatusReport.AWAITS_DECISIONS) : List.of();
+                warnings.stream().map(Warning::text).toList(), warnings, daemon.network(), List.of(), overview);
     }
 
     private StatusReport.Seed seed(SeedStatus seed, ReportBuilder reportBuilder) {
@@ -329,7 +328,26 @@ final class ControlHandler implements NodeControl {
         return ask(check::report);
     }
 
-    private WhyReport why(String target) throws ControlException, InterruptedException {
+    /** The host or address for which a name of the policy stands; else the text itself. */
+    private String resolved(String target) throws ControlException {
+        Snapshot now = daemon.snapshot();
+        String name = now.config().names().withoutDomain(target);
+        List<Subject> meant = now.trust().peer(name) != null
+                ? List.of()
+                : now.policy().policy().names().getOrDefault(name, List.of());
+        if (meant.contains(new Subject.Host(now.identity().publicKey()))) {
+            throw new ControlException(ControlException.Code.NOT_FOUND, name + " is this host");
+        }
+        return meant.stream().flatMap(subject -> switch (subject) {
+            case Subject.Host(PublicKey key) -> Stream.ofNullable(now.parties().member(key))
+                    .map(member -> member.kind() == Party.Kind.HOST ? key.peerId() : member.name());
+            case Subject.Network(Prefix prefix) -> Stream.of(prefix.address().toString());
+            default -> Stream.empty();
+        }).findFirst().orElse(target);
+    }
+
+    private WhyReport why(String typed) throws ControlException, InterruptedException {
+        String target = resolved(typed);
         DevicesReport.Device device = devices().remote(target);
         String peer = device == null ? target : device.homeText();
         Optional<WhyReport> report = ask((node, reportBuilder) -> {
@@ -350,10 +368,10 @@ final class ControlHandler implements NodeControl {
     }
 
     private PingReport ping(PingRequest request) throws ControlException, InterruptedException {
-        NeighbourView target = ask(
-                (node, reportBuilder) -> find(node.neighbours(reportBuilder.nowNanos()), request.target()));
+        String meant = resolved(request.target());
+        NeighbourView target = ask((node, reportBuilder) -> find(node.neighbours(reportBuilder.nowNanos()), meant));
         PublicKey key = target == null ? null : target.grant().key();
-        DevicesReport.Device device = devices().remote(request.target());
+        DevicesReport.Device device = devices().remote(meant);
         if (target == null) {
             throw device == null
                     ? noPeer(request.target())

@@ -10,8 +10,6 @@ import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.daemon.trust.JoinCalls;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
-import java.nio.file.Path;
-import io.meshd.node.RouteView;
 import io.meshd.operator.cli.Cli;
 import io.meshd.operator.cli.common.CommandEnvironment;
 import io.meshd.operator.cli.common.CommandException;
@@ -19,10 +17,10 @@ import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.JoinAnswer;
 import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.Readiness;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.protocol.time.Deadlines;
-import io.meshd.trust.policy.Party;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,6 +31,7 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -44,7 +43,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -53,8 +51,6 @@ public final class EmbeddedDaemon implements AutoCloseable {
 
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
     private static final Duration FIRST_PEER_MAX = Duration.ofSeconds(10);
-    /** Some hosts are always off, so the start waits only briefly for the rest. */
-    private static final Duration OTHER_PEERS_MAX = Duration.ofSeconds(2);
     /** Netty's thread for notifications ends a second after its last task. */
     private static final Duration THREADS_END_MAX = Duration.ofSeconds(3);
     private static final long LOOK_MILLIS = 20;
@@ -138,25 +134,11 @@ public final class EmbeddedDaemon implements AutoCloseable {
 
     /** Programs connect at once, but names and routes come from the peers. */
     private void awaitPeers() throws InterruptedException {
-        long endNanos = System.nanoTime() + FIRST_PEER_MAX.toNanos();
         try {
-            while (!Deadlines.isDue(endNanos, System.nanoTime())) {
-                Snapshot known = snapshot();
-                List<RouteView> routes = running().thread().ask((node, _) -> node.routes(), FIRST_PEER_MAX.toMillis());
-                long present = routes.stream().filter(RouteView::active).map(RouteView::owner).distinct().count();
-                long others = known.policy().members().stream().filter(one -> one.kind() == Party.Kind.HOST).count()
-                        - 1;
-                if (!known.policy().isAwaited()) {
-                    if (present >= Math.max(others, known.trust().peers().size())) {
-                        return;
-                    }
-                    if (present > 0) {
-                        endNanos = Deadlines.earlier(endNanos, System.nanoTime() + OTHER_PEERS_MAX.toNanos());
-                    }
-                }
-                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            if (!snapshot().trust().peers().isEmpty()) {
+                Readiness _ = Readiness.await(() -> new ReadinessCheck(running()).look(), FIRST_PEER_MAX);
             }
-        } catch (TimeoutException _) {
+        } catch (ControlException | IOException _) {
             // The daemon goes on looking.
         }
     }

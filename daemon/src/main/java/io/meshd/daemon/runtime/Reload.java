@@ -16,6 +16,7 @@ import io.meshd.operator.control.ReloadReport;
 import io.meshd.operator.plan.Difference;
 import io.meshd.operator.plan.OperatorPath;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.net.BindException;
 import java.nio.file.InvalidPathException;
@@ -116,7 +117,8 @@ final class Reload {
         int port = after.config().node().listenPort();
         boolean moves = moves(made, port);
         return Difference.between(made.snapshot().side(), after.side(next.key()), clock.instant())
-                .with(moves ? new ReloadReport.Port(made.port().number(), port) : null, operator, after.warnings());
+                .with(moves ? new ReloadReport.Port(made.port().number(), port) : null, operator,
+                        after.warnings().stream().map(Warning::text).toList());
     }
 
     private static ReloadReport.@Nullable Operator operator(RunningDaemon made, ConfigurationSources.Reread next,
@@ -163,6 +165,8 @@ final class Reload {
      * caller must hold no lock.
      */
     static void settle(RunningDaemon made) throws ControlException, InterruptedException {
+        made.trust().settle();
+        made.trust().awaitApplied(PATIENCE_MILLIS);
         try {
             boolean _ = made.thread().change((node, now) -> true, PATIENCE_MILLIS);
         } catch (TimeoutException _) {

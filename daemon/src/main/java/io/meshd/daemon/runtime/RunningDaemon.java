@@ -43,6 +43,7 @@ import io.meshd.daemon.trust.KeyRenewalHandler;
 import io.meshd.daemon.trust.NewcomerPolicy;
 import io.meshd.daemon.trust.TrustService;
 import io.meshd.discovery.KnownPeer;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
@@ -68,7 +69,6 @@ import io.meshd.operator.control.ReloadReport;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.control.server.ControlServer;
 import io.meshd.protocol.time.Deadlines;
-import io.meshd.trust.policy.MeshPolicy;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -168,7 +168,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         this.lan = new LanSockets(group.next(), inbox, port.number(), faults);
         cleanup.add(lan::close);
         this.trust = new TrustService(context.home(), context.clock(), inbox, log, this::snapshot, updates::submit,
-                new TrustService.Outside(HostNetworks::ofThisHost, context.sources().decidedGrants(), updates::rename));
+                new TrustService.Outside(HostNetworks::ofThisHost, updates, updates::rename));
         this.invitations = new InvitationHandler(context.home(), context.clock(), inbox, log, trust, this::snapshot,
                 updates::submit);
         this.renewals = new KeyRenewalHandler(context.home(), context.clock(), inbox, log, this::snapshot, trust,
@@ -238,11 +238,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         cleanup.add(() -> port.remove(this));
         context.inbox().change(MeshNode::start);
         trust.begin(context.state().knownPeers());
-        // With the policy, which the node must have before its first packet.
-        MeshPolicy policy = context.sources().decidedGrants().policy();
-        follow(policy.equals(MeshPolicy.NONE)
-                ? snapshot
-                : context.sources().snapshot(snapshot.setup(), snapshot.reading()));
+        updates.start();
         invitations.begin();
         renewals.begin();
         watch.later(() -> host.apply(firstRoutes));
@@ -267,7 +263,6 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         context.sources().watchTrust(snapshot, updates::read);
         cleanup.add(context.sources()::close);
         context.sources().watchNames(updates::loadSoon);
-        context.sources().decidedGrants().listen(updates::loadSoon);
     }
 
     private void closeQuietly() {
@@ -483,7 +478,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
     /** Whether this peer is on hold. */
     boolean isHeld(TunnelKey key) {
-        return snapshot.trust().peer(key) == null && context.sources().decidedGrants().isHeld(key);
+        return snapshot.trust().peer(key) == null && snapshot.map().isHeld(key);
     }
 
     LogBuffer logBuffer() {
@@ -498,6 +493,10 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     /** Number of unexpected failures in all nodes of this daemon. */
     long defects() {
         return context.faults().count();
+    }
+
+    Instant now() {
+        return context.clock().instant();
     }
 
     long nowNanos() {
@@ -620,6 +619,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     @Override
     public void attached(List<HostAddress> addresses, List<Gateway> routers) {
         history.surroundings().follow(addresses, routers);
+        trust.addresses().own(addresses.stream().map(one -> IpAddress.of(one.address().address())).toList());
     }
 
     @Override

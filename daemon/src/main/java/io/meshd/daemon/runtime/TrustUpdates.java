@@ -11,6 +11,7 @@ import io.meshd.daemon.core.KeyedWorkQueue;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.trust.NewcomerPolicy;
+import io.meshd.daemon.trust.TrustService;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
@@ -21,8 +22,11 @@ import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.PlanRequest;
 import io.meshd.operator.control.ReloadReport;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.TrustMap;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -31,12 +35,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies changes of trust to the node, whether they come from trust files, names of devices, a reload, or newcomers.
+ * Applies changes of trust to the node, whether they come from decisions, trust files, names of devices, a reload, or newcomers.
  *
  * <p>What trust files no longer grant ends at once. All other changes are applied one at a time, and may wait for a
  * reload or for a newcomer that is being saved.
  */
-final class TrustUpdates implements Part {
+final class TrustUpdates implements Part, TrustService.Receiver {
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
     private static final long CLOSE_SECONDS_MAX = 1;
     /**
@@ -53,6 +57,10 @@ final class TrustUpdates implements Part {
     private final RunningDaemon running;
     /** The latest content of the trust files, even if the node has not been told yet. */
     private final AtomicReference<@Nullable TrustReading> newest = new AtomicReference<>();
+    /** The same for the decisions. It is never newer than the files. */
+    private volatile @Nullable TrustMap map;
+    private volatile boolean isStarted;
+    private final InstantSource clock;
     private final AtomicBoolean isDue = new AtomicBoolean();
     /** Whether a change of trust files or names could not be applied. */
     private volatile boolean isBehind;
@@ -68,6 +76,7 @@ final class TrustUpdates implements Part {
         this.reload = reload;
         this.newcomerPolicy = newcomerPolicy;
         this.inbox = context.inbox();
+        this.clock = context.clock();
         this.faults = context.faults();
         this.files = new KeyedWorkQueue("meshd-files", "trust files were written", faults);
         // Starts the thread now, because the host may have none to give when a change of trust comes.
@@ -79,9 +88,35 @@ final class TrustUpdates implements Part {
         files.submit(subject, work);
     }
 
+    /** Makes all parts follow the first decisions, which the node must have before its first packet. */
+    synchronized void start() {
+        isStarted = true;
+        running.follow(latest());
+    }
+
+    @Override
+    public void decided(TrustMap newer, TrustReading files) {
+        TrustReading _ = remember(files);
+        map = newer;
+        if (isStarted) {
+            loadSoon();
+        }
+    }
+
+    @Override
+    public void afterwards(Runnable work) {
+        thread.execute(faults.guarded("trust was applied", work));
+    }
+
+    /** Returns the later one of this reading and the last. */
+    private TrustReading remember(TrustReading reading) {
+        return Objects.requireNonNull(newest.updateAndGet(
+                last -> last != null && reading.isOlderThan(last) ? last.at(clock.instant()) : reading));
+    }
+
     /** Receives changed trust files. Waits for nothing. */
-    void read(TrustReading reading) {
-        newest.set(reading);
+    void read(TrustReading changed) {
+        TrustReading reading = remember(changed);
         Trust then = running.snapshot().reading().trust();
         if (then.peers().stream().anyMatch(peer -> isLess(reading.trust().peer(peer.tunnelKey()), peer))) {
             inbox.change((node, now) -> node.apply(now, node.plan().withGrants(
@@ -100,7 +135,7 @@ final class TrustUpdates implements Part {
 
     /**
      * What the latest trust leaves of a grant from an earlier one; null if the peer is no longer trusted. What does not
-     * come from trust files stays: newcomers, and the prefixes of {@code DecidedGrants}.
+     * come from trust files stays: newcomers, and what else the {@link TrustMap} grants.
      */
     private static @Nullable PeerGrant left(PeerGrant grant, Trust then, Trust latest) {
         TrustedPeer now = latest.peer(grant.tunnelKey());
@@ -148,11 +183,11 @@ final class TrustUpdates implements Part {
         admit(latest());
     }
 
-    /** The present configuration with the latest content of the trust files. */
+    /** The present configuration with the latest decisions and trust files. */
     private Snapshot latest() {
         Snapshot now = running.snapshot();
-        TrustReading latest = newest.get();
-        return sources.snapshot(now.setup(), latest == null ? now.reading() : latest);
+        TrustMap decided = Objects.requireNonNullElse(map, now.map());
+        return sources.snapshot(now.setup(), Objects.requireNonNullElse(newest.get(), now.reading()), decided);
     }
 
     /**
@@ -231,10 +266,9 @@ final class TrustUpdates implements Part {
 
     /** Reads everything again and applies all changes or none. */
     synchronized ReloadReport reload() throws ControlException, InterruptedException {
-        TrustReading before = newest.get();
         return reload.apply(running, newer -> {
             // What the watcher has read meanwhile is newer, and is applied next.
-            newest.compareAndSet(before, newer.reading());
+            TrustReading _ = remember(newer.reading());
             running.follow(newer);
         });
     }

@@ -11,25 +11,28 @@ import io.meshd.operator.control.DecideReport;
 import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.DecisionsReport;
 import io.meshd.operator.control.Delivery;
+import io.meshd.operator.control.TheftReport;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.AdministratorCommands;
-import io.meshd.trust.Change;
 import io.meshd.trust.DecisionRefused;
-import io.meshd.trust.DecisionSummary;
 import io.meshd.trust.DomainName;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LocalTrust;
-import io.meshd.trust.LogEntry;
-import io.meshd.trust.LoggedMesh;
-import io.meshd.trust.Mesh;
 import io.meshd.trust.Meshes;
-import io.meshd.trust.Replay;
-import io.meshd.trust.Roster;
 import io.meshd.trust.TrustFile;
 import io.meshd.trust.TrustKeeper;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.DecisionSummary;
+import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.policy.AccessChange;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.Statement;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Replay;
+import io.meshd.trust.replay.Roster;
+import io.meshd.trust.replay.TheftReview;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -44,6 +47,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Answers the operator's requests about decisions and administrators. Thread-safe. */
@@ -193,18 +197,44 @@ public final class DecisionHandler {
             if (!commands.wasAdministrator(key)) {
                 throw new DecisionRefused(hosts.name(key) + " is no administrator: leave out --since and --recovery");
             }
-            List<PublicKey> kept = new ArrayList<>();
-            for (String name : request.keep()) {
-                kept.add(find(keeper, local, name));
-            }
-            commands.endStolen(key, request.since(), kept);
+            commands.endStolen(key, request.since(), choice(keeper, local, request));
         }
         hosts.remove(key);
         return mesh != null && hosts.isHome(key) && mesh.roster().is(key, Roster.State.REMOVED);
     }
 
+    /** A word that is the ID of a decision means that one, and any other a host. */
+    private static TheftReview.Choice choice(TrustKeeper keeper, LocalTrust local, DecideRequest request)
+            throws ControlException {
+        Set<String> ids = new HostCommands(keeper, local).logs().stream().flatMap(log -> log.entries().stream())
+                .map(entry -> entry.decision().id()).filter(request.keep()::contains).collect(Collectors.toSet());
+        List<PublicKey> hosts = new ArrayList<>();
+        for (String word : request.keep()) {
+            if (!ids.contains(word)) {
+                hosts.add(find(keeper, local, word));
+            }
+        }
+        return new TheftReview.Choice(hosts, List.copyOf(ids), request.reopens());
+    }
+
+    /** Says what the removal of a stolen administrator would do to the policy. */
+    public TheftReport review(DecideRequest request) throws ControlException {
+        return trust.ask((keeper, local) -> {
+            TheftReview review = new AdministratorCommands(keeper, local, null)
+                    .review(find(keeper, local, String.valueOf(request.host())), request.since(),
+                            choice(keeper, local, request));
+            return review == null
+                    ? new TheftReport(List.of(), List.of())
+                    : new TheftReport(
+                            review.access().stream().sorted(Comparator.comparing(AccessChange::isGain).reversed())
+                                    .limit(PolicyView.LINES_MAX).map(PolicyChanges::access).toList(),
+                            review.stillClosed(local.host().domain()).stream().limit(PolicyView.LINES_MAX).toList());
+        });
+    }
+
     /** Waits a moment for the members, and says who has this host's decisions. */
     Delivery delivery() throws ControlException, InterruptedException {
+        trust.awaitApplied(NODE_MILLIS);
         Map<PublicKey, String> members = new LinkedHashMap<>();
         List<String> earlier = new ArrayList<>();
         trust.ask((keeper, local) -> {

@@ -1,7 +1,6 @@
 package io.meshd.daemon.trust;
 
 import io.meshd.daemon.core.MemberDevices;
-import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
@@ -14,9 +13,9 @@ import io.meshd.trust.DeviceCommands;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.PolicyCommands;
-import io.meshd.trust.Roster;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.policy.Statement;
+import io.meshd.trust.replay.Roster;
 import java.util.List;
 import java.util.Objects;
 
@@ -24,13 +23,12 @@ import java.util.Objects;
 public final class DeviceHandler {
     private DeviceHandler() {}
 
-    public static DevicesReport answer(DeviceRequest request, TrustService trust, Snapshot now)
-            throws ControlException {
+    public static DevicesReport answer(DeviceRequest request, TrustService trust) throws ControlException {
         TrustService.Work<DevicesReport> work = (keeper, local) -> {
             DeviceCommands devices = new DeviceCommands(keeper, local);
             switch (request.action()) {
                 case LIST -> {}
-                case PUT -> put(request.name(), Objects.requireNonNull(request.wanted()), keeper, local, now);
+                case PUT -> put(request.name(), Objects.requireNonNull(request.wanted()), keeper, local, trust);
                 case RENAME -> devices.put(
                         devices.named(request.name()).named(Objects.requireNonNull(request.newName())), List.of(),
                         null);
@@ -46,8 +44,7 @@ public final class DeviceHandler {
     }
 
     private static void put(String name, DeviceRequest.Wanted wanted, TrustKeeper keeper, LocalTrust local,
-            Snapshot now)
-            throws DecisionRefused {
+            TrustService trust) throws DecisionRefused {
         String via = wanted.home();
         PublicKey home = via == null ? local.host().key() : new HostCommands(keeper, local).find(via);
         if (home == null || (via != null && !keeper.meshes().is(home, Roster.State.IN))) {
@@ -62,7 +59,7 @@ public final class DeviceHandler {
         if (via != null && device.hasAnyOf(local.host().ranges().of(home).stream().map(Prefix::host).toList())) {
             throw new DecisionRefused(name + " would have an address of " + via + ": give its own ones with --prefix");
         }
-        List<String> groups = new PolicyChanges(keeper, local, now).groupsFor(device.key(), name, wanted.groups());
+        List<String> groups = trust.groupsFor(device.key(), name, wanted.groups(), local);
         if (groups.contains(name)) {
             throw new DecisionRefused("a device and its group need different names");
         }

@@ -11,16 +11,16 @@ import io.meshd.protocol.Frame;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.protocol.invitation.Reuse;
-import io.meshd.trust.Change;
 import io.meshd.trust.DecisionRefused;
-import io.meshd.trust.Fleet;
 import io.meshd.trust.FleetCommands;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LocalTrust;
-import io.meshd.trust.Mesh;
 import io.meshd.trust.TakenNames;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.TrustText;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.replay.Fleet;
+import io.meshd.trust.replay.Mesh;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -41,9 +41,7 @@ final class FleetHandler {
 
     /** Makes the token, and signs the invitation into the log. {@code members} are those that newcomers may call. */
     InvitationToken invite(Snapshot now, InviteRequest request, Invitation invitation, Identity guest,
-            List<Contact> members) throws DecisionRefused {
-        List<String> groups = new PolicyChanges(keeper, local, now).groupsFor(guest.publicKey(), null,
-                request.groups());
+            List<Contact> members, List<String> groups) throws DecisionRefused {
         Mesh home = keeper.meshes().home();
         List<Contact> others = members.stream()
                 .filter(one -> home != null && home.roster().administrators().contains(one.key()))
@@ -94,6 +92,6 @@ final class FleetHandler {
                 fleet.created().truncatedTo(ChronoUnit.SECONDS), terms.expires(), null, null, null, null,
                 terms.uses() == Change.InviteMany.ANY ? null : terms.uses(), commands.used(fleet),
                 hosts.stream().map(new HostCommands(keeper, local)::name).toList(), terms.groups(),
-                terms.isEphemeral());
+                terms.isEphemeral(), terms.trustSeconds());
     }
 }

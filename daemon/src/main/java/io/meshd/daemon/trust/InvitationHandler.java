@@ -34,24 +34,24 @@ import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.protocol.invitation.MeetingAnswer;
 import io.meshd.trust.Admission;
-import io.meshd.trust.Change;
 import io.meshd.trust.DecisionRefused;
-import io.meshd.trust.Fleet;
-import io.meshd.trust.Founders;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LocalTrust;
-import io.meshd.trust.LogEntry;
-import io.meshd.trust.Mesh;
 import io.meshd.trust.PolicyCommands;
-import io.meshd.trust.Replay;
-import io.meshd.trust.Roster;
 import io.meshd.trust.TakenNames;
 import io.meshd.trust.TrustFile;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.TrustLine;
 import io.meshd.trust.TrustText;
 import io.meshd.trust.earlier.Decisions;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.policy.Policy;
+import io.meshd.trust.replay.Fleet;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Replay;
+import io.meshd.trust.replay.Roster;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -205,19 +205,21 @@ public final class InvitationHandler {
                 // daemon connects.
                 AtomicFile.makeDirectory(home.admittedTrust(), home.access());
                 if (request.isReusable()) {
-                    return InvitationText.report(
-                            new FleetHandler(keeper, local).invite(now, request, invitation, guest, following));
+                    return InvitationText.report(new FleetHandler(keeper, local).invite(now, request, invitation, guest,
+                            following, trust.groupsFor(guest.publicKey(), null, request.groups(), local)),
+                            request.trustSeconds());
                 }
                 InvitationToken token = InvitationToken.issue(now.identity(), guest, invitation);
-                inviteOne(request, invitation, keeper, local);
-                return InvitationText.report(token.through(now.identity(), following));
+                int trustSeconds = inviteOne(request, invitation, keeper, local);
+                return InvitationText.report(token.through(now.identity(), following), trustSeconds);
             } finally {
                 guest.destroy();
             }
         });
     }
 
-    private void inviteOne(InviteRequest request, Invitation invitation, TrustKeeper keeper, LocalTrust local)
+    /** Returns for how long the newcomer is admitted; 0 for no end. */
+    private int inviteOne(InviteRequest request, Invitation invitation, TrustKeeper keeper, LocalTrust local)
             throws ControlException, DecisionRefused, IOException {
         Snapshot now = snapshot.get();
         PublicKey guest = invitation.guest();
@@ -235,12 +237,17 @@ public final class InvitationHandler {
         }
         requirePossibleName(names, request.name(), guest, now.config().node().name());
         requireFree(admission, request, guest, made);
-        new HostCommands(keeper, local).invite(new Change.Invite(guest, invitation.name(), expires),
-                request.trustSeconds() > 0,
-                new PolicyChanges(keeper, local, now).groupsFor(guest, request.name(), request.groups()));
+        HostCommands hosts = new HostCommands(keeper, local);
+        Roster.Host replaced = request.replaces() ? hosts.replaceable(invitation.name()) : null;
+        int trustSeconds = request.trustSeconds() > 0 || replaced == null
+                ? request.trustSeconds()
+                : secondsLeft(replaced, made);
+        hosts.invite(new Change.Invite(guest, invitation.name(), expires), trustSeconds > 0,
+                trust.groupsFor(guest, request.name(), request.groups(), local), replaced);
+
         try {
             invitations.add(new Invited(guest, invitation.name(), request.prefixes(), request.relay(), made, expires,
-                    null, null, request.trustSeconds()), made);
+                    null, null, trustSeconds), made);
         } catch (IOException e) {
             throw failed("cannot save the invitation", e);
         }
@@ -248,6 +255,17 @@ public final class InvitationHandler {
             log.resolved(unread);
         }
         open();
+        return trustSeconds;
+    }
+
+    /** A new machine gets no more time than the former one had. */
+    private static int secondsLeft(Roster.Host replaced, Instant now) throws DecisionRefused {
+        Instant end = replaced.admitted().expires();
+        if (replaced.admitted().isExpired(now)) {
+            throw new DecisionRefused(
+                    replaced.name() + " has expired: say with --for how long the new machine gets access");
+        }
+        return end == null ? 0 : Math.clamp(Duration.between(now, end).toSeconds(), 1, Integer.MAX_VALUE);
     }
 
     /**

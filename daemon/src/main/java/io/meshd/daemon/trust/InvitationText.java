@@ -51,12 +51,12 @@ final class InvitationText {
                 made.getEpochSecond() + request.expiresSeconds(), endpoints, meeting);
     }
 
-    static InviteReport report(InvitationToken token) {
+    static InviteReport report(InvitationToken token, int trustSeconds) {
         Invitation made = token.invitation();
         return new InviteReport(token.text(), made.guest().peerId().substring(0, Invited.ID_CHARACTERS),
                 made.name().isEmpty() ? null : made.name(), made.prefixes().stream().map(Prefix::toString).toList(),
                 made.relay(), Instant.ofEpochSecond(made.expiresSeconds()),
-                made.endpoints().stream().map(HostPort::toString).toList());
+                made.endpoints().stream().map(HostPort::toString).toList(), trustSeconds);
     }
 
     /** Says why a newcomer is refused, on the inviter. */

@@ -1,43 +1,57 @@
 package io.meshd.daemon.trust;
 
-import io.meshd.daemon.core.Snapshot;
 import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.PolicyChangeReport;
 import io.meshd.operator.control.PolicyRequest;
-import io.meshd.trust.LocalTrust;
+import io.meshd.trust.PolicyCommands;
 import io.meshd.trust.TrustKeeper;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
-import java.util.function.Supplier;
 
 /** Answers the operator's requests about the policy. Thread-safe. */
 public final class PolicyHandler {
 
     private final TrustService trust;
     private final DecisionHandler decisions;
-    private final Supplier<Snapshot> snapshot;
 
-    public PolicyHandler(TrustService trust, DecisionHandler decisions, Supplier<Snapshot> snapshot) {
+    public PolicyHandler(TrustService trust, DecisionHandler decisions) {
         this.trust = trust;
         this.decisions = decisions;
-        this.snapshot = snapshot;
     }
 
     public Object answer(PolicyRequest request) throws ControlException, InterruptedException {
         List<String> words = request.words();
         return switch (request.action()) {
-            case SHOW -> trust.ask((keeper, local) -> changes(keeper, local).report());
-            case WHY ->
-                trust.ask((keeper, local) -> changes(keeper, local).why(words.get(0), words.get(1), words.get(2)));
+            case SHOW -> trust.ask((keeper, local) -> trust.policy(local).report(new PolicyCommands(keeper, local)));
+            case WHY -> trust.ask((_, local) -> {
+                PolicyView view = trust.policy(local);
+                return view.why(view.policy, words.get(0), words.get(1), words.get(2));
+            });
+            case ABOUT -> trust.ask((_, local) -> trust.policy(local).about(words.getFirst()));
             // Changes of trust do not wait while the table is computed.
-            case TABLE -> trust.ask((keeper, local) -> changes(keeper, local)).table(words.get(0), words.get(1));
-            default -> {
-                PolicyChangeReport report = trust.command((keeper, local) -> changes(keeper, local).change(request));
-                yield report.applied() ? report.with(decisions.delivery()) : report;
-            }
+            case TABLE -> trust.ask((_, local) -> trust.policy(local)).table(words.get(0), words.get(1));
+            default -> change(request);
         };
     }
 
-    private PolicyChanges changes(TrustKeeper keeper, LocalTrust local) {
-        return new PolicyChanges(keeper, local, snapshot.get());
+    private PolicyChangeReport change(PolicyRequest request) throws ControlException, InterruptedException {
+        PolicyChangeReport report = trust.command((keeper,
+                local) -> new PolicyChanges(new PolicyCommands(keeper, local),
+                        trust.policy(local), request, entry -> "the decision " + entry.decision().id() + " of "
+                                + TrustKeeper.name(entry.author(), local, keeper.meshes()) + " on "
+                                + LocalDate.ofInstant(entry.decision().time(), ZoneOffset.UTC))
+                        .change());
+        if (!report.applied()) {
+            return report;
+        }
+        Delivery delivery = decisions.delivery();
+        if (delivery.confirmed().isEmpty() && trust.ask((keeper, _) -> keeper.hasUnsavedDecision())) {
+            throw new ControlException(ControlException.Code.FAILED,
+                    "the change applies here until the daemon ends, but no "
+                            + "host has saved it: see `meshd status`, and keep the daemon running until its disk has room");
+        }
+        return report.with(delivery);
     }
 }

@@ -1,7 +1,8 @@
 package io.meshd.daemon.trust;
 
+import io.meshd.identity.PublicKey;
 import io.meshd.operator.cli.common.Texts;
-import io.meshd.operator.control.ReachReport;
+import io.meshd.operator.control.policy.ReachReport;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;
@@ -45,7 +46,7 @@ final class ReachReports {
         this.parties = parties;
         this.words = words;
         this.now = now;
-        this.reach = new Reach(policy, parties);
+        this.reach = new Reach(policy, parties, now);
         policy.rules().forEach(rule -> written.put(List.of(rule.from(), rule.to()), rule));
     }
 
@@ -111,7 +112,7 @@ final class ReachReports {
     }
 
     private Stream<Party> member(Subject subject) {
-        return subject instanceof Subject.Host ? reach.parties(subject).stream() : Stream.empty();
+        return subject instanceof Subject.Host(PublicKey key) ? Stream.ofNullable(parties.member(key)) : Stream.empty();
     }
 
     private ReachReport.Axis axis(Chosen chosen) {
@@ -127,7 +128,7 @@ final class ReachReports {
             case Subject.Group _ -> "group";
             case Subject.Name _ -> "name";
             case Subject.Network _ -> "network";
-            case Subject.Host _ -> Texts.constant(reach.parties(subject).getFirst().kind());
+            case Subject.Host _ -> Texts.constant(member(subject).findFirst().orElseThrow().kind());
         };
     }
 }

@@ -4,9 +4,10 @@ import io.meshd.config.Config;
 import io.meshd.config.IdentityStore;
 import io.meshd.config.Invited;
 import io.meshd.config.StoredTrust;
+import io.meshd.config.TrustReading;
+import io.meshd.config.TrustStore;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
-import io.meshd.daemon.core.DecidedGrants;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.HostNetworks;
 import io.meshd.daemon.core.Inbox;
@@ -23,22 +24,25 @@ import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Introduction;
 import io.meshd.protocol.NodeRecord;
-import io.meshd.trust.Change;
+import io.meshd.protocol.Warning;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.Facts;
-import io.meshd.trust.Founders;
 import io.meshd.trust.LocalTrust;
-import io.meshd.trust.LogEntry;
-import io.meshd.trust.LogExchange;
-import io.meshd.trust.LoggedMesh;
-import io.meshd.trust.Mesh;
-import io.meshd.trust.Roster;
+import io.meshd.trust.PolicyCommands;
 import io.meshd.trust.ThisHost;
 import io.meshd.trust.TrustKeeper;
+import io.meshd.trust.TrustMap;
 import io.meshd.trust.earlier.DecisionStore;
 import io.meshd.trust.earlier.EarlierVersions;
 import io.meshd.trust.ephemeral.TicketExchange;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.log.LogExchange;
 import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Roster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Instant;
@@ -50,6 +54,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -74,12 +80,17 @@ public final class TrustService implements Part {
     private final TrustKeeper keeper;
     private final TicketFile ticketFile;
 
+    private final TrustStore store;
+    private final OtherAddresses addresses = new OtherAddresses();
+    private volatile TrustMap map = TrustMap.unknown(MeshPolicy.NONE);
     private final Map<PublicKey, Long> capabilities = new ConcurrentHashMap<>();
     private volatile List<Invited> invitations = List.of();
     private volatile Map<PublicKey, FleetGuests.Served> fleets = Map.of();
     private volatile boolean isWaiting;
     private volatile boolean isInTrouble;
-    private List<String> warnings = List.of();
+    private List<Warning> warnings = List.of();
+    /** What the present node knows to be enforced and saved. */
+    private Map<Long, Integer> settled = Map.of();
     /** What the present node knows for hosts of earlier versions. */
     private EarlierVersions.@Nullable Offer offered;
 
@@ -93,7 +104,16 @@ public final class TrustService implements Part {
      *
      * @param renamer gives this host another name, and returns whether that worked
      */
-    public record Outside(HostNetworks networks, DecidedGrants grants, Predicate<String> renamer) {}
+    public record Outside(HostNetworks networks, Receiver receiver, Predicate<String> renamer) {}
+
+    /** Brings the decisions to the node. Its methods wait for nothing. */
+    public interface Receiver {
+        /** Takes a new map, with the files as they are after it was made. */
+        void decided(TrustMap map, TrustReading files);
+
+        /** Runs work when the last map is on its way to the node. */
+        void afterwards(Runnable work);
+    }
 
     /** Works with the keeper, after it has looked at the files. */
     public interface Work<T> {
@@ -113,7 +133,8 @@ public final class TrustService implements Part {
         this.snapshot = snapshot;
         this.background = background;
         this.outside = outside;
-        this.disk = new StoredTrust(home, snapshot.get().setup().store(), clock);
+        this.store = snapshot.get().setup().store();
+        this.disk = new StoredTrust(home, store, clock);
         this.keeper = new TrustKeeper(snapshot.get().identity(), disk);
         this.ticketFile = new TicketFile(home);
     }
@@ -121,10 +142,13 @@ public final class TrustService implements Part {
     /** Must be called before the first node starts, so that it never speaks without its decisions. */
     public void begin(List<KnownPeer> known) {
         known.stream().map(KnownPeer::record).filter(Objects::nonNull)
-                .forEach(record -> capabilities.put(record.node(), record.capabilities()));
+                .forEach(record -> {
+                    capabilities.put(record.node(), record.capabilities());
+                    addresses.learned(record);
+                });
         synchronized (this) {
             // The rules must hold also if the files cannot be read.
-            outside.grants.decided(keeper.hasRules() ? MeshPolicy.UNKNOWN : MeshPolicy.NONE);
+            publish(TrustMap.unknown(keeper.hasRules() ? MeshPolicy.UNKNOWN : MeshPolicy.NONE));
         }
         settle();
         if (restoreTickets()) {
@@ -170,6 +194,7 @@ public final class TrustService implements Part {
         background.execute(MeshNode.class, () -> {
             synchronized (this) {
                 offered = null;
+                settled = Map.of();
             }
             settle();
         });
@@ -187,9 +212,26 @@ public final class TrustService implements Part {
 
     /** Must be called each second; {@code retries} is true now and then. */
     public void tick(boolean retries) {
-        if ((isWaiting || outside.grants.isOutdated(clock.instant())) && (retries || !isInTrouble)) {
+        if ((isWaiting || map.isOutdated(clock.instant())) && (retries || !isInTrouble)) {
             settleSoon();
         }
+    }
+
+    /** The latest map, which the node may not have yet. */
+    public TrustMap map() {
+        return map;
+    }
+
+    /** Where the members are outside the mesh. */
+    public OtherAddresses addresses() {
+        return addresses;
+    }
+
+    /** Waits until the node enforces what the keeper has computed, or this time is over. The caller must hold no lock. */
+    public void awaitApplied(long patienceMillis) throws InterruptedException {
+        CountDownLatch applied = new CountDownLatch(1);
+        outside.receiver.afterwards(() -> inbox.change((_, _) -> applied.countDown()));
+        boolean _ = applied.await(patienceMillis, TimeUnit.MILLISECONDS);
     }
 
     public void invitations(List<Invited> all) {
@@ -210,6 +252,7 @@ public final class TrustService implements Part {
         if (snapshot.get().isEphemeral(record.node())) {
             return;
         }
+        addresses.learned(record);
         long known = Capability.LOG | Capability.POLICY;
         long now = record.capabilities() & known;
         Long before = capabilities.put(record.node(), now);
@@ -264,19 +307,24 @@ public final class TrustService implements Part {
         try {
             state = keeper.settle(thisHost(), clock.instant());
         } catch (IOException e) {
-            warn(List.of("cannot apply the decisions of administrators: " + FileException.line(e)));
+            warn(List.of(Warning.of("cannot apply the decisions of administrators: " + FileException.line(e))));
             return null;
         }
+        publish(state.map());
         tellNode(state);
-        outside.grants.decided(state.policy());
-        outside.grants.decided(state.devices(), state.held());
-        outside.grants.ephemeral(keeper.ephemeral().entries());
         ticketFile.save(keeper.ephemeral().tickets());
         state.news().forEach(line -> LOG.log(System.Logger.Level.INFO, "{0}", line));
-        warn(Stream.concat(state.warnings().stream(), disk.problems().stream()).toList());
+        warn(Stream.concat(state.warnings().stream(), disk.problems().stream().map(Warning::of)).toList());
         isInTrouble = disk.isInTrouble() && !state.isWaiting();
         isWaiting = state.isWaiting() || isInTrouble;
         return state.newName();
+    }
+
+    private void publish(TrustMap newer) {
+        if (!newer.equals(map)) {
+            map = newer;
+            outside.receiver.decided(newer, store.read(clock.instant()));
+        }
     }
 
     private void tellNode(TrustKeeper.State state) {
@@ -298,10 +346,14 @@ public final class TrustService implements Part {
                 node.offer(now, offer);
             }
         });
+        if (!state.settled().equals(settled)) {
+            settled = state.settled();
+            outside.receiver.afterwards(() -> inbox.change((node, now) -> node.settledLogs(now, state.settled())));
+        }
     }
 
-    private void warn(List<String> now) {
-        warnings.stream().filter(text -> !now.contains(text)).forEach(log::resolved);
+    private void warn(List<Warning> now) {
+        warnings.stream().filter(one -> !now.contains(one)).map(Warning::text).forEach(log::resolved);
         now.forEach(log::warning);
         warnings = now;
     }
@@ -325,6 +377,17 @@ public final class TrustService implements Part {
                 all.stream().map(Invited::use).filter(Objects::nonNull).map(Invited.Use::key)
                         .collect(Collectors.toSet()),
                 all.stream().map(Invited::guest).collect(Collectors.toSet()));
+    }
+
+    /** The policy with the addresses of its members. Only within a {@link Work}. */
+    PolicyView policy(LocalTrust local) {
+        return new PolicyView(keeper, local, snapshot.get(), addresses);
+    }
+
+    /** Checks the groups of a new host or device; see {@link PolicyView#groupsFor}. Only within a {@link Work}. */
+    List<String> groupsFor(PublicKey key, @Nullable String name, List<String> typed, LocalTrust local)
+            throws DecisionRefused {
+        return typed.isEmpty() ? typed : policy(local).groupsFor(key, name, typed, new PolicyCommands(keeper, local));
     }
 
     /** Answers a question. */

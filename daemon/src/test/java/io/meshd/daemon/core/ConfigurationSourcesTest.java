@@ -109,6 +109,6 @@ final class ConfigurationSourcesTest {
 
         assertThat(MeshZones.peers(load())).extracting(MeshZone.Host::name).containsExactlyInAnyOrder("beta",
                 "wiki-beta");
-        assertThat(load().warnings()).anyMatch(text -> text.contains("wiki.beta.mesh means the peer beta"));
+        assertThat(load().warnings()).anyMatch(one -> one.text().contains("wiki.beta.mesh means the peer beta"));
     }
 }

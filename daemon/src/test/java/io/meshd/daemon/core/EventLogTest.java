@@ -8,6 +8,7 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
+import io.meshd.protocol.Warning;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,12 +28,12 @@ final class EventLogTest {
 
     @Test
     void whatWasMendedIsNoLongerWarnedOf() {
-        log.standing(List.of("beta.pub is broken", "gamma.pub is broken"));
+        log.standing(List.of(Warning.of("beta.pub is broken"), Warning.of("gamma.pub is broken")));
         log.warning("the interface was removed");
         assertThat(log.warnings()).containsExactly("beta.pub is broken", "gamma.pub is broken",
                 "the interface was removed");
 
-        log.standing(List.of("gamma.pub is broken"));
+        log.standing(List.of(Warning.of("gamma.pub is broken")));
         assertThat(log.warnings()).containsExactly("gamma.pub is broken", "the interface was removed");
 
         log.standing(List.of());

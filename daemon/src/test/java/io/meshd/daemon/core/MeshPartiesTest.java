@@ -11,6 +11,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.node.forwarding.AccessTable;
 import io.meshd.trust.Facts;
+import io.meshd.trust.TrustMap;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;
@@ -60,10 +61,10 @@ final class MeshPartiesTest {
                         new Statement.InGroup("admins", alpha), new Statement.InGroup("admins", phone),
                         new Statement.Allow(new Subject.Group("admins"), new Subject.All(), Ports.ALL)));
         // carl has chosen the name of the group.
-        sources.decidedGrants().decided(new MeshPolicy(policy, List.of(Party.of(Party.Kind.HOST, "alpha", alpha, null),
+        TrustMap map = TrustMap.unknown(new MeshPolicy(policy, List.of(Party.of(Party.Kind.HOST, "alpha", alpha, null),
                 Party.of(Party.Kind.HOST, "admins", carl, null), Party.of(Party.Kind.DEVICE, "phone", phone, null)),
                 Set.of(), Set.of(), false));
-        return new AccessTable(sources.load().node().access());
+        return new AccessTable(TrustOnDisk.with(sources, sources.load(), map).node().access());
     }
 
     private static List<String> allowed(AccessTable table) {

@@ -19,7 +19,7 @@ import io.meshd.operator.control.Json;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.JoinStatement;
 import io.meshd.protocol.invitation.InvitationToken;
-import io.meshd.trust.Founders;
+import io.meshd.trust.log.Founders;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;

@@ -3,6 +3,7 @@ package io.meshd.daemon.core;
 import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.Overrides;
+import io.meshd.config.TrustReading;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
@@ -20,8 +21,9 @@ import io.meshd.operator.control.InviteRequest;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Introduction;
 import io.meshd.protocol.invitation.InvitationToken;
-import io.meshd.trust.Founders;
+import io.meshd.trust.TrustMap;
 import io.meshd.trust.earlier.DecisionStore;
+import io.meshd.trust.log.Founders;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -44,6 +46,17 @@ import org.jspecify.annotations.Nullable;
 public final class TrustOnDisk implements AutoCloseable {
     /** A file system in memory, if there is one, because the test writes and syncs hundreds of files a second. */
     private static final Path MEMORY = Path.of("/dev/shm");
+
+    /** The test itself fetches the map, when it reads the files again. */
+    private static final TrustService.Receiver RECEIVER = new TrustService.Receiver() {
+        @Override
+        public void decided(TrustMap map, TrustReading files) {}
+
+        @Override
+        public void afterwards(Runnable work) {
+            work.run();
+        }
+    };
 
     private final Path directory;
     private final Home home;
@@ -80,7 +93,7 @@ public final class TrustOnDisk implements AutoCloseable {
             sources = new ConfigurationSources(home, new ConfigLoader(home, null, Overrides.NONE), clock);
             snapshot = read();
             trust = new TrustService(home, clock, inbox, log, () -> snapshot, (_, work) -> work.run(),
-                    new TrustService.Outside(_ -> List.of(), sources.decidedGrants(), _ -> false));
+                    new TrustService.Outside(_ -> List.of(), RECEIVER, _ -> false));
             invitations = new InvitationHandler(home, clock, inbox, log, trust, () -> snapshot,
                     (_, work) -> work.run());
         } catch (IOException e) {
@@ -104,7 +117,7 @@ public final class TrustOnDisk implements AutoCloseable {
     public static TrustService service(Home home, InstantSource clock, Inbox inbox, EventLog log,
             Supplier<Snapshot> snapshot, HostNetworks networks) throws IOException {
         return new TrustService(home, clock, inbox, log, snapshot, (_, work) -> work.run(),
-                new TrustService.Outside(networks, new DecidedGrants(), _ -> false));
+                new TrustService.Outside(networks, RECEIVER, _ -> false));
     }
 
     /** The invitations of a daemon that has just started. */
@@ -117,6 +130,11 @@ public final class TrustOnDisk implements AutoCloseable {
                 (_, work) -> work.run());
         trust.begin(List.of());
         return invitations;
+    }
+
+    /** What a daemon makes of its files and these decisions. */
+    public static Snapshot with(ConfigurationSources sources, Snapshot files, TrustMap map) {
+        return sources.snapshot(files.setup(), files.reading(), map);
     }
 
     private Snapshot read() throws IOException {
@@ -144,7 +162,7 @@ public final class TrustOnDisk implements AutoCloseable {
     /** Reads the files again, as the trust watcher does, and informs the other parts of the daemon. */
     public List<PeerGrant> reread() {
         try {
-            snapshot = read();
+            snapshot = with(sources, read(), trust.map());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

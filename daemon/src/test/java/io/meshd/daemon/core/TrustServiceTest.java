@@ -16,19 +16,18 @@ import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
-import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.operator.control.ControlException;
 import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.Introduction;
 import io.meshd.protocol.IntroductionSet;
 import io.meshd.protocol.Removal;
-import io.meshd.trust.Change;
 import io.meshd.trust.Facts;
 import io.meshd.trust.HostCommands;
-import io.meshd.trust.LoggedMesh;
-import io.meshd.trust.Roster;
 import io.meshd.trust.earlier.DecisionStore;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Roster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -545,7 +544,7 @@ final class TrustServiceTest {
         PublicKey guest = Identity.generate(random).publicKey();
         service.command((keeper, local) -> {
             HostCommands hosts = new HostCommands(keeper, local);
-            hosts.invite(new Change.Invite(guest, "", null), false, List.of());
+            hosts.invite(new Change.Invite(guest, "", null), false, List.of(), null);
             return Objects.requireNonNull(hosts.join(guest, new Facts(newcomer.publicKey(), name,
                     Stream.of(prefixes).map(text -> Prefix.parse(text).orThrow()).toList(), true, null).entry()));
         });
@@ -626,17 +625,12 @@ final class TrustServiceTest {
 
     @Test
     void onlyAdministratorsNameTheirOwnPrefixes() throws Exception {
-        DecidedGrants grants = new DecidedGrants();
-        service = new TrustService(home, () -> now, new Inbox(), log, () -> running, (_, work) -> work.run(),
-                new TrustService.Outside(host, grants, _ -> false));
         trust("beta", beta, "");
         hear(alpha, says(alpha, alpha, "alpha", "10.99.0.16/28"), says(alpha, beta, "beta", "10.99.0.32/28"),
                 says(beta, beta, "beta", "10.99.0.48/28"));
 
-        Trust trust = snapshot().trust();
-        assertThat(grants.of(Objects.requireNonNull(trust.peer("alpha")), trust, OverlayAddresses.DEFAULT))
-                .containsExactly(Prefix.parse("10.99.0.16/28").orThrow());
-        assertThat(grants.of(Objects.requireNonNull(trust.peer("beta")), trust, OverlayAddresses.DEFAULT)).isEmpty();
+        assertThat(service.map().deviceBlocks()).containsOnlyKeys(alpha.publicKey())
+                .containsValue(List.of(Prefix.parse("10.99.0.16/28").orThrow()));
     }
 
     @Test

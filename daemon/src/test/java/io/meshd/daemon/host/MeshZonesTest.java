@@ -6,6 +6,7 @@ import io.meshd.config.ConfigLoader;
 import io.meshd.config.Overrides;
 import io.meshd.config.files.Home;
 import io.meshd.daemon.core.ConfigurationSources;
+import io.meshd.daemon.core.TrustOnDisk;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
@@ -14,6 +15,7 @@ import io.meshd.identity.TunnelKey;
 import io.meshd.netio.dns.HostsFile;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.trust.Facts;
+import io.meshd.trust.TrustMap;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;
@@ -76,9 +78,8 @@ final class MeshZonesTest {
     private MeshZone zone(Statement... statements) throws Exception {
         try (ConfigurationSources sources = new ConfigurationSources(home, new ConfigLoader(home, null, Overrides.NONE),
                 () -> Instant.EPOCH)) {
-            sources.decidedGrants()
-                    .decided(new MeshPolicy(new Policy(List.of(statements)), members, Set.of(), exempt, false));
-            return MeshZones.of(sources.load(), List.of());
+            MeshPolicy policy = new MeshPolicy(new Policy(List.of(statements)), members, Set.of(), exempt, false);
+            return MeshZones.of(TrustOnDisk.with(sources, sources.load(), TrustMap.unknown(policy)), List.of());
         }
     }
 

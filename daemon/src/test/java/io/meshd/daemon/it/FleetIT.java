@@ -91,7 +91,7 @@ class FleetIT {
         String token = alpha.json("invite", "--uses", "any", "--ephemeral", "--group", "ci").get("token").asText();
         alpha.meshd("allow", "alpha", "web", "icmp", "--yes").orThrow();
         assertThat(alpha.meshd("allow", "ci", "web", "tcp/22").out())
-                .containsPattern("a host of the invitation \\w+ gains tcp/22 on web");
+                .containsPattern("a new host of ci gains tcp/22 on web");
         MeshdHost job = new MeshdHost(mesh.lab().host("job"), "");
         job.meshd("join", token).orThrow();
         await(LIMIT, () -> assertThat(peers(web)).contains("job"));

@@ -88,7 +88,8 @@ class OfficeIT {
     @Order(1)
     void thePageNeedsFifteenCommandsAndNoNewHostIsEverOpen() throws InterruptedException {
         List<Page.Command> commands = Page.of("docs/office.md").commands();
-        assertThat(commands.stream().filter(command -> !command.line().contains("meshd join")).map(Page.Command::host))
+        assertThat(commands.stream().filter(command -> !command.line().matches(".*meshd (join|policy show).*"))
+                .map(Page.Command::host))
                 .hasSizeLessThanOrEqualTo(15).containsOnly("hq");
 
         for (Page.Command command : commands) {
@@ -166,7 +167,9 @@ class OfficeIT {
             assertThat(seen).doesNotHaveValue(PortScan.Seen.SILENT);
         });
         assertThat(seen).as(attempt + " at " + address)
-                .hasValue(OPEN.contains(attempt) ? PortScan.Seen.OPEN : PortScan.Seen.REFUSED);
+                .hasValue(OPEN.contains(attempt) || (from.equals("hq") && List.of("tcp/22", "icmp").contains(port))
+                        ? PortScan.Seen.OPEN
+                        : PortScan.Seen.REFUSED);
     }
 
     private void awaitPaths(PathClass... classes) {

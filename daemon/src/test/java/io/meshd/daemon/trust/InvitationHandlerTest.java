@@ -30,7 +30,7 @@ import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.protocol.invitation.MeetingAnswer;
-import io.meshd.trust.Founders;
+import io.meshd.trust.log.Founders;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -612,7 +612,7 @@ final class InvitationHandlerTest {
     @Test
     void timeOfAnAdmissionBeginsWhenTheHostJoins() throws Exception {
         InvitationToken token = invite(invitationHandler(),
-                new InviteRequest(null, List.of(), false, 3_600, List.of(), null, 86_400, List.of(), 1, false));
+                new InviteRequest(null, List.of(), false, 3_600, List.of(), null, 86_400, List.of(), 1, false, false));
         Identity beta = someone();
         now = now.plusSeconds(60);
         assertThat(bring(invitationHandler(), token, beta, "beta")).isEqualTo(welcome("beta", false));

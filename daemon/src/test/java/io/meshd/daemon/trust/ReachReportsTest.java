@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
-import io.meshd.operator.control.ReachReport;
+import io.meshd.operator.control.policy.ReachReport;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;
+import io.meshd.trust.policy.Place;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.PolicyEditor;
 import io.meshd.trust.policy.PolicyWords;
@@ -77,13 +78,13 @@ class ReachReportsTest {
     }
 
     private void compare(String from, String to) {
-        Reach reach = new Reach(policy, parties);
+        Reach reach = new Reach(policy, parties, Instant.EPOCH);
         List<Ports> pairs = new ArrayList<>();
-        for (Party sender : reach.parties(words().subject(from).orThrow())) {
-            reach.parties(words().subject(to).orThrow()).stream()
-                    .filter(receiver -> !sender.equals(receiver) && !sender.equals(Party.INTERNET))
-                    .forEach(receiver -> pairs.add(reach.ports(sender, receiver)));
+        for (Place sender : reach.places(words().subject(from).orThrow())) {
+            reach.places(words().subject(to).orThrow()).stream().filter(sender::canSendTo)
+                    .forEach(receiver -> pairs.add(reach.open(sender, receiver).each()));
         }
+
         Ports each = pairs.stream().reduce(Ports::and).orElse(Ports.NONE);
         assertThat(cell(from, to)).as("%s to %s in %s", from, to, policy)
                 .extracting(ReachReport.Cell::ports, ReachReport.Cell::partly, ReachReport.Cell::self)

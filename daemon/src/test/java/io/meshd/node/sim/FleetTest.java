@@ -19,6 +19,7 @@ import io.meshd.trust.Facts;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.ephemeral.Ticket;
 import io.meshd.trust.ephemeral.Tickets;
+import io.meshd.trust.replay.TheftReview;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.HashSet;
@@ -176,7 +177,8 @@ class FleetTest {
         mesh.join(token, beta, mesh.newcomer());
         assertThat(mesh.newcomers(gamma)).hasSize(1);
         mesh.decide(beta, (keeper, local) -> {
-            new AdministratorCommands(keeper, local, mesh.recovery).endStolen(alpha.key, since, List.of());
+            new AdministratorCommands(keeper, local, mesh.recovery).endStolen(alpha.key, since,
+                    TheftReview.Choice.NONE);
             return true;
         });
         assertThat(gamma.grants()).containsOnlyKeys(beta.key);

@@ -5,11 +5,11 @@ import static io.meshd.node.sim.SimulatedNetwork.MILLI;
 import io.meshd.identity.KeyCheck;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Frame;
-import io.meshd.trust.Change;
 import io.meshd.trust.Facts;
-import io.meshd.trust.Founders;
-import io.meshd.trust.SignedDecision;
-import io.meshd.trust.SignedLog;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.log.SignedDecision;
+import io.meshd.trust.log.SignedLog;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +59,7 @@ final class HostileAdministrator {
     /** Tells a host that there are new decisions. */
     void announce(SimulatedHost to) {
         member.line.say(to, new Frame.LogState(
-                List.of(new Frame.LogState.Summary(log, decisions.size(), network.random.nextLong())), false,
+                List.of(new Frame.LogState.Summary(log, decisions.size(), network.random.nextLong())), false, false,
                 founders.encode()));
     }
 

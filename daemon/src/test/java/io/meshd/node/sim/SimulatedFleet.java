@@ -114,7 +114,7 @@ final class SimulatedFleet implements AutoCloseable {
     InvitationToken invite(SimulatedHost by, int uses, boolean isEphemeral) throws ControlException {
         String text = disk(by).invitationHandler().invite(
                 new InviteRequest(null, List.of(), false, 86_400, List.of(), null, 0, List.of("fleet"), uses,
-                        isEphemeral),
+                        isEphemeral, false),
                 null, by.addresses(), by.node().contacts(disk(by).trustService().administrators())).token();
         spread(by);
         return ((InvitationToken.Genuine) InvitationToken.read(text)).token();

@@ -11,11 +11,11 @@ import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;
-import io.meshd.trust.policy.PolicyEditor;
 import io.meshd.trust.policy.Ports;
 import io.meshd.trust.policy.Reach;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.policy.Subject;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -85,7 +85,7 @@ class RandomPolicyTest {
         for (int left = random.nextInt(10) == 0 ? 150 : random.nextInt(25); left > 0; left--) {
             Rule rule = new Rule(subject(), random.nextInt(8) == 0 ? new Subject.Internet() : subject(), pick(PORTS));
             rules.add(rule);
-            statements.addAll(PolicyEditor.rules(rule.from, rule.to, Ports.parse(rule.ports).orThrow()));
+            statements.add(new Statement.Allow(rule.from, rule.to, Ports.parse(rule.ports).orThrow()));
         }
         return new Policy(statements);
     }
@@ -105,7 +105,7 @@ class RandomPolicyTest {
         Parties parties = new Parties(members, List.of());
         AccessTable table = new AccessTable(
                 AccessPlan.of(new MeshPolicy(policy, members, Set.of(), Set.of(), false), parties, List.of()));
-        Reach reach = new Reach(policy, parties);
+        Reach reach = new Reach(policy, parties, Instant.EPOCH);
         OffloadPolicy kernel = OffloadPolicy.of(table.plan(),
                 Stream.concat(LANS.stream(), members.getFirst().addresses().stream()).toList(), List.of());
         ServiceFilter filter = new ServiceFilter(new FlowTable(random));
@@ -124,7 +124,7 @@ class RandomPolicyTest {
 
             byte[] packet = FlowPackets.opening(protocol, from, to, port);
             assertThat(filter.accepts(0, null, table, packet, 0, packet.length)).as(what).isEqualTo(expected);
-            assertThat(reach.ports(parties.at(Prefix.host(from)), parties.at(Prefix.host(to)))
+            assertThat(reach.open(reach.at(from), reach.at(to)).each()
                     .contains(Ports.number(protocol, port))).as("why, " + what).isEqualTo(expected);
             if (kernel.own().stream().anyMatch(prefix -> prefix.contains(to))) {
                 assertThat(kernel.rules().stream().anyMatch(rule -> rule.ports().contains(Ports.number(protocol, port))

@@ -25,11 +25,11 @@ import io.meshd.protocol.RelayReason;
 import io.meshd.protocol.Removal;
 import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.SignalStatement;
-import io.meshd.trust.Change;
 import io.meshd.trust.Facts;
-import io.meshd.trust.Founders;
-import io.meshd.trust.SignedDecision;
 import io.meshd.trust.ephemeral.Ticket;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.log.SignedDecision;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -410,7 +410,7 @@ final class HostileFrames {
     private Frame logState() {
         return new Frame.LogState(IntStream.range(0, any.between(0, Frame.LogState.LOGS_MAX))
                 .mapToObj(_ -> new Frame.LogState.Summary(log(), any.word(), any.number())).toList(), any.flag(),
-                founders());
+                any.flag(), founders());
     }
 
     private Frame logTold() {

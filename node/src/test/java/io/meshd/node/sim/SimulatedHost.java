@@ -1,6 +1,5 @@
 package io.meshd.node.sim;
 
-import java.util.function.Function;
 import io.meshd.discovery.Seed;
 import io.meshd.discovery.SeedSource;
 import io.meshd.identity.Bytes;
@@ -36,8 +35,8 @@ import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.ip.IpPacket;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.testing.discovery.ScalecubeSeeding;
-import io.meshd.trust.Founders;
 import io.meshd.trust.earlier.DecisionStore;
+import io.meshd.trust.log.Founders;
 import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -53,6 +52,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,6 +2,7 @@ package io.meshd.operator.cli;
 
 import io.meshd.config.ConfigException;
 import io.meshd.config.Problem;
+import io.meshd.config.files.EditLock;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.HomeCommands;
@@ -26,12 +27,15 @@ import io.meshd.operator.control.NotRunningException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.time.Duration;
 import java.util.List;
 import org.apache.commons.cli.CommandLine;
 
 /** Runs one command line. Prints each error, and turns it into an exit status. */
 public final class Cli {
     private static final String TRACE_VARIABLE = "MESHD_TRACE";
+    /** Enough for dozens of commands of a provisioning tool. */
+    private static final Duration EDIT_PATIENCE = Duration.ofMinutes(2);
 
     private final CommandTable table;
     private final CommandEnvironment environment;
@@ -120,7 +124,7 @@ public final class Cli {
         CommandLine line = CommandLines.parse(command.spec(), command.rewrite(split.after(found.words())));
         Invocation invocation = new Invocation(command.spec(), line, environment);
         commands = invocation.commands();
-        try {
+        try (EditLock _ = command.edits(invocation) ? EditLock.acquire(invocation.home(), EDIT_PATIENCE) : null) {
             return command.run(invocation);
         } catch (NotRunningException _) {
             throw CommandException.failed(NotRunning.message(invocation.home(), invocation.configFile()));

@@ -41,13 +41,12 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
                 case STATUS, PEERS, ROUTES, EXITS, SESSIONS, COUNTERS, SNAPSHOT, NETCHECK, INVITATIONS, TRUST_ENTRIES,
                         WATCH ->
                     true;
-                case RELOAD, STOP -> false;
+                case RELOAD, READINESS, STOP -> false;
             };
             case AdministratorRequest request -> request.action() == AdministratorRequest.Action.LIST;
             case DeviceRequest device -> device.action() == DeviceRequest.Action.LIST;
             case PolicyRequest policy ->
-                policy.action() == PolicyRequest.Action.SHOW || policy.action() == PolicyRequest.Action.WHY
-                        || policy.action() == PolicyRequest.Action.TABLE;
+                policy.action().compareTo(PolicyRequest.Action.ABOUT) <= 0;
             case Why _,DecisionLogs _,PingRequest _,LogRequest _,HistoryRequest _ -> true;
             // The daemon would read files for a user who may not read them.
             case PlanRequest plan -> plan.config() == null && plan.trust() == null;
@@ -79,6 +78,8 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
         INVITATIONS,
         /** Asks for a {@link TrustReport}. */
         TRUST_ENTRIES,
+        /** Opens sessions with the peers that this host may reach, and asks for a {@link Readiness}. */
+        READINESS,
         /** Asks for a {@link WatchReport} now and every few seconds, until the client closes the connection. */
         WATCH,
         /** Stops the network, and the daemon if it is the first one. */

@@ -14,16 +14,20 @@ import org.jspecify.annotations.Nullable;
  * @param host     its name or peer_id, also if it was removed
  * @param entry    its new trust entry, in place of {@code host}
  * @param since    for a stolen administrator: what this host has received from it since then is void
- * @param keep     hosts about which its decisions since then stay
+ * @param keep     hosts about which its decisions since then stay, and IDs of other decisions that stay
+ * @param reopens  whether the access returns that its void decisions have closed
  * @param recovery the recovery line, if the operator typed it
  */
 public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.@Nullable Member entry,
-        @Nullable Instant since, List<String> keep, @Nullable String recovery) implements ControlRequest {
+        @Nullable Instant since, List<String> keep, boolean reopens,
+        @Nullable String recovery) implements ControlRequest {
     static final String COMMAND = "decide";
 
     /** What to do. */
     public enum Action {
         REMOVE,
+        /** Asks for a {@link TheftReport} about such a removal, and changes nothing. */
+        REVIEW,
         /** Gives a trusted host the options of {@code entry}. */
         CHANGE,
         /** The same, and makes the host known to all who follow this administrator. */
@@ -42,7 +46,7 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
         keep = List.copyOf(keep);
         if (switch (action) {
             case CHANGE, SHARE -> entry == null;
-            case REMOVE, ADMIT -> entry == null && host == null;
+            case REMOVE, REVIEW, ADMIT -> entry == null && host == null;
             case CONFIRM, LEAVE, AWAIT -> false;
         }) {
             throw new IllegalArgumentException("this action needs \"host\", or \"name\" and \"entry\"");
@@ -50,11 +54,11 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
     }
 
     public static DecideRequest of(Action action, @Nullable String host) {
-        return new DecideRequest(action, host, null, null, List.of(), null);
+        return new DecideRequest(action, host, null, null, List.of(), false, null);
     }
 
     public static DecideRequest of(Action action, AuthorizedKey.Member entry) {
-        return new DecideRequest(action, null, entry, null, List.of(), null);
+        return new DecideRequest(action, null, entry, null, List.of(), false, null);
     }
 
     @Override
@@ -69,7 +73,7 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
             arguments.putAll(Map.of("name", entry.name(), "entry", entry.text()));
         }
         if (since != null) {
-            arguments.putAll(Map.of("since", since.toString(), "keep", keep));
+            arguments.putAll(Map.of("since", since.toString(), "keep", keep, "reopen", reopens));
         }
         return arguments;
     }
@@ -82,7 +86,7 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
     static DecideRequest read(Arguments arguments) {
         return new DecideRequest(arguments.choice("action", Action.class), arguments.textOrNull("host"),
                 entry(arguments), arguments.timeOrNull("since"),
-                arguments.names("keep"), arguments.textOrNull("recovery"));
+                arguments.names("keep"), arguments.flag("reopen"), arguments.textOrNull("recovery"));
     }
 
     private static AuthorizedKey.@Nullable Member entry(Arguments arguments) {

@@ -34,12 +34,13 @@ public record InvitationsReport(List<Entry> invitations) {
      * @param uses         how many hosts it admits, of ephemeral ones at a time; null for any number
      * @param used         how many of these uses are taken
      * @param hosts        the names of the hosts that it has admitted
+     * @param trustSeconds for how long each is admitted; 0 for no end
      */
     public record Entry(String id, Invited.State state, @Nullable String name, List<String> prefixes,
             boolean relayCapable,
             Instant created, Instant expires, @Nullable String peer, @Nullable String peerId, @Nullable Instant usedAt,
             @Nullable String trustLine, @Nullable Integer uses, int used, List<String> hosts, List<String> groups,
-            boolean ephemeral) {
+            boolean ephemeral, long trustSeconds) {
         public Entry {
             prefixes = List.copyOf(prefixes);
             // A daemon of an earlier version has only invitations for one host.
@@ -61,7 +62,8 @@ public record InvitationsReport(List<Entry> invitations) {
                     use == null ? null : use.at(),
                     use == null ? null : TrustLine.of(use.key(), use.name(), one.prefixes(), one.relay()), 1,
                     use == null ? 0 : 1, use == null ? List.of() : List.of(use.name()),
-                    List.copyOf(policy.groupsOf(Party.of(Party.Kind.INVITED, one.name(), one.guest(), null))), false);
+                    List.copyOf(policy.groupsOf(Party.of(Party.Kind.INVITED, one.name(), one.guest(), null))), false,
+                    one.trustSeconds());
         }
     }
 }

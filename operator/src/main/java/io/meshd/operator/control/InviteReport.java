@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
  * @param relayCapable whether the newcomer may be used as a relay
  * @param expires      end of its validity
  * @param endpoints    where the newcomer tries to reach this node
+ * @param trustSeconds for how long the newcomer is admitted; 0 for no end
  */
 public record InviteReport(String token, String id, @Nullable String name, List<String> prefixes,
-        boolean relayCapable, Instant expires, List<String> endpoints) {
+        boolean relayCapable, Instant expires, List<String> endpoints, int trustSeconds) {
     public InviteReport {
         prefixes = List.copyOf(prefixes);
         endpoints = List.copyOf(endpoints);

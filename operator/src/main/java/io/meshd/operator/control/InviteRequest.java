@@ -24,10 +24,11 @@ import org.jspecify.annotations.Nullable;
  * @param groups         of the newcomer
  * @param uses           how many hosts it admits, of ephemeral ones at a time; 0 for any number
  * @param isEphemeral    whether they vanish when they are no longer heard
+ * @param replaces       whether the host with this name is removed, and the newcomer gets its groups, rules and names
  */
 public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolean relay, long expiresSeconds,
         List<HostPort> endpoints, @Nullable List<HostPort> stunServers, int trustSeconds,
-        List<String> groups, int uses, boolean isEphemeral) implements ControlRequest {
+        List<String> groups, int uses, boolean isEphemeral, boolean replaces) implements ControlRequest {
     /** A shorter invitation would expire before it is typed. */
     public static final long EXPIRES_SECONDS_MIN = 10;
     /** An invitation that is unused for longer has probably been forgotten. */
@@ -66,13 +67,14 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
         require(uses >= 0, "an invitation cannot have a negative number of uses");
         require((uses == 1 && !isEphemeral) || (name == null && prefixes.isEmpty() && stunServers == null),
                 "an invitation for several hosts cannot have --name, --prefix or --meet");
+        require(!replaces || name != null, "a replacement needs the name of a host");
         require(!isEphemeral || !relay, "an ephemeral host cannot be a relay");
     }
 
     /** Creates a request for a newcomer that can reach this node. */
     public InviteRequest(@Nullable String name, List<Prefix> prefixes, boolean relay, long expiresSeconds,
             List<HostPort> endpoints) {
-        this(name, prefixes, relay, expiresSeconds, endpoints, null, 0, List.of(), 1, false);
+        this(name, prefixes, relay, expiresSeconds, endpoints, null, 0, List.of(), 1, false, false);
     }
 
     public boolean isReusable() {
@@ -85,7 +87,7 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
                 arguments.places("endpoints"),
                 arguments.has("stun_servers") ? arguments.places("stun_servers") : null,
                 arguments.number("trust_seconds", 0), arguments.names("groups"), arguments.number("uses", 1),
-                arguments.flag("ephemeral"));
+                arguments.flag("ephemeral"), arguments.flag("replace"));
     }
 
     @Override
@@ -112,6 +114,9 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
         if (isReusable()) {
             arguments.put("uses", uses);
             arguments.put("ephemeral", isEphemeral);
+        }
+        if (replaces) {
+            arguments.put("replace", true);
         }
         if (stunServers != null) {
             arguments.put("stun_servers", Arguments.texts(stunServers));

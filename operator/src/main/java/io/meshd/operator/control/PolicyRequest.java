@@ -1,6 +1,10 @@
 package io.meshd.operator.control;
 
 import io.meshd.identity.IpAddress;
+import io.meshd.operator.control.policy.AccessReport;
+import io.meshd.operator.control.policy.PolicyReport;
+import io.meshd.operator.control.policy.ReachReport;
+import io.meshd.operator.control.policy.SubjectReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -13,16 +17,17 @@ import org.jspecify.annotations.Nullable;
  * @param words   the arguments of the action
  * @param basis   from the answer that the operator has seen; null to change nothing
  * @param session the connection over which the operator types, which a change must not end; null if there is none
+ * @param overwrites whether a file also undoes the decisions that it does not know
  */
 public record PolicyRequest(Action action, List<String> words, @Nullable String basis,
-        @Nullable Session session) implements ControlRequest {
+        @Nullable Session session, boolean overwrites) implements ControlRequest {
 
     static final String COMMAND = "policy";
     public static final PolicyRequest SHOW = new PolicyRequest(Action.SHOW, List.of(), null, null);
 
     private static final Duration TIME_MAX = Duration.ofSeconds(20);
 
-    /** What to do. All but the first three answer with a {@link PolicyChangeReport}. */
+    /** What to do. All but the first four answer with a {@link PolicyChangeReport}. */
     public enum Action {
         /** Asks for a {@link PolicyReport}. */
         SHOW(0, 0),
@@ -30,6 +35,8 @@ public record PolicyRequest(Action action, List<String> words, @Nullable String 
         WHY(3, 3),
         /** Asks for a {@link ReachReport} of the sources and destinations that two texts find. Both may be empty. */
         TABLE(2, 2),
+        /** Asks for a {@link SubjectReport}. */
+        ABOUT(1, 1),
         /** Source, destination and ports. */
         ALLOW(3, 3),
         DISALLOW(3, 3),
@@ -79,9 +86,13 @@ public record PolicyRequest(Action action, List<String> words, @Nullable String 
         }
     }
 
+    public PolicyRequest(Action action, List<String> words, @Nullable String basis, @Nullable Session session) {
+        this(action, words, basis, session, false);
+    }
+
     /** The request that makes the change which this one has shown. */
     public PolicyRequest confirming(PolicyChangeReport shown) {
-        return new PolicyRequest(action, words, shown.basis(), session);
+        return new PolicyRequest(action, words, shown.basis(), session, overwrites);
     }
 
     @Override
@@ -96,6 +107,9 @@ public record PolicyRequest(Action action, List<String> words, @Nullable String 
         if (session != null) {
             arguments.put("session", session.toString());
         }
+        if (overwrites) {
+            arguments.put("overwrite", true);
+        }
         return arguments;
     }
 
@@ -107,6 +121,7 @@ public record PolicyRequest(Action action, List<String> words, @Nullable String 
     static PolicyRequest read(Arguments arguments) {
         String session = arguments.textOrNull("session");
         return new PolicyRequest(arguments.choice("action", Action.class), arguments.names("words"),
-                arguments.textOrNull("basis"), session == null ? null : Session.parse(session));
+                arguments.textOrNull("basis"), session == null ? null : Session.parse(session),
+                arguments.flag("overwrite"));
     }
 }

@@ -3,6 +3,7 @@ package io.meshd.operator.control;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.meshd.protocol.MappingBehaviour;
+import io.meshd.protocol.Warning;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param seeds           where the node looks for others
  * @param ciphers         the ciphers for packets on this host
  * @param warnings        what the operator should know, oldest first
+ * @param warningDetails  the same with their kinds
  * @param network         name of a further network on this host; null for the first one
  * @param networks        the further networks of the daemon; only the report of the first one contains them
  * @param overview        what matters now; null if an earlier version of the daemon reports
@@ -29,26 +31,9 @@ import org.jspecify.annotations.Nullable;
 public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node node, List<String> publicEndpoints,
         Nat nat,
         @JsonUnwrapped Files files, long uptimeSeconds, PeerCounts peers, RouteCounts routes, List<Seed> seeds,
-        List<Cipher> ciphers, List<String> warnings, @Nullable String network, List<StatusReport> networks,
+        List<Cipher> ciphers, List<String> warnings, List<Warning> warningDetails, @Nullable String network,
+        List<StatusReport> networks,
         @Nullable Overview overview) {
-    /** Beginning of the warning that two daemons use the same key. */
-    public static final String CLONED_KEY = "two daemons use the key of ";
-
-    /** Beginning of the warning that the port for DNS queries cannot be bound. */
-    public static final String NO_NAMES = "cannot answer for names of the mesh at ";
-    /** The beginning of the warning that programs do not find the names. */
-    public static final String NAMES_UNKNOWN = "programs of this host do not find names of the mesh: ";
-    /** The beginning of the warning that this host does not forward packets of peers to a claimed network. */
-    public static final String NOT_FORWARDED = "peers cannot reach ";
-    /** Part of that warning if forwarded packets were counted. The advice follows after a colon. */
-    public static final String DROPPED = "packets come in and do not leave, so a firewall here drops them";
-    /** Follows the name of a peer that sends from the address which comes next. */
-    public static final String FOREIGN_SOURCE = " sends packets that are dropped here, because it does not own ";
-    /** Follows the name of a peer in the warning that it has removed this host. */
-    public static final String DISTRUSTED = " does not trust this host any more";
-    /** The warning of a host that has joined, while it drops what peers send. */
-    public static final String AWAITS_DECISIONS = "this host accepts no connections until it has the decisions of "
-            + "its mesh: keep an administrator online";
     /** The unit that writes the names to the hosts file for a daemon that is not root. */
     public static final String NAMES_UNIT = "meshd-names";
 
@@ -58,13 +43,20 @@ public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node no
         // Earlier versions of the daemon do not report ciphers.
         ciphers = Objects.requireNonNullElse(ciphers, List.<Cipher>of()).stream().toList();
         warnings = List.copyOf(warnings);
+        warningDetails = Objects.requireNonNullElse(warningDetails, warnings.stream().map(Warning::of).toList())
+                .stream().toList();
         networks = Objects.requireNonNullElse(networks, List.<StatusReport>of()).stream().toList();
     }
 
     /** Returns this report with those of the further networks. */
     public StatusReport with(List<StatusReport> further) {
         return new StatusReport(daemon, node, publicEndpoints, nat, files, uptimeSeconds, peers, routes, seeds, ciphers,
-                warnings, network, further, overview);
+                warnings, warningDetails, network, further, overview);
+    }
+
+    /** The texts of the warnings of some kinds. */
+    public List<String> warnings(Warning.Kind... kinds) {
+        return warningDetails.stream().filter(one -> List.of(kinds).contains(one.kind())).map(Warning::text).toList();
     }
 
     /**

@@ -8,6 +8,7 @@ import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Route;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.doctor.Ruleset.Stop;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -65,11 +66,9 @@ final class FirewallChecks {
     /** The daemon counts forwarded packets, and so also finds rules that these checks do not understand. */
     private void measured() {
         StatusReport running = subject.running();
-        for (String warning : running == null ? List.<String>of() : running.warnings()) {
-            int at = warning.indexOf(StatusReport.DROPPED);
-            if (at >= 0 && !findings.hasFound(Topic.FORWARD_FILTER)) {
-                int advice = at + StatusReport.DROPPED.length();
-                findings.fail(Topic.FORWARD_FILTER, warning.substring(0, advice), warning.substring(advice + 2));
+        for (Warning warning : running == null ? List.<Warning>of() : running.warningDetails()) {
+            if (warning.kind() == Warning.Kind.FORWARD_DROPPED && !findings.hasFound(Topic.FORWARD_FILTER)) {
+                findings.fail(Topic.FORWARD_FILTER, warning.problem(), String.valueOf(warning.advice()));
             }
         }
     }

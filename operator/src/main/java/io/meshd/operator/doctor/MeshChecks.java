@@ -11,6 +11,7 @@ import io.meshd.operator.control.SnapshotReport;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.Warning;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -290,24 +291,21 @@ final class MeshChecks {
     }
 
     private void warnings() {
-        for (String warning : status.warnings()) {
-            if (warning.startsWith(StatusReport.CLONED_KEY)) {
-                // Do not propose a command: on the wrong host, or after a false alarm, a new key would cut that host
-                // off.
-                findings.fail(Topic.CLONED_KEY, warning.replaceFirst(" \\(.*", ""),
+        for (Warning warning : status.warningDetails()) {
+            switch (warning.kind()) {
+                // Do not propose a command: on the wrong host, or after a false alarm, a new key would cut that host off.
+                case CLONED_KEY -> findings.fail(Topic.CLONED_KEY, "two daemons use the key of " + warning.subject(),
                         "find the copy, such as a cloned machine or a restored backup, stop meshd there, and make a "
                                 + "new key there; the original keeps its key. The warning ends three minutes later");
-            } else if (warning.contains(StatusReport.FOREIGN_SOURCE)) {
-                String[] parts = warning.split(": ", 2);
-                findings.warn(Topic.SOURCES, parts[0], parts[1]);
-            } else if (!warning.contains("`meshd why ") && !warning.contains(StatusReport.DROPPED)
-                    && !warning.startsWith(StatusReport.NO_NAMES)
-                    && !warning.startsWith(StatusReport.NAMES_UNKNOWN)) {
-                // Peers without a direct path and missing names are already reported by other checks, with a remedy.
-                findings.warn(Topic.WARNINGS, warning,
+                case FOREIGN_SOURCE ->
+                    findings.warn(Topic.SOURCES, warning.problem(), String.valueOf(warning.advice()));
+                // Other checks report these, with a remedy.
+                case PEER, FORWARD_DROPPED, NAME_PORT, NAMES_UNKNOWN, NAMES_UNIT_OFF -> {}
+                default -> findings.warn(Topic.WARNINGS, warning.text(),
                         "follow the warning; `meshd status` shows it until the fault ends");
             }
         }
+
         findings.passUnlessFound(Topic.SOURCES, "packets come from addresses of their senders");
         findings.passUnlessFound(Topic.CLONED_KEY, "no two machines seem to use the same key");
         findings.passUnlessFound(Topic.WARNINGS, "no others");

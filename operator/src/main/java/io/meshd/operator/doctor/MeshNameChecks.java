@@ -3,6 +3,7 @@ package io.meshd.operator.doctor;
 import io.meshd.identity.IpAddress;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.operator.control.StatusReport;
+import io.meshd.protocol.Warning;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -36,15 +37,16 @@ final class MeshNameChecks {
             findings.pass(Topic.MESH_NAMES, "the proxy and forwarded ports know the names in " + domain);
             return;
         }
-        for (String warning : running.warnings()) {
-            if (warning.startsWith(StatusReport.NO_NAMES)) {
-                findings.warn(Topic.MESH_NAMES, warning.replaceFirst(": see `.*", ""), "ss -lnup sport = :"
+        for (Warning warning : running.warningDetails()) {
+            if (warning.kind() == Warning.Kind.NAME_PORT) {
+                findings.warn(Topic.MESH_NAMES, warning.problem(), "ss -lnup sport = :"
                         + DnsServer.OWN_PORT + ", which shows the other program: end it, or change "
                         + subject.place("names.enabled"));
                 return;
             }
-            if (warning.startsWith(StatusReport.NAMES_UNKNOWN) && warning.contains(StatusReport.NAMES_UNIT)) {
-                findings.warn(Topic.MESH_NAMES, warning, "systemctl enable --now " + StatusReport.NAMES_UNIT + ".path");
+            if (warning.kind() == Warning.Kind.NAMES_UNIT_OFF) {
+                findings.warn(Topic.MESH_NAMES, warning.text(),
+                        "systemctl enable --now " + StatusReport.NAMES_UNIT + ".path");
                 return;
             }
         }

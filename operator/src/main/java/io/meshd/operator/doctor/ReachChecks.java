@@ -7,6 +7,7 @@ import io.meshd.operator.control.StatusReport;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.Warning;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -45,8 +46,7 @@ final class ReachChecks {
                 + "NAT-PMP there";
         if (look.families().stream().noneMatch(NetcheckReport.Family::usable)) {
             findings.fail(Topic.NAT, "this host has no address that others can reach", "ip address");
-        } else if (isSilent(status) && status.warnings().stream().noneMatch(
-                warning -> warning.contains(StatusReport.DISTRUSTED))) {
+        } else if (isSilent(status) && status.warnings(Warning.Kind.DISTRUSTED).isEmpty()) {
             findings.fail(Topic.NAT, "no seed answers: UDP is blocked on the way, or the seeds do not trust this key",
                     "open a web page, in case this network wants a login first; otherwise allow outgoing packets of UDP "
                             + "port " + status.node().listenPort() + " in its firewall; then: meshd netcheck");

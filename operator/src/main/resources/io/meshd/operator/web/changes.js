@@ -54,6 +54,7 @@ function review(report) {
     report.closes &&
       remark('warn', 'The mesh is open now. After this first rule, each host refuses what no rule allows.'),
     unprotected(report),
+    report.effects.notes.map(text => remark('warn', prose(`Note: ${text}.`))),
     element('h3', {}, isPossible ? 'What will change' : 'What would change'),
     element('code', {}, [...report.removed.map(one => `− ${one}`), ...report.added.map(one => `+ ${one}`)].join('\n')),
     report.access.length

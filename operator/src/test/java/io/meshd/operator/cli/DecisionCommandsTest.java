@@ -68,7 +68,7 @@ final class DecisionCommandsTest {
 
     private static DecideRequest removal(PublicKey key, @Nullable Instant since, List<String> keep,
             @Nullable String line) {
-        return new DecideRequest(DecideRequest.Action.REMOVE, key.peerId(), null, since, keep, line);
+        return new DecideRequest(DecideRequest.Action.REMOVE, key.peerId(), null, since, keep, false, line);
     }
 
     private void assertUnchanged(Shell.Outcome outcome) {
@@ -221,9 +221,10 @@ final class DecisionCommandsTest {
 
     @Test
     void decisionsShowWhoDecidedWhatAndWhetherItCounts() throws IOException {
-        assertThat(shell.run("decisions").done().out().lines()).contains("2020-01-02 03:04:05  beta   admitted gamma",
-                "2020-01-02 03:04:05  alpha  admitted own (overruled)",
-                "2020-01-02 03:04:05  beta   admitted omega (on hold)");
+        assertThat(shell.run("decisions").done().out().lines()).contains(
+                "0123abcd  2020-01-02 03:04:05  beta   admitted gamma",
+                "0123abcd  2020-01-02 03:04:05  alpha  admitted own (overruled)",
+                "0123abcd  2020-01-02 03:04:05  beta   admitted omega (on hold)");
         assertThat(shell.run("decisions", "gamma", "--json").done().json().get("decisions")).hasSize(4);
         assertThat(daemon.node.asked()).containsExactly("decisions null", "decisions gamma");
     }

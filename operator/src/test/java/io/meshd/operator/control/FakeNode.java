@@ -11,6 +11,7 @@ import io.meshd.operator.history.Timeline;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.Warning;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -72,8 +73,8 @@ public final class FakeNode implements NodeControl {
                 List.of(new StatusReport.Seed("option", "203.0.113.9:51821", "beta", "connected", THEN, null)),
                 List.of(new StatusReport.Cipher("chacha20-poly1305", "OpenSSL 3.0.17 1 Jul 2025", 1_400,
                         StatusReport.OpenSsl.USED)),
-                warnings,
-                null, List.of(), new Overview(List.of("beta"), List.of(new Overview.Missing("phone", null)), null,
+                warnings, warnings.stream().map(Warning::of).toList(), null, List.of(),
+                new Overview(List.of("beta"), List.of(new Overview.Missing("phone", null)), null,
                         List.of(new Overview.Offer("beta", List.of("192.168.50.0/24"))),
                         List.of(new Overview.Removed("gamma", "g".repeat(52), THEN))));
     }
@@ -113,7 +114,7 @@ public final class FakeNode implements NodeControl {
         late.set(requests);
     }
 
-    /** Makes the next reports of the status those of a host that has just joined. */
+    /** Makes the next reports of readiness those of a host that has just joined. */
     public void willAwaitDecisions(int reports) {
         withoutDecisions.set(reports);
     }
@@ -195,6 +196,8 @@ public final class FakeNode implements NodeControl {
         return switch (request) {
             case ControlRequest.Simple simple -> answer(simple);
             case AdministratorRequest administrator -> administrators(administrator);
+            case DecideRequest review when review.action() == DecideRequest.Action.REVIEW ->
+                new TheftReport(List.of(), List.of());
             case DecideRequest decide -> decide(decide);
             case DeviceRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no devices");
             case PolicyRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no policy");
@@ -219,6 +222,7 @@ public final class FakeNode implements NodeControl {
     private Object answer(ControlRequest.Simple request) throws ControlException, InterruptedException {
         return switch (request) {
             case STATUS -> status();
+            case READINESS -> readiness();
             case PEERS -> peers();
             case ROUTES -> routes();
             case EXITS -> exits();
@@ -244,7 +248,12 @@ public final class FakeNode implements NodeControl {
                 interrupted.countDown();
             }
         }
-        return withoutDecisions.getAndDecrement() > 0 ? status(List.of(StatusReport.AWAITS_DECISIONS)) : status;
+        return status;
+    }
+
+    private Readiness readiness() {
+        asked.add("readiness");
+        return new Readiness(true, withoutDecisions.getAndDecrement() <= 0, true, List.of(), true);
     }
 
     /** The peers that this node reports. */
@@ -407,17 +416,17 @@ public final class FakeNode implements NodeControl {
         asked.add("invite " + request);
         return new InviteReport("meshd://token", "abcdefgh", request.name(),
                 request.prefixes().stream().map(Object::toString).toList(), request.relay(), THEN,
-                List.of("198.51.100.1:51821"));
+                List.of("198.51.100.1:51821"), request.trustSeconds());
     }
 
     private InvitationsReport invitations() {
         asked.add("invitations");
         return new InvitationsReport(List.of(
                 new InvitationsReport.Entry("abcdefgh", Invited.State.OPEN, null, List.of(), false, THEN,
-                        THEN, null, null, null, null, 1, 0, List.of(), List.of(), false),
+                        THEN, null, null, null, null, 1, 0, List.of(), List.of(), false, 0),
                 new InvitationsReport.Entry("bcdefghi", Invited.State.USED, "beta", List.of("10.42.1.0/24"),
                         true, THEN, THEN, "beta", "b".repeat(52), THEN, "meshd trust 'ssh-ed25519 AAAA beta'", 1, 1,
-                        List.of("beta"), List.of(), false)));
+                        List.of("beta"), List.of(), false, 0)));
     }
 
     private InvitationsReport cancelInvitation(String target) {

@@ -16,6 +16,7 @@ import io.meshd.operator.control.SessionsReport;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -462,7 +463,8 @@ final class DoctorTest {
 
     @Test
     void warningThatAPeerIsNotReachedIsNotToldTwice() {
-        healthyNode.warnings.add("beta is not reached: it is hard. More: `meshd why beta`");
+        healthyNode.warnings
+                .add(Warning.of(Warning.Kind.PEER, "beta is not reached: it is hard. More: `meshd why beta`"));
 
         assertThat(healthyNode.up().found(Topic.WARNINGS, Check.Result.PASS).message()).contains("no other");
     }
@@ -500,11 +502,12 @@ final class DoctorTest {
 
     @Test
     void faultOfNamesDoesNotSendTheReaderBackToDoctor() {
-        healthyNode.warnings.add(StatusReport.NO_NAMES
-                + "10.42.0.1 port 21854: Address already in use: see `meshd doctor`. The daemon keeps trying");
+        healthyNode.warnings.add(Warning.of(Warning.Kind.NAME_PORT,
+                "cannot answer for names of the mesh at 10.42.0.1 port 21854: Address already in use",
+                "see `meshd doctor`"));
 
         assertThat(healthyNode.up().found(Topic.MESH_NAMES, Check.Result.WARN).message())
-                .isEqualTo(StatusReport.NO_NAMES + "10.42.0.1 port 21854: Address already in use");
+                .isEqualTo("cannot answer for names of the mesh at 10.42.0.1 port 21854: Address already in use");
     }
 
     @Test

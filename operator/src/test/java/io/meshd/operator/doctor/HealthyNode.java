@@ -20,6 +20,7 @@ import io.meshd.operator.control.StatusReport;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +53,7 @@ final class HealthyNode {
     boolean mapped;
     List<String> publicEndpoints = List.of("198.51.100.1:51821");
     List<StatusReport.Seed> seeds = new ArrayList<>();
-    List<String> warnings = new ArrayList<>();
+    List<Warning> warnings = new ArrayList<>();
     List<StatusReport.Cipher> ciphers = List.of(new StatusReport.Cipher("chacha20-poly1305", "OpenSSL 3.0.17", 1_400,
             StatusReport.OpenSsl.USED));
     List<SessionsReport.Session> sessions = new ArrayList<>();
@@ -173,7 +174,8 @@ final class HealthyNode {
                         port, null, false),
                 publicEndpoints, new StatusReport.Nat(mapping, mapped), new StatusReport.Files(null, null), 60,
                 new StatusReport.PeerCounts(1, alive, 1, 0, 0, 0), new StatusReport.RouteCounts(1, 1), seeds,
-                ciphers, warnings, null, List.of(), new Overview(List.of(), List.of(), null, offers, List.of()));
+                ciphers, warnings.stream().map(Warning::text).toList(), warnings, null, List.of(),
+                new Overview(List.of(), List.of(), null, offers, List.of()));
         // What was counted earlier is no fault now.
         CountersReport counters = new CountersReport(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, knocks,
                 new CountersReport.RejectedClaims(0, 2, 4),

@@ -16,6 +16,7 @@ import io.meshd.operator.control.StatusReport;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -276,10 +277,13 @@ final class PlantedFaultsTest {
                         }),
                 warns(Topic.MESH_NAMES, "10.42.0.1 port 21854: Address already in use", "ss -lnup sport = :21854, ",
                         p -> p.up().warnings
-                                .add(StatusReport.NO_NAMES + "10.42.0.1 port 21854: Address already in use")),
+                                .add(Warning.of(Warning.Kind.NAME_PORT,
+                                        "cannot answer for names of the mesh at 10.42.0.1 port 21854: Address already in use",
+                                        "see `meshd doctor`"))),
                 warns(Topic.MESH_NAMES, "the unit meshd-names does not write them",
-                        "systemctl enable --now meshd-names.path", p -> p.up().warnings.add(StatusReport.NAMES_UNKNOWN
-                                + "the unit meshd-names does not write them to /etc/hosts")),
+                        "systemctl enable --now meshd-names.path",
+                        p -> p.up().warnings.add(Warning.of(Warning.Kind.NAMES_UNIT_OFF,
+                                "the unit meshd-names does not write them to /etc/hosts"))),
                 warns(Topic.SEED_ADDRESSES, "192.0.2.10:51821 is this host itself", "remove it",
                         p -> p.config("[[bootstrap_peers]]\naddress = \"udp://192.0.2.10:51821\"")),
                 fails(Topic.SEED_ADDRESSES, "10.99.3.4:51821 is inside the mesh", "beta.pub",
@@ -336,9 +340,11 @@ final class PlantedFaultsTest {
                                 "not claimed by its owner"))),
                 fails(Topic.CLONED_KEY, "two daemons use the key of alpha",
                         "stop meshd there",
-                        p -> p.up().warnings.add(StatusReport.CLONED_KEY + "alpha (run 7): stop one")),
+                        p -> p.up().warnings.add(new Warning(Warning.Kind.CLONED_KEY,
+                                "two daemons use the key of alpha (run 7)", "stop one", "alpha"))),
                 warns(Topic.SOURCES, "does not own 192.168.50.30", " approve beta", p -> p.up().warnings
-                        .add("beta" + StatusReport.FOREIGN_SOURCE + "192.168.50.30: run `meshd approve beta`")),
+                        .add(Warning.of(Warning.Kind.FOREIGN_SOURCE, "beta does not own 192.168.50.30",
+                                "run `meshd approve beta`"))),
                 warns(Topic.LOSS, "the path to beta loses 25 %", " why beta",
                         p -> p.up().peers.set(0,
                                 HealthyNode.peer(MemberState.ALIVE, new PeersReport.Path(PathClass.DIRECT,
@@ -376,7 +382,7 @@ final class PlantedFaultsTest {
                 warns(Topic.PATH_MTU, "the path to beta carries only 1200 bytes", "tracepath 203.0.113.9",
                         p -> p.up().netcheck = HealthyNode.look(true, List.of(), List.of(), List.of(), 1200)),
                 warns(Topic.WARNINGS, "the interface was removed", " status",
-                        p -> p.up().warnings.add("the interface was removed by somebody else")));
+                        p -> p.up().warnings.add(Warning.of("the interface was removed by somebody else"))));
     }
 
     @ParameterizedTest

@@ -1,7 +1,7 @@
 package io.meshd.trust.policy;
 
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,55 +9,82 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Some parties gain or lose the same ports on some others.
- *
- * @param from their names
- * @param to   the names of what they reach, or no longer reach
+ * Some places gain or lose the same ports on some others, at one of their addresses or at all. Pairs of which the one
+ * {@linkplain Place#canSendTo cannot send to} the other are not meant.
  */
-public record AccessChange(boolean isGain, List<String> from, List<String> to, Ports ports) {
+public record AccessChange(boolean isGain, List<Place> from, List<Place> to, Ports ports) {
 
     public AccessChange {
         from = List.copyOf(from);
         to = List.copyOf(to);
     }
 
-    /** The rules that apply to some parties before and after a change. */
-    private record Rules(BitSet before, BitSet after) {}
+    /** The rules that apply to the addresses of some places before and after a change. */
+    private record Rules(List<Reach.Rules> before, List<Reach.Rules> after) {}
 
     private record Effect(boolean isGain, Ports ports) {}
 
-    /** Compares two policies. Parties with the same rules are compared once. */
-    public static List<AccessChange> between(Reach before, Reach after) {
-        List<Party> all = Stream.concat(after.everything().stream(), before.everything().stream()).distinct().toList();
-        Map<Rules, List<String>> receivers = byRules(all, before, after, false);
+    /** Compares two policies for the same members. */
+    public static List<AccessChange> between(Policy before, Policy after, Parties parties, Instant now) {
+        Places places = new Places(parties, List.of(before, after));
+        return between(new Reach(before, places, now), new Reach(after, places, now), places.all());
+    }
+
+    /** Compares two policies with their own members. Both lists have the same keys; some may have expired in one. */
+    public static List<AccessChange> between(Policy before, Parties former, Policy after, Parties present,
+            Instant now) {
+        List<Policy> both = List.of(before, after);
+        Places places = new Places(present, both);
+        return between(new Reach(before, new Places(former, both), now), new Reach(after, places, now), places.all());
+    }
+
+    /** Places with the same rules are compared once. */
+    static List<AccessChange> between(Reach before, Reach after, List<Place> all) {
+        Map<Rules, List<Place>> receivers = byRules(all.stream(), before, after, false);
         List<AccessChange> changes = new ArrayList<>();
-        byRules(all.stream().filter(party -> party.kind() != Party.Kind.INTERNET).toList(), before, after, true)
-                .forEach((from, senders) -> {
-                    Map<Effect, List<String>> effects = new LinkedHashMap<>();
-                    receivers.forEach((to, names) -> {
-                        Ports had = before.ports(from.before, to.before);
-                        Ports has = after.ports(from.after, to.after);
-                        if (!had.equals(has)) {
-                            Stream.of(new Effect(true, has.minus(had)), new Effect(false, had.minus(has)))
-                                    .filter(effect -> !effect.ports.words().isEmpty()).forEach(effect -> effects
-                                            .computeIfAbsent(effect, _ -> new ArrayList<>()).addAll(names));
-                        }
-                    });
-                    effects.forEach((effect, names) -> {
-                        if (senders.size() == 1) {
-                            names.removeAll(senders);
-                        }
-                        if (!names.isEmpty()) {
-                            changes.add(new AccessChange(effect.isGain, senders, names, effect.ports));
-                        }
-                    });
-                });
+        byRules(all.stream().filter(Place::isSource), before, after, true).forEach((from, senders) -> {
+            Map<Effect, List<Place>> effects = new LinkedHashMap<>();
+            receivers.forEach((to, places) -> effects(from, to, before, after).forEach(effect -> places.stream()
+                    .filter(place -> senders.stream().anyMatch(sender -> sender.canSendTo(place)))
+                    .forEach(place -> effects.computeIfAbsent(effect, _ -> new ArrayList<>()).add(place))));
+            effects.forEach((effect, places) -> changes.add(new AccessChange(effect.isGain,
+                    senders.stream().filter(sender -> places.stream().anyMatch(sender::canSendTo)).toList(), places,
+                    effect.ports)));
+        });
         return changes;
     }
 
-    private static Map<Rules, List<String>> byRules(List<Party> all, Reach before, Reach after, boolean isSource) {
-        return all.stream().collect(Collectors.groupingBy(
-                party -> new Rules(before.rulesOf(party, isSource), after.rulesOf(party, isSource)), LinkedHashMap::new,
-                Collectors.mapping(Party::name, Collectors.toList())));
+    private static Stream<Effect> effects(Rules from, Rules to, Reach before, Reach after) {
+        Ports gained = Ports.NONE;
+        Ports lost = Ports.NONE;
+        for (int source = 0; source < from.before.size(); source++) {
+            for (int target = 0; target < to.before.size(); target++) {
+                if (from.before.get(source).isV6() == to.before.get(target).isV6()) {
+                    Ports had = before.ports(from.before.get(source).numbers(), to.before.get(target).numbers());
+                    Ports has = after.ports(from.after.get(source).numbers(), to.after.get(target).numbers());
+                    if (!had.equals(has)) {
+                        gained = gained.or(has.minus(had));
+                        lost = lost.or(had.minus(has));
+                    }
+                }
+            }
+        }
+        return gained.isEmpty() && lost.isEmpty()
+                ? Stream.empty()
+                : Stream.of(new Effect(true, gained), new Effect(false, lost)).filter(one -> !one.ports.isEmpty());
+    }
+
+    private static Map<Rules, List<Place>> byRules(Stream<Place> all, Reach before, Reach after, boolean isSource) {
+        return all.collect(Collectors.groupingBy(
+                place -> new Rules(before.rulesOf(place, isSource), after.rulesOf(place, isSource)), LinkedHashMap::new,
+                Collectors.toList()));
+    }
+
+    public List<String> fromNames() {
+        return from.stream().map(Place::name).distinct().toList();
+    }
+
+    public List<String> toNames() {
+        return to.stream().map(Place::name).distinct().toList();
     }
 }

@@ -41,12 +41,29 @@ public record AccessPlan(List<Ports> rules, NavigableMap<Prefix, BitSet> sources
         if (!mesh.isAwaited() && !mesh.policy().isClosed()) {
             return null;
         }
-        List<Statement.Allow> rules = mesh.isAwaited()
-                ? List.of()
-                : Stream.concat(Reach.rules(mesh.policy()).stream(), further.stream()).toList();
+        return of(
+                mesh.isAwaited()
+                        ? List.of()
+                        : Stream.concat(mesh.policy().enforcedRules().stream(), further.stream()).toList(),
+                mesh, parties);
+    }
+
+    /** The same for these rules, with the groups and names of a policy. */
+    static AccessPlan of(List<Statement.Allow> rules, MeshPolicy mesh, Parties parties) {
         return new AccessPlan(rules.stream().map(Statement.Allow::ports).toList(),
                 table(rules, Statement.Allow::from, mesh.policy(), parties),
                 table(rules, Statement.Allow::to, mesh.policy(), parties), mesh.exempt(), mesh.isAwaited());
+    }
+
+    /** The rules of the longest prefix of a table that contains all of this one. */
+    static BitSet lookUp(Map<Prefix, BitSet> table, Prefix prefix) {
+        for (int length = prefix.length(); length >= 0; length--) {
+            BitSet found = table.get(Prefix.around(prefix.address(), length));
+            if (found != null) {
+                return found;
+            }
+        }
+        return new BitSet();
     }
 
     private static NavigableMap<Prefix, BitSet> table(List<Statement.Allow> rules,

@@ -30,6 +30,11 @@ public record MeshPolicy(Policy policy, List<Party> members, Set<PublicKey> remo
         exempt = Set.copyOf(exempt);
     }
 
+    /** A policy alone. */
+    static MeshPolicy of(Policy policy) {
+        return new MeshPolicy(policy, List.of(), Set.of(), Set.of(), false);
+    }
+
     /** The same with further removed devices, unless they are members. */
     public MeshPolicy ending(List<PublicKey> devices) {
         Set<PublicKey> removed = new HashSet<>(removedDevices);

@@ -63,7 +63,7 @@ public final class Parties {
 
     /** The same with further members. */
     public Parties with(List<Party> more) {
-        return new Parties(Stream.concat(members.stream(), more.stream()).toList(), ranges);
+        return of(Stream.concat(members.stream(), more.stream()).toList());
     }
 
     public @Nullable Party member(PublicKey key) {
@@ -74,14 +74,13 @@ public final class Parties {
         return byName.get(name);
     }
 
-    /** The member that has these addresses, else the network that they are. */
-    public Party at(Prefix prefix) {
-        return members.stream().filter(member -> member.addresses().stream().anyMatch(own -> contains(own, prefix)))
-                .findFirst().map(member -> member.at(List.of(prefix), List.of())).orElseGet(() -> Party.of(prefix));
+    /** The same with other members. */
+    public Parties of(List<Party> others) {
+        return new Parties(others, ranges);
     }
 
     /** Whether a prefix is not within a private range or a network of the mesh. */
-    boolean isInternet(Prefix prefix) {
+    public boolean isInternet(Prefix prefix) {
         Prefix before = inside.floor(prefix);
         return before == null || !contains(before, prefix);
     }

@@ -3,6 +3,7 @@ package io.meshd.trust.policy;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -13,14 +14,16 @@ import org.jspecify.annotations.Nullable;
  * @param key       null for a network and the internet
  * @param addresses its own, as this host sees them
  * @param networks  those behind a gateway, without default routes
+ * @param others    its addresses outside the mesh to which packets of the mesh can go: in a LAN behind a gateway, or
+ *                  the public ones of an exit node. Rules for the party do not cover them
  * @param groups    those that it has without a statement of the policy
  * @param expires   null if never
  */
 public record Party(Kind kind, String name, @Nullable PublicKey key, List<Prefix> addresses, List<Prefix> networks,
-        Set<String> groups, @Nullable Instant expires) {
+        List<Prefix> others, Set<String> groups, @Nullable Instant expires) {
 
-    public static final Party INTERNET = new Party(Kind.INTERNET, "internet", null, List.of(), List.of(), Set.of(),
-            null);
+    public static final Party INTERNET = new Party(Kind.INTERNET, "internet", null, List.of(), List.of(), List.of(),
+            Set.of(), null);
 
     /** What a party is. */
     public enum Kind {
@@ -35,16 +38,17 @@ public record Party(Kind kind, String name, @Nullable PublicKey key, List<Prefix
     public Party {
         addresses = List.copyOf(addresses);
         networks = List.copyOf(networks);
+        others = List.copyOf(others);
         groups = Set.copyOf(groups);
     }
 
     /** A host, a device or an invited host, without addresses. */
     public static Party of(Kind kind, String name, PublicKey key, @Nullable Instant expires) {
-        return new Party(kind, name, key, List.of(), List.of(), Set.of(), expires);
+        return new Party(kind, name, key, List.of(), List.of(), List.of(), Set.of(), expires);
     }
 
     public static Party of(Prefix network) {
-        return new Party(Kind.NETWORK, text(network), null, List.of(network), List.of(), Set.of(), null);
+        return new Party(Kind.NETWORK, text(network), null, List.of(network), List.of(), List.of(), Set.of(), null);
     }
 
     /** A prefix as people write it: a single address has no length. */
@@ -57,6 +61,19 @@ public record Party(Kind kind, String name, @Nullable PublicKey key, List<Prefix
     }
 
     public Party at(List<Prefix> own, List<Prefix> behind) {
-        return new Party(kind, name, key, own, behind, groups, expires);
+        return new Party(kind, name, key, own, behind, others, groups, expires);
+    }
+
+    public Party alsoAt(List<Prefix> outside) {
+        return new Party(kind, name, key, addresses, networks, outside, groups, expires);
+    }
+
+    public Party in(Collection<String> given) {
+        return new Party(kind, name, key, addresses, networks, others, Set.copyOf(given), expires);
+    }
+
+    /** The same without any access, whatever the clock says. */
+    public Party ended() {
+        return new Party(kind, name, key, addresses, networks, others, groups, Instant.EPOCH);
     }
 }

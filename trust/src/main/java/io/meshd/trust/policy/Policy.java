@@ -1,5 +1,6 @@
 package io.meshd.trust.policy;
 
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,6 +15,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The statements that are in force in a mesh, in the order in which they were made. Immutable. */
 public final class Policy {
@@ -22,21 +24,48 @@ public final class Policy {
     public static final int STATEMENTS_MAX = 16_384;
     public static final Policy NONE = new Policy(List.of());
 
+    private final Map<Object, Statement> bySlot = new LinkedHashMap<>();
     private final Set<Statement> statements;
     private final Set<String> groups = new TreeSet<>();
     private final Map<PublicKey, Set<String>> groupsOf = new HashMap<>();
     private final Map<String, List<Subject>> names = new TreeMap<>();
 
+    /** Joins the rules and the tests that differ only in their ports. Of several statements for a device, the last counts. */
     public Policy(Collection<? extends Statement> all) {
-        Map<Object, Statement> bySlot = new LinkedHashMap<>();
-        all.forEach(statement -> bySlot.put(statement.slot(), statement));
+        for (Statement statement : all) {
+            Ports ports = statement.ports().canonical();
+            if (!ports.isEmpty()) {
+                bySlot.merge(statement.slot(), statement.withPorts(ports),
+                        (first, last) -> last.withPorts(first.ports().or(last.ports())));
+            }
+        }
         this.statements = Collections.unmodifiableSet(new LinkedHashSet<>(bySlot.values()));
-        statements.stream().flatMap(Statement::subjects).filter(Subject.Group.class::isInstance)
-                .forEach(group -> groups.add(((Subject.Group) group).name()));
+        statements.stream().flatMap(Statement::subjects).forEach(subject -> {
+            switch (subject) {
+                case Subject.Group(String name) -> groups.add(name);
+                case Subject.Name(String name) -> names.putIfAbsent(name, new ArrayList<>());
+                default -> {}
+            }
+        });
         all(Statement.InGroup.class)
                 .forEach(in -> groupsOf.computeIfAbsent(in.member(), _ -> new TreeSet<>()).add(in.group()));
         all(Statement.Name.class)
                 .forEach(name -> names.computeIfAbsent(name.name(), _ -> new ArrayList<>()).add(name.target()));
+    }
+
+    /** The number that {@link #STATEMENTS_MAX} limits: each range of ports counts. */
+    public long size() {
+        return statements.stream().flatMap(Statement::ranges).count();
+    }
+
+    /** The ports that the policy has in the slot of a statement. */
+    public Ports ports(Statement like) {
+        Statement found = bySlot.get(like.slot());
+        return found == null ? Ports.NONE : found.ports();
+    }
+
+    public Statement.@Nullable Device device(PublicKey key) {
+        return (Statement.Device) bySlot.get(key);
     }
 
     public Set<Statement> statements() {
@@ -63,7 +92,7 @@ public final class Policy {
         return all;
     }
 
-    /** The names, in order, each with the hosts and addresses that it stands for. */
+    /** The names in order, with the hosts and addresses that they stand for. One that a rule uses outlasts its host. */
     public Map<String, List<Subject>> names() {
         return Collections.unmodifiableMap(names);
     }
@@ -76,22 +105,46 @@ public final class Policy {
         return new Policy(statements.stream().filter(isGone.negate()).toList());
     }
 
-    /** The statements that the other policy lacks. */
+    /** The same without the ports of these statements. */
+    public Policy without(Collection<? extends Statement> gone) {
+        Policy other = new Policy(gone);
+        return new Policy(statements.stream().flatMap(one -> rest(one, other.ports(one))).toList());
+    }
+
+    /** What the other policy lacks: statements, ports of them, and devices as they are here. */
     public List<Statement> minus(Policy other) {
-        return statements.stream().filter(statement -> !other.statements.contains(statement)).toList();
+        return statements.stream().filter(one -> !other.statements.contains(one))
+                .flatMap(one -> rest(one, one instanceof Statement.Device ? Ports.NONE : other.ports(one))).toList();
+    }
+
+    private static Stream<Statement> rest(Statement statement, Ports gone) {
+        Ports left = statement.ports().minus(gone);
+        return left.isEmpty() ? Stream.empty() : Stream.of(statement.withPorts(left));
     }
 
     /** The rules, one for each pair of source and destination. */
     public List<Statement.Allow> rules() {
-        return merged(all(Statement.Allow.class));
+        return all(Statement.Allow.class);
     }
 
-    /** Joins the rules that differ only in their ports. */
-    static List<Statement.Allow> merged(List<Statement.Allow> rules) {
-        Map<List<Subject>, Statement.Allow> merged = new LinkedHashMap<>();
-        rules.forEach(rule -> merged.merge(List.of(rule.from(), rule.to()), rule,
-                (one, other) -> new Statement.Allow(one.from(), one.to(), one.ports().or(other.ports()))));
-        return List.copyOf(merged.values());
+    /** The rules, and those that its names need. An open mesh has one rule. */
+    List<Statement.Allow> enforcedRules() {
+        return isClosed()
+                ? Stream.concat(rules().stream(), statements.stream().flatMap(Policy::implied)).toList()
+                : List.of(new Statement.Allow(new Subject.All(), new Subject.All(), Ports.ALL));
+    }
+
+    /** Devices ask their host for names, and all ask the servers of forwarded domains. */
+    static Stream<Statement.Allow> implied(Statement statement) {
+        return switch (statement) {
+            case Statement.Device device -> Stream
+                    .of(new Statement.Allow(new Subject.Host(device.key()), new Subject.Host(device.home()),
+                            Ports.DNS));
+            case Statement.Forward forward -> Stream.of(
+                    new Statement.Allow(new Subject.All(), new Subject.Network(Prefix.host(forward.server())),
+                            Ports.DNS));
+            default -> Stream.empty();
+        };
     }
 
     @Override
@@ -107,5 +160,11 @@ public final class Policy {
     @Override
     public String toString() {
         return statements.toString();
+    }
+
+    /** Whether a statement gives a target to a name that has only others here. */
+    public boolean hasMoved(Statement statement) {
+        return statement instanceof Statement.Name name && !statements().contains(name)
+                && !names().getOrDefault(name.name(), List.of()).isEmpty();
     }
 }

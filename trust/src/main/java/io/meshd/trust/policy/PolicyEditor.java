@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Makes the policy that a command asks for. Each method returns the present one if there is nothing to change. */
 public final class PolicyEditor {
@@ -33,36 +32,16 @@ public final class PolicyEditor {
 
     /** Adds a rule. The first one closes everything else. */
     public Policy allow(String from, String to, String ports) throws DecisionRefused {
-        Subject source = valid(words.source(from));
-        Subject destination = valid(words.subject(to));
-        Ports more = valid(Ports.parse(ports)).minus(ports(source, destination));
-        return policy.with(List.of(new Statement.Closed())).with(rules(source, destination, more));
+        return policy.with(List.of(new Statement.Closed(), rule(from, to, ports)));
     }
 
     /** Takes ports out of a rule. */
     public Policy disallow(String from, String to, String ports) throws DecisionRefused {
-        Subject source = valid(words.source(from));
-        Subject destination = valid(words.subject(to));
-        Ports gone = valid(Ports.parse(ports));
-        List<Statement.Allow> cut = rules(source, destination).filter(rule -> !rule.ports().and(gone).isEmpty())
-                .toList();
-        return policy.without(Set.copyOf(cut)::contains).with(
-                cut.stream().flatMap(rule -> rules(source, destination, rule.ports().minus(gone)).stream()).toList());
+        return policy.without(List.of(rule(from, to, ports)));
     }
 
-    private Stream<Statement.Allow> rules(Subject from, Subject to) {
-        return policy.all(Statement.Allow.class).stream()
-                .filter(rule -> rule.from().equals(from) && rule.to().equals(to));
-    }
-
-    private Ports ports(Subject from, Subject to) {
-        return rules(from, to).map(Statement.Allow::ports).reduce(Ports.NONE, Ports::or);
-    }
-
-    /** The statements for one rule. */
-    public static List<Statement.Allow> rules(Subject from, Subject to, Ports ports) {
-        return ports.ranges().stream().filter(range -> !range.words().isEmpty())
-                .map(range -> new Statement.Allow(from, to, range)).toList();
+    private Statement.Allow rule(String from, String to, String ports) throws DecisionRefused {
+        return new Statement.Allow(valid(words.source(from)), valid(words.subject(to)), valid(Ports.parse(ports)));
     }
 
     /** Adds members to a group, which begins to exist with that. */
@@ -88,7 +67,7 @@ public final class PolicyEditor {
         for (String member : members) {
             gone.add(new Statement.InGroup(subject.name(), valid(words.member(member)).key()));
         }
-        return policy.without(gone::contains);
+        return policy.without(gone);
     }
 
     private void requireUnused(Subject subject) throws DecisionRefused {

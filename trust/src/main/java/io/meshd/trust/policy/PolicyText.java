@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Writes a policy as the TOML file that {@code meshd policy apply} reads. No word in it needs an escape. */
@@ -14,6 +15,9 @@ public final class PolicyText {
 
     /** A longer list has one value in each line. */
     private static final int COLUMNS_MAX = 100;
+
+    /** More rules share their tables, so that the file does not become too large to be applied. */
+    private static final int SINGLE_RULES_MAX = 1_000;
 
     private final StringBuilder text = new StringBuilder();
 
@@ -29,20 +33,27 @@ public final class PolicyText {
                 .forEach(in -> add(groups, in.group(), words.word(new Subject.Host(in.member()))));
         file.table("groups", groups);
         Map<String, Set<String>> names = new TreeMap<>();
-        policy.all(Statement.Name.class).forEach(name -> add(names, name.name(), words.word(name.target())));
+        policy.names()
+                .forEach((name, targets) -> names.put(name, new TreeSet<>(targets.stream().map(words::word).toList())));
         file.table("names", names);
         Map<String, Set<String>> domains = new TreeMap<>();
         policy.all(Statement.Forward.class).forEach(one -> add(domains, one.domain(), one.server().toString()));
         file.table("forward", domains);
 
-        for (Statement.Allow rule : policy.rules()) {
-            file.entry("allow", words.word(rule.from()), words.word(rule.to()));
-            file.list("ports", rule.ports().words());
+        Function<Statement.Allow, Object> entry = policy.rules().size() > SINGLE_RULES_MAX
+                ? rule -> List.of(rule.from(), rule.ports())
+                : rule -> rule;
+        for (List<Statement.Allow> rules : policy.rules().stream()
+                .collect(Collectors.groupingBy(entry, LinkedHashMap::new, Collectors.toList())).values()) {
+            file.entry("allow", words.word(rules.getFirst().from()),
+                    rules.stream().map(rule -> words.word(rule.to())).toList());
+            file.list("ports", rules.getFirst().ports().words());
         }
+
         policy.all(Statement.Test.class).stream().collect(
                 Collectors.groupingBy(test -> List.of(test.from(), test.to()), LinkedHashMap::new, Collectors.toList()))
                 .forEach((pair, tests) -> {
-                    file.entry("test", words.word(pair.getFirst()), words.word(pair.getLast()));
+                    file.entry("test", words.word(pair.getFirst()), List.of(words.word(pair.getLast())));
                     for (boolean isAllowed : List.of(true, false)) {
                         List<String> ports = tests.stream().filter(test -> test.isAllowed() == isAllowed)
                                 .flatMap(test -> test.ports().words().stream()).toList();
@@ -71,10 +82,13 @@ public final class PolicyText {
         }
     }
 
-    private void entry(String table, String from, String to) {
-        text.append("\n[[").append(table).append("]]\nfrom = ").append(quoted(from)).append("\nto = ")
-                .append(quoted(to))
-                .append('\n');
+    private void entry(String table, String from, List<String> to) {
+        text.append("\n[[").append(table).append("]]\nfrom = ").append(quoted(from)).append('\n');
+        if (to.size() == 1) {
+            text.append("to = ").append(quoted(to.getFirst())).append('\n');
+        } else {
+            list("to", to);
+        }
     }
 
     private void list(String key, Collection<String> values) {

@@ -71,7 +71,19 @@ public final class Ports {
                         : new Ports(number(rule.protocol(), rule.first()), number(rule.protocol(), rule.last()) + 1));
             }
         }
-        return Parsed.valid(all);
+        return Parsed.valid(all.canonical());
+    }
+
+    /** The same with port 0 wherever port 1 is. Port 0 has no word, so two sets with the same words are then equal. */
+    public Ports canonical() {
+        Ports ports = this;
+        for (int zero : new int[]{0, UDP}) {
+            if (contains(zero) != contains(zero + 1)) {
+                Ports alone = new Ports(zero, zero + 1);
+                ports = contains(zero) ? ports.minus(alone) : ports.or(alone);
+            }
+        }
+        return ports;
     }
 
     public boolean contains(int number) {
@@ -81,6 +93,10 @@ public final class Ports {
 
     public boolean containsAll(Ports other) {
         return other.minus(this).isEmpty();
+    }
+
+    public boolean intersects(Ports other) {
+        return !and(other).isEmpty();
     }
 
     public boolean isEmpty() {

@@ -1,100 +1,67 @@
 package io.meshd.trust.policy;
 
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
-import java.util.ArrayList;
+import java.time.Instant;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Answers who reaches what under a policy. For commands and the page; packets use an {@link AccessPlan}. */
+/**
+ * Answers who reaches what, for commands, tests and the page. It reads the {@link AccessPlan} by which packets are
+ * judged, so that both agree. One thread at a time.
+ */
 public final class Reach {
 
-    private final Policy policy;
-    private final Parties parties;
-    private final List<Statement.Allow> rules;
-    private final Map<Subject, BitSet> sources = new HashMap<>();
-    private final Map<Subject, BitSet> destinations = new HashMap<>();
-    private final Map<Subject, Set<Subject>> namesOf = new HashMap<>();
-    private final Set<Prefix> networks = new TreeSet<>();
-
-    public Reach(Policy policy, Parties parties) {
-        this.policy = policy;
-        this.parties = parties;
-        this.rules = rules(policy);
-        for (int i = 0; i < rules.size(); i++) {
-            sources.computeIfAbsent(rules.get(i).from(), _ -> new BitSet()).set(i);
-            destinations.computeIfAbsent(rules.get(i).to(), _ -> new BitSet()).set(i);
-        }
-        policy.all(Statement.Name.class).forEach(
-                name -> namesOf.computeIfAbsent(name.target(), _ -> new HashSet<>())
-                        .add(new Subject.Name(name.name())));
-        Stream.concat(policy.statements().stream(), rules.stream()).flatMap(Statement::subjects)
-                .filter(Subject.Network.class::isInstance)
-                .forEach(one -> networks.add(((Subject.Network) one).prefix()));
-    }
+    /** The numbers of the rules that apply to an address. The set must not be changed. */
+    record Rules(boolean isV6, BitSet numbers) {}
 
     /**
-     * The rules of a policy, and those that its names need: devices ask their host, and all ask the servers of
-     * forwarded domains. An open mesh has one rule.
+     * The ports between two places.
+     *
+     * @param each those on which each address reaches each address of its family
+     * @param some those on which at least one does
      */
-    static List<Statement.Allow> rules(Policy policy) {
-        if (!policy.isClosed()) {
-            return List.of(new Statement.Allow(new Subject.All(), new Subject.All(), Ports.ALL));
-        }
-        List<Statement.Allow> rules = new ArrayList<>(policy.rules());
-        policy.all(Statement.Device.class).forEach(device -> rules
-                .add(new Statement.Allow(new Subject.Host(device.key()), new Subject.Host(device.home()), Ports.DNS)));
-        policy.all(Statement.Forward.class).forEach(forward -> rules
-                .add(new Statement.Allow(new Subject.All(), new Subject.Network(Prefix.host(forward.server())),
-                        Ports.DNS)));
-        return List.copyOf(rules);
+    public record Open(Ports each, Ports some) {}
+
+    private final Policy policy;
+    private final Places places;
+    private final Instant now;
+    private final List<Statement.Allow> rules;
+    private final AccessPlan plan;
+    private final Map<Subject, List<Place>> meant = new HashMap<>();
+
+    /** Members that have expired at {@code now} reach nothing, and nothing reaches them. */
+    public Reach(Policy policy, Parties parties, Instant now) {
+        this(policy, new Places(parties, List.of(policy)), now);
     }
 
-    /** All members, their networks, the networks that the policy names, and the internet. */
-    public List<Party> everything() {
-        Set<Prefix> all = new TreeSet<>(networks);
-        parties.members().forEach(member -> all.addAll(member.networks()));
-        parties.members().forEach(member -> member.addresses().forEach(all::remove));
-        return Stream.of(parties.members(), all.stream().map(Party::of).toList(), List.of(Party.INTERNET))
-                .flatMap(List::stream).toList();
+    Reach(Policy policy, Places places, Instant now) {
+        this.policy = policy;
+        this.places = places;
+        this.now = now;
+        this.rules = policy.enforcedRules();
+        this.plan = AccessPlan.of(rules, MeshPolicy.of(policy), places.parties());
     }
 
-    /** The subjects that mean all of a party. A network means a member if it has one of the member's addresses. */
-    Set<Subject> subjects(Party party) {
-        Set<Subject> subjects = new HashSet<>(Set.of(new Subject.All()));
-        if (party.key() != null) {
-            subjects.add(new Subject.Host(party.key()));
-        }
-        policy.groupsOf(party).forEach(group -> subjects.add(new Subject.Group(group)));
-        for (Prefix network : networks) {
-            if (party.addresses().stream().anyMatch(address -> Parties.contains(network, address))) {
-                subjects.add(new Subject.Network(network));
-            }
-        }
-        if (party.kind() == Party.Kind.INTERNET
-                || (party.kind() == Party.Kind.NETWORK && parties.isInternet(party.addresses().getFirst()))) {
-            subjects.add(new Subject.Internet());
-        }
-        List.copyOf(subjects).forEach(subject -> subjects.addAll(namesOf.getOrDefault(subject, Set.of())));
-        return subjects;
+    /** Whether a place is that of a member whose access has ended. */
+    public boolean hasEnded(Place place) {
+        Party member = place.party().key() == null ? null : places.parties().member(place.party().key());
+        return member != null && member.isExpired(now) && !place.isOtherAddress();
     }
 
-    /** The numbers of the rules that have a party as source, or as destination. */
-    BitSet rulesOf(Party party, boolean isSource) {
-        BitSet found = new BitSet();
-        subjects(party).stream().map((isSource ? sources : destinations)::get).filter(Objects::nonNull)
-                .forEach(found::or);
-        return found;
+    /** One entry for each prefix of the place. */
+    List<Rules> rulesOf(Place place, boolean isSource) {
+        boolean hasEnded = hasEnded(place);
+        return place.prefixes().stream().map(prefix -> new Rules(prefix.address().isV6(),
+                hasEnded ? new BitSet() : AccessPlan.lookUp(isSource ? plan.sources() : plan.destinations(), prefix)))
+                .toList();
     }
 
     Stream<Statement.Allow> common(BitSet from, BitSet to) {
@@ -107,62 +74,94 @@ public final class Reach {
                 : Ports.NONE;
     }
 
-    /** The ports on which one party may begin connections and flows to another. */
-    public Ports ports(Party from, Party to) {
-        return ports(rulesOf(from, true), rulesOf(to, false));
+    /** The ports on which one place may begin connections and flows to another. */
+    public Open open(Place from, Place to) {
+        return open(rulesOf(from, true), rulesOf(to, false));
+    }
+
+    private Open open(List<Rules> from, List<Rules> to) {
+        List<Ports> all = from.stream().flatMap(source -> to.stream().filter(one -> one.isV6 == source.isV6)
+                .map(destination -> ports(source.numbers, destination.numbers))).toList();
+        return new Open(all.stream().reduce(Ports::and).orElse(Ports.NONE), all.stream().reduce(Ports.NONE, Ports::or));
     }
 
     /** The rules that allow some of these ports. */
-    public List<Statement.Allow> allowing(Party from, Party to, Ports ports) {
-        return common(rulesOf(from, true), rulesOf(to, false)).filter(rule -> !rule.ports().and(ports).isEmpty())
-                .toList();
+    public List<Statement.Allow> allowing(Place from, Place to, Ports ports) {
+        return rulesOf(from, true).stream()
+                .flatMap(source -> rulesOf(to, false).stream().filter(one -> one.isV6 == source.isV6)
+                        .flatMap(destination -> common(source.numbers, destination.numbers)))
+                .distinct().filter(rule -> rule.ports().intersects(ports)).toList();
     }
 
-    /** The parties that a subject means. For a group without members, that is one that is in this group alone. */
-    public List<Party> parties(Subject subject) {
+    /** The rules that have some of a subject as source, or as destination. */
+    public List<Statement.Allow> covering(Subject subject, boolean isSource) {
+        BitSet found = new BitSet();
+        places(subject).stream().filter(place -> !place.isOtherAddress())
+                .forEach(place -> rulesOf(place, isSource).forEach(one -> found.or(one.numbers)));
+        return common(found, found).filter(policy.statements()::contains).toList();
+    }
+
+    /** The place of one address. */
+    public Place at(IpAddress address) {
+        return places.within(Prefix.host(address)).getFirst();
+    }
+
+    /** The places that a subject means, with the other addresses of its hosts. An empty group has a future member. */
+    public List<Place> places(Subject subject) {
+        List<Place> found = meant.get(subject);
+        if (found == null) {
+            found = find(subject);
+            meant.put(subject, found);
+        }
+        return found;
+    }
+
+    private List<Place> find(Subject subject) {
         return switch (subject) {
-            case Subject.All _ -> everything();
-            case Subject.Internet _ -> List.of(Party.INTERNET);
-            case Subject.Host(PublicKey key) -> Stream.ofNullable(parties.member(key)).toList();
-            case Subject.Network(Prefix prefix) -> List.of(parties.at(prefix));
+            case Subject.All _ -> places.all().stream().filter(place -> !hasEnded(place)).toList();
+            case Subject.Internet _ -> places.publicOnes();
+            case Subject.Host(PublicKey key) -> places.of(key);
+            case Subject.Network(Prefix prefix) -> places.within(prefix);
             case Subject.Name(String name) ->
-                policy.names().getOrDefault(name, List.of()).stream().flatMap(one -> parties(one).stream()).toList();
+                policy.names().getOrDefault(name, List.of()).stream().flatMap(one -> places(one).stream()).toList();
             case Subject.Group(String name) -> {
-                List<Party> members = parties.members().stream().filter(one -> policy.groupsOf(one).contains(name))
-                        .toList();
-                yield members.isEmpty()
-                        ? List.of(new Party(Party.Kind.INVITED, name, null, List.of(), List.of(), Set.of(name), null))
-                        : members;
+                List<Place> members = places(new Subject.All()).stream()
+                        .filter(place -> policy.groupsOf(place.party()).contains(name)).toList();
+                yield members.isEmpty() ? places.newcomer(name) : members;
             }
         };
     }
 
-    /** Says why a test fails, such as "anna reaches nas on tcp/22"; null if it passes. */
+    /**
+     * Says why a test fails, such as "anna reaches nas on tcp/22"; null if it passes. What must be refused is refused at
+     * each address of a host. What must be allowed is allowed at each of its addresses in the mesh.
+     */
     public @Nullable String failure(Statement.Test test) {
-        Map<BitSet, List<Party>> receivers = byRules(test.to(), false);
-        for (Map.Entry<BitSet, List<Party>> from : byRules(test.from(), true).entrySet()) {
-            for (Map.Entry<BitSet, List<Party>> to : receivers.entrySet()) {
-                Ports allowed = ports(from.getKey(), to.getKey());
-                Ports wrong = test.isAllowed() ? test.ports().minus(allowed) : test.ports().and(allowed);
+        Map<List<Rules>, List<Place>> receivers = byRules(
+                places(test.to()).stream().filter(place -> !test.isAllowed() || !place.isOtherAddress()), false);
+        for (var from : byRules(places(test.from()).stream().filter(Place::isSource), true).entrySet()) {
+            for (var to : receivers.entrySet()) {
+                Open open = open(from.getKey(), to.getKey());
+                Ports wrong = test.isAllowed() ? test.ports().minus(open.each) : test.ports().and(open.some);
                 String pair = wrong.isEmpty() ? null : pair(from.getValue(), to.getValue(), test.isAllowed());
                 if (pair != null) {
-                    return pair + " on " + wrong;
+                    return pair + " on " + wrong
+                            + (test.isAllowed() && open.some.containsAll(wrong) ? " at each address" : "");
                 }
             }
         }
         return null;
     }
 
-    /** No rule concerns the packets that a host sends to itself. */
-    private static @Nullable String pair(List<Party> senders, List<Party> receivers, boolean isAllowed) {
-        return senders.stream().filter(from -> from.kind() != Party.Kind.INTERNET)
-                .flatMap(from -> receivers.stream().filter(to -> !to.name().equals(from.name())).limit(1)
+    private static @Nullable String pair(List<Place> senders, List<Place> receivers, boolean isAllowed) {
+        return senders.stream()
+                .flatMap(from -> receivers.stream().filter(from::canSendTo).limit(1)
                         .map(to -> from.name() + (isAllowed ? " does not reach " : " reaches ") + to.name()))
                 .findFirst().orElse(null);
     }
 
-    private Map<BitSet, List<Party>> byRules(Subject subject, boolean isSource) {
-        return parties(subject).stream().collect(
-                Collectors.groupingBy(party -> rulesOf(party, isSource), LinkedHashMap::new, Collectors.toList()));
+    private Map<List<Rules>, List<Place>> byRules(Stream<Place> some, boolean isSource) {
+        return some.collect(
+                Collectors.groupingBy(place -> rulesOf(place, isSource), LinkedHashMap::new, Collectors.toList()));
     }
 }

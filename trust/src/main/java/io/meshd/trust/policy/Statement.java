@@ -22,10 +22,10 @@ public sealed interface Statement {
 
     record InGroup(String group, PublicKey member) implements Statement {}
 
-    /** The source may begin connections and flows to the destination. {@code ports} is one range. */
+    /** The source may begin connections and flows to the destination. */
     record Allow(Subject from, Subject to, Ports ports) implements Statement {}
 
-    /** A test: all of the source reach all of the destination on this range of ports, or none reaches any. */
+    /** A test: all of the source reach all of the destination on these ports, or none reaches any. */
     record Test(Subject from, Subject to, Ports ports, boolean isAllowed) implements Statement {}
 
     /** A name in the mesh's domain, with one of its targets. A network has its name only in rules, not in DNS. */
@@ -62,6 +62,15 @@ public sealed interface Statement {
             return new Device(key, other, home, prefixes, expires);
         }
 
+        public Device until(@Nullable Instant end) {
+            return new Device(key, name, home, prefixes, end);
+        }
+
+        /** Whether its access ends before that of another one. */
+        public boolean endsBefore(Device other) {
+            return expires != null && !other.isExpired(expires);
+        }
+
         /** Whether one of its single addresses is in these prefixes, apart from default routes. */
         public boolean hasAnyOf(List<Prefix> others) {
             return prefixes.stream().filter(own -> own.equals(Prefix.host(own.address())))
@@ -73,9 +82,33 @@ public sealed interface Statement {
         }
     }
 
-    /** Of statements with the same slot, a policy has only the last one. */
+    /** The ports of a rule or a test. Other statements have all, so that each can be added and removed by ports. */
+    default Ports ports() {
+        return Ports.ALL;
+    }
+
+    /** The same with other ports, if it is a rule or a test. */
+    default Statement withPorts(Ports other) {
+        return switch (this) {
+            case Allow rule -> new Allow(rule.from, rule.to, other);
+            case Test test -> new Test(test.from, test.to, other, test.isAllowed);
+            default -> this;
+        };
+    }
+
+    /** The same as statements with one range of ports each, as decisions have them. */
+    default Stream<Statement> ranges() {
+        return ports().ranges().stream().filter(range -> !range.words().isEmpty()).map(this::withPorts);
+    }
+
+    /** Equal for statements that differ only in their ports, and for those of one device. A policy has one for each. */
     default Object slot() {
-        return this instanceof Device device ? device.key : this;
+        return this instanceof Device device ? device.key : withPorts(Ports.ALL);
+    }
+
+    /** Whether somebody may reach more with it than without it. */
+    default boolean givesAccess() {
+        return !(this instanceof Closed || this instanceof Group || this instanceof Test);
     }
 
     /** The subjects that it is about. */
@@ -105,7 +138,8 @@ public sealed interface Statement {
             case Test test ->
                 new Test(test.from.withKeys(present), test.to.withKeys(present), test.ports, test.isAllowed);
             case Name name -> new Name(name.name, name.target.withKeys(present));
-            case Device one -> new Device(one.key, one.name, present.apply(one.home), one.prefixes, one.expires);
+            case Device one ->
+                new Device(present.apply(one.key), one.name, present.apply(one.home), one.prefixes, one.expires);
         };
     }
 }

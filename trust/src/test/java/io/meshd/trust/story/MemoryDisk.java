@@ -11,6 +11,7 @@ import io.meshd.trust.Facts;
 import io.meshd.trust.KeySuccession;
 import io.meshd.trust.TrustDisk;
 import io.meshd.trust.TrustFile;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
@@ -42,6 +43,9 @@ public final class MemoryDisk implements TrustDisk {
     /** The addresses that a renewal has written into the configuration. */
     List<Prefix> addresses = List.of();
     String memory = "";
+    String unsaved = "";
+    /** Whether only the room that the daemon has reserved is left. */
+    boolean isFull;
     KeySuccession renewals = KeySuccession.NONE;
     Set<PublicKey> earlierTrusted;
     RecoveryLine earlierRecovery;
@@ -73,6 +77,7 @@ public final class MemoryDisk implements TrustDisk {
         copy.invited.addAll(invited);
         copy.addresses = addresses;
         copy.memory = memory;
+        copy.unsaved = unsaved;
         copy.renewals = renewals;
         copy.earlierTrusted = earlierTrusted;
         copy.earlierRecovery = earlierRecovery;
@@ -138,9 +143,24 @@ public final class MemoryDisk implements TrustDisk {
     }
 
     @Override
-    public void remember(String text) {
+    public void remember(String text) throws IOException {
+        if (isFull) {
+            throw new IOException("No space left on device");
+        }
         beforeWrite();
         memory = text;
+        unsaved = "";
+    }
+
+    @Override
+    public String unsaved() {
+        return unsaved;
+    }
+
+    @Override
+    public void rememberUnsaved(String text) {
+        beforeWrite();
+        unsaved = text;
     }
 
     @Override

@@ -11,17 +11,18 @@ import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.AdministratorCommands;
-import io.meshd.trust.Change;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.FileOrigin;
-import io.meshd.trust.Founders;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LocalTrust;
-import io.meshd.trust.Mesh;
-import io.meshd.trust.Roster;
 import io.meshd.trust.TrustFile;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.TrustText;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.Roster;
+import io.meshd.trust.replay.TheftReview;
 import io.meshd.trust.story.Step.Answer;
 import java.io.IOException;
 import java.time.Duration;
@@ -72,7 +73,7 @@ public final class SimulatedHosts implements StoryHosts {
     @Override
     public Optional<Set<Integer>> ruled(int host, int statement) {
         return Optional.ofNullable(network.hosts.get(host).daemon)
-                .map(daemon -> office.ruled(daemon.state.policy().policy(), statement));
+                .map(daemon -> office.ruled(daemon.state.map().policy().policy(), statement));
     }
 
     @Override
@@ -224,7 +225,7 @@ public final class SimulatedHosts implements StoryHosts {
         switch (step.kind()) {
             case INVITE -> {
                 PublicKey guest = Identity.generate(network.random).publicKey();
-                commands.invite(new Change.Invite(guest, "", null), step.number() != 0, List.of());
+                commands.invite(new Change.Invite(guest, "", null), step.number() != 0, List.of(), null);
                 invite(step, host, guest);
                 return Answer.NONE;
             }
@@ -388,7 +389,8 @@ public final class SimulatedHosts implements StoryHosts {
         boolean isDecided = isVote;
         if (isVote) {
             administrator(step, host, local).endStolen(key, step.has(Step.SINCE) ? theft : null,
-                    step.kept().stream().map(kept -> key(host, kept)).toList());
+                    new TheftReview.Choice(step.kept().stream().map(kept -> key(host, kept)).toList(), List.of(),
+                            false));
         } else {
             isDecided = commands.remove(key) && commands.isHome(key);
         }

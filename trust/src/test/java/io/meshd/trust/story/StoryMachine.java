@@ -104,7 +104,7 @@ final class StoryMachine {
         accepted.clear();
         accepted.addAll(trusted.keySet());
         if (daemon != null) {
-            daemon.state.held().forEach(facts -> accepted.add(facts.key()));
+            daemon.state.map().held().forEach(facts -> accepted.add(facts.key()));
         }
         network.hasChanged = true;
     }

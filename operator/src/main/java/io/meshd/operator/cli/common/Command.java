@@ -15,6 +15,11 @@ public interface Command {
         return tokens;
     }
 
+    /** Whether this call reads the configuration or the trust, and then changes it. Such calls run one at a time. */
+    default boolean edits(Invocation invocation) {
+        return false;
+    }
+
     /**
      * Runs the command.
      *

@@ -4,7 +4,9 @@ import io.meshd.config.Config;
 import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.Overrides;
+import io.meshd.config.files.Access;
 import io.meshd.config.files.ArgumentFile;
+import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.FileMode;
 import io.meshd.config.files.Home;
@@ -46,6 +48,8 @@ public final class Invocation {
     private boolean hasAskedDaemon;
     /** The running daemon's configuration file, once it was asked; null for the default. */
     private @Nullable Path daemonConfigFile;
+    /** The text of the configuration from which this command computes its change; null until it is loaded. */
+    private @Nullable String configText;
 
     public Invocation(CommandSpec spec, CommandLine line, CommandEnvironment environment) {
         this.spec = spec;
@@ -235,7 +239,27 @@ public final class Invocation {
 
     /** Loads the configuration in {@link #usedConfigFile}. */
     public Config config() throws CommandException, ConfigException, IOException {
+        if (configText == null) {
+            configText = presentConfigText();
+        }
         return usedLoader().load();
+    }
+
+    /** Replaces the configuration, unless an editor has saved it since this command loaded it. */
+    public void writeConfig(String text) throws CommandException, ConfigException, IOException {
+        Path file = usedLoader().file();
+        if (configText != null && !configText.equals(presentConfigText())) {
+            throw CommandException.failed(file + " was saved by another program meanwhile, so nothing has changed: "
+                    + "run this command again");
+        }
+        AtomicFile.write(file, text, Access.KEPT);
+        configText = null;
+    }
+
+    private String presentConfigText() throws CommandException, ConfigException, IOException {
+        Path file = usedLoader().file();
+        // A pipe can be read only once.
+        return Files.isRegularFile(file) && Files.isReadable(file) ? ConfigLoader.text(file) : "";
     }
 
     /**

@@ -44,6 +44,9 @@ public final class UpCommand implements Command {
     public interface Joiner {
         void join(Invocation invocation, String given)
                 throws CommandException, ConfigException, IOException, InterruptedException;
+
+        /** Waits until the started daemon reaches what it may. */
+        void await(Invocation invocation) throws CommandException, ControlException, IOException, InterruptedException;
     }
 
     /** The commands that start a node. */
@@ -66,7 +69,8 @@ public final class UpCommand implements Command {
                             "All further networks start too. With --network, the running daemon starts that one.",
                             "",
                             "With --join, or the same value in the variable MESHD_JOIN, a host that is in no mesh first",
-                            "joins by that invitation. Later starts change nothing.",
+                            "joins by that invitation. With --detach, the command returns when the host reaches all that it",
+                            "may and that is on, and fails if no member accepts it.",
                             "",
                             "With --open, any host that reaches the UDP port and knows this host's key can join. It gets",
                             "a free name and its derived addresses. The daemon stores names and keys in",
@@ -133,7 +137,11 @@ public final class UpCommand implements Command {
             invocation.note("the invitation is not used: a running daemon joins by `meshd join`");
         }
         if (form == Form.DAEMON_START || invocation.has(DETACH)) {
-            return DetachedDaemon.start(invocation, overrides, arguments(invocation));
+            int status = DetachedDaemon.start(invocation, overrides, arguments(invocation));
+            if (!invitation.isEmpty()) {
+                joiner.await(invocation);
+            }
+            return status;
         }
         // The node keeps running even if nobody reads its ready line.
         runner.run(invocation.home(), invocation.loader(overrides), invocation.out()::println);

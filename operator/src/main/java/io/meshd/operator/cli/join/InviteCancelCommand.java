@@ -5,6 +5,7 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
@@ -60,6 +61,11 @@ public final class InviteCancelCommand implements Command {
                         ? "removed from the mesh: " + MeshDecisions.names(one.hosts())
                         : "still in the mesh: " + MeshDecisions.names(one.hosts())
                                 + ". To remove them, add --remove-hosts");
+            }
+            if (one.name() != null && one.hosts().isEmpty()
+                    && new PolicyNotes(invocation).awaitsInvitation(one.name())) {
+                invocation.note("the rules for " + one.name()
+                        + " stay for the next invitation with this name: see `meshd policy show`");
             }
             if (one.admitsSeveral()) {
                 Delivery _ = new MeshDecisions(invocation).await();

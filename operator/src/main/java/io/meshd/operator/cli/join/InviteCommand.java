@@ -14,6 +14,9 @@ import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.ExpiryOption;
 import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.Prompt;
+import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.cli.trust.AdminCommand;
 import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.cli.trust.TrustFiles;
@@ -22,8 +25,8 @@ import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.InviteReport;
 import io.meshd.operator.control.InviteRequest;
-import io.meshd.trust.Change;
 import io.meshd.trust.TrustText;
+import io.meshd.trust.log.Change;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,10 +34,12 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Creates an invitation: one line that lets hosts join. */
 public final class InviteCommand implements Command {
     private static final String NAME = "name";
+    private static final String REPLACE = "replace";
     private static final String EXPIRES = "expires";
     private static final String FOR = "for";
     private static final String GROUP = "group";
@@ -46,6 +51,7 @@ public final class InviteCommand implements Command {
     private static final String OUT = "out";
     private static final String MEET = "meet";
     private static final String STUN = "stun";
+    private static final int DAY_SECONDS = 86_400;
 
     @Override
     public CommandSpec spec() {
@@ -56,11 +62,17 @@ public final class InviteCommand implements Command {
                         "On an administrator, all hosts of the mesh then trust the new one. On another host, only",
                         "that host does.",
                         "",
+                        "A second invitation for a name gets the rules of the first. A machine that takes the place of",
+                        "another gets its groups, rules and names only with --replace, which removes the other at once.",
+                        "",
                         "Use --meet if neither host can reach the other, because both are behind NATs. `meshd join`",
                         "then prints a line. Type it here, where this command waits for it.")
                 .reporting()
                 .with(CommandSpec.value(NAME, "N", "name of the new host; default: its own"),
-                        CommandSpec.value(EXPIRES, "24h", "how long it is valid: 90s, 30m, 24h, 7d, or until a DATE"),
+                        CommandSpec.value(REPLACE, "NAME", "remove this host, and give its place to the new one"),
+                        CommandSpec.flag(Prompt.YES, "with --replace: do not ask"),
+                        CommandSpec.value(EXPIRES, "24h",
+                                "how long it can be used: 90s, 30m, 24h, 7d, or until a DATE"),
                         CommandSpec.value(FOR, "7d", "admit the host only for this time after it has joined"),
                         CommandSpec.values(GROUP, "GROUP", "group of the new host, for the rules of `meshd allow`"),
                         CommandSpec.value(USES, "N|any", "admit so many hosts; of ephemeral ones, at a time"),
@@ -78,6 +90,8 @@ public final class InviteCommand implements Command {
                 .example("sudo meshd invite --name beta --prefix 10.42.1.0/24 --expires 1h --out beta.token",
                         "valid for an hour, with name and prefix, in a file")
                 .example("sudo meshd invite --name carl --for 7d", "all hosts drop carl a week after it has joined")
+                .example("sudo meshd invite --replace nas",
+                        "for a reinstalled nas, which keeps groups, rules and names")
                 .example("sudo meshd invite --uses 20 --group servers", "for twenty machines from one template")
                 .example("sudo meshd invite --meet --stun stun.example.org:3478", "for a host behind another NAT");
     }
@@ -88,6 +102,13 @@ public final class InviteCommand implements Command {
         boolean asJson = invocation.isJson();
         InviteRequest request = request(invocation);
         Path out = invocation.outputFile(OUT);
+        PolicyNotes policy = new PolicyNotes(invocation);
+        String name = request.name();
+        if (request.replaces() && Prompt.isPossible(invocation) && TrustFiles.of(invocation).names().contains(name)
+                && !Prompt.confirms(invocation, "The present " + name + " is removed from the mesh now. Continue?")) {
+            throw CommandException.failed("nothing has changed");
+        }
+        policy.tellNewGroups(request.groups());
         InviteReport report = invocation.daemon().ask(request, InviteReport.class);
         List<String> inviters = LocalInvitation.inviters(report.token());
         if (request.isReusable() && inviters.isEmpty()) {
@@ -108,17 +129,20 @@ public final class InviteCommand implements Command {
                 + ", until " + report.expires() + "; " + (out == null
                         ? "on the other host run: sudo meshd join TOKEN"
                         : "copy the file to the other host, and run there: sudo meshd join FILE"));
+        invocation.note("access: " + access(report.trustSeconds())
+                + (report.trustSeconds() == 0 && invocation.has(EXPIRES) && !request.isReusable()
+                        ? ". --expires limits only the invitation; for a time of access, cancel it and use --for"
+                        : ""));
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
         if (administrators != null && !administrators.administrators().isEmpty()
                 && !administrators.includesThisHost()) {
             invocation.warn("this host is no administrator, so the new host will reach this host only. To admit it to "
                     + "the mesh, invite it on " + AdminCommand.names(administrators));
         }
-        String name = request.name();
-        if (name != null && TrustFiles.of(invocation).names().contains(name)) {
-            invocation.note("there is a peer " + name + " already. If another host joins with this invitation, it is "
-                    + "refused until you run `meshd untrust " + name + "`");
+        if (name != null) {
+            tellPlace(invocation, name, request);
         }
+
         String places = LocalInvitation.places(report.token());
         if (places != null) {
             invocation.note("only a host in the same local network can join with it, because this host knows no other "
@@ -139,8 +163,39 @@ public final class InviteCommand implements Command {
         return ExitStatus.DONE;
     }
 
+    /** How long each host of an invitation stays. */
+    static String access(long seconds) {
+        return seconds == 0
+                ? "no end"
+                : seconds % DAY_SECONDS == 0 ? Texts.count(seconds / DAY_SECONDS, "day") : Texts.duration(seconds);
+    }
+
+    /** Says what the name of the new host means in the mesh. */
+    private static void tellPlace(Invocation invocation, String name, InviteRequest request)
+            throws CommandException, ConfigException, IOException {
+        if (request.replaces()) {
+            invocation
+                    .note("the former " + name + " is removed from the mesh. Networks behind it need `meshd claim` and "
+                            + "`meshd approve` again");
+            Delivery _ = new MeshDecisions(invocation).await();
+        }
+        if (TrustFiles.of(invocation).names().contains(name)) {
+            invocation.note("there is a peer " + name + " already. If another host joins with this invitation, it is "
+                    + "refused until you run `meshd untrust " + name
+                    + "`. To give its groups and rules to a new machine, run "
+                    + "`meshd invite --replace " + name + "` instead");
+        } else {
+            Optional.ofNullable(new PolicyNotes(invocation).statements(name))
+                    .ifPresent(statements -> invocation.note("the new host gets " + statements));
+        }
+    }
+
     private static InviteRequest request(Invocation invocation) throws CommandException {
-        String typed = invocation.value(NAME);
+        if (invocation.has(REPLACE) && (invocation.has(NAME) || invocation.has(USES))) {
+            throw invocation
+                    .usage("option --replace keeps the name of one host, so it does not go with --name or --uses");
+        }
+        String typed = invocation.value(invocation.has(REPLACE) ? REPLACE : NAME);
         String name = typed == null ? null : NodeName.fit(typed);
         List<Prefix> prefixes = invocation.prefixes(PREFIX);
         List<HostPort> endpoints = new ArrayList<>();
@@ -157,7 +212,7 @@ public final class InviteCommand implements Command {
         try {
             return new InviteRequest(name, prefixes, invocation.has(RELAY), seconds(invocation), endpoints,
                     invocation.has(MEET) ? servers : null, trustSeconds(invocation), invocation.words(GROUP),
-                    uses(invocation), invocation.has(EPHEMERAL));
+                    uses(invocation), invocation.has(EPHEMERAL), invocation.has(REPLACE));
         } catch (IllegalArgumentException e) {
             throw invocation.usage(String.valueOf(e.getMessage()));
         }

@@ -55,21 +55,25 @@ public final class InviteListCommand implements Command {
     }
 
     private static String reusable(List<InvitationsReport.Entry> many, int columns) {
-        TextTable table = new TextTable().row("ID", "STATE", "USES", "GROUPS", "EXPIRES", "HOSTS")
+        TextTable table = new TextTable().row("ID", "STATE", "USES", "GROUPS", "EXPIRES", "ACCESS", "HOSTS")
                 .wrapping("USES", "GROUPS", "HOSTS").below("HOSTS");
         many.forEach(one -> table.row(one.id(), Texts.constant(one.state()),
                 one.used() + " of " + Objects.toString(one.uses(), "any") + (one.ephemeral() ? ", ephemeral" : ""),
-                Texts.list(one.groups()), one.expires().toString(), MeshDecisions.names(one.hosts())));
+                Texts.list(one.groups()), one.expires().toString(), InviteCommand.access(one.trustSeconds()),
+                MeshDecisions.names(one.hosts())));
         return table.text(columns);
     }
 
     private static String single(List<InvitationsReport.Entry> single, int columns) {
-        TextTable table = new TextTable().row("ID", "STATE", "NAME", "PREFIXES", "RELAY", "EXPIRES", "USED BY")
+        TextTable table = new TextTable()
+                .row("ID", "STATE", "NAME", "PREFIXES", "RELAY", "EXPIRES", "ACCESS", "USED BY")
                 .leavingOut("RELAY", "PREFIXES").wrapping("PREFIXES", "USED BY").below("USED BY");
         StringBuilder lines = new StringBuilder();
         for (InvitationsReport.Entry one : single) {
             table.row(one.id(), Texts.constant(one.state()), Texts.orDash(one.name()), Texts.list(one.prefixes()),
-                    one.relayCapable() ? "yes" : "no", one.expires().toString(), one.peer() == null
+                    one.relayCapable() ? "yes" : "no", one.expires().toString(),
+                    InviteCommand.access(one.trustSeconds()),
+                    one.peer() == null
                             ? "-"
                             : one.peer() + ", " + one.usedAt());
             if (one.trustLine() != null) {

@@ -3,21 +3,31 @@ package io.meshd.operator.cli.join;
 import io.meshd.config.ConfigException;
 import io.meshd.config.PresentMesh;
 import io.meshd.config.Setup;
+import io.meshd.config.StoredTrust;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.JoinAnswer;
 import io.meshd.operator.cli.common.NodeRunner;
+import io.meshd.operator.cli.daemon.Supervisor;
 import io.meshd.operator.cli.daemon.UpCommand;
+import io.meshd.operator.control.ControlException;
 import io.meshd.protocol.Invitation;
+import io.meshd.protocol.JoinRefusal;
 import io.meshd.protocol.invitation.InvitationToken;
+import io.meshd.trust.OwnStanding;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Joins a mesh before {@code meshd up} starts the daemon. A host that is in a mesh starts whatever has become of the
  * invitation, so that the same line can run at each boot.
  */
 public final class JoinAtStart implements UpCommand.Joiner {
+    /** A member asks too, because it may not have heard of its removal. Its start must not wait long for that. */
+    private static final Duration MEMBER_PATIENCE = Duration.ofSeconds(3);
+
     private final JoinCommand command;
 
     public JoinAtStart(NodeRunner runner) {
@@ -27,44 +37,87 @@ public final class JoinAtStart implements UpCommand.Joiner {
     @Override
     public void join(Invocation invocation, String given)
             throws CommandException, ConfigException, IOException, InterruptedException {
-        PresentMesh mesh = PresentMesh.of(Setup.store(invocation.home(), invocation.config(), Setup.NOBODY),
-                invocation.environment().clock().instant());
+        Instant now = invocation.environment().clock().instant();
+        PresentMesh mesh = PresentMesh.of(Setup.store(invocation.home(), invocation.config(), Setup.NOBODY), now);
+        OwnStanding standing = mesh.members().isEmpty()
+                ? OwnStanding.OUT
+                : StoredTrust.standing(invocation.home(), invocation.config().node().identityPath(), now);
+        CommandException refusal;
         try {
             InvitationToken token = JoinInput.read(invocation, given).token();
             try {
-                join(invocation, token, mesh);
+                refusal = join(invocation, token, mesh, standing);
             } finally {
                 token.destroy();
             }
         } catch (CommandException | IOException e) {
-            if (mesh.members().isEmpty()) {
+            if (standing == OwnStanding.OUT) {
                 throw e;
             }
             invocation.warn("starting in the mesh with " + mesh.text() + ", without the invitation: " + e.getMessage());
+            return;
+        }
+        if (refusal != null) {
+            throw refusal;
         }
     }
 
-    private void join(Invocation invocation, InvitationToken token, PresentMesh mesh)
+    /** Returns the refusal if the inviter says that this host is not in the mesh, and does not admit it. */
+    private @Nullable CommandException join(Invocation invocation, InvitationToken token, PresentMesh mesh,
+            OwnStanding standing)
             throws CommandException, ConfigException, IOException, InterruptedException {
         if (token.byInviter().stream().map(Invitation::inviter).allMatch(mesh::isForeign)) {
             throw CommandException.failed("its inviter is unknown here: to use it, run `meshd join`");
         }
-        // An ephemeral host may have vanished since its last run. Before the first run, a join may be unfinished.
-        if (!mesh.members().isEmpty() && Files.exists(invocation.home().decisions())
-                && (token.reuse() == null || !token.reuse().isEphemeral())) {
-            return;
-        }
-        if (token.invitation().meeting() != null) {
-            throw CommandException.failed("an invitation with --meet needs an answer: run `meshd join`");
-        }
-        Joining joining = command.prepare(invocation, token, new Joining.JoinOptions(null, false, false, true));
+        boolean isMember = standing == OwnStanding.MEMBER;
+        Joining joining;
         try {
-            JoinAnswer.Welcome answer = command.ask(token, joining);
+            if (token.invitation().meeting() != null) {
+                throw CommandException.failed("an invitation with --meet needs an answer: run `meshd join`");
+            }
+            joining = command.prepare(invocation, token, new Joining.JoinOptions(null, false, false, true));
+        } catch (CommandException e) {
+            if (isMember) {
+                return null;
+            }
+            throw e;
+        }
+        try {
+            JoinAnswer answer = command.call(token, joining, isMember ? MEMBER_PATIENCE : null);
+            if (isMember && !isNews(answer, invocation.config().node().name())) {
+                return null;
+            }
+            JoinAnswer.Welcome welcome;
+            try {
+                welcome = JoinCommand.welcome(token, answer);
+            } catch (CommandException e) {
+                if (answer instanceof JoinAnswer.Refused) {
+                    return e;
+                }
+                throw e;
+            }
             invocation
-                    .note(JoinCommand.writeGrants(token, joining, answer).inviterName() + " has admitted this host as "
-                            + answer.welcome().name());
+                    .note(JoinCommand.writeGrants(token, joining, welcome).inviterName() + " has admitted this host as "
+                            + welcome.welcome().name());
+            return null;
         } finally {
             joining.identity().destroy();
         }
+    }
+
+    /** Whether a host that takes itself for a member is none, or has another name now. */
+    private static boolean isNews(JoinAnswer answer, String name) {
+        return switch (answer) {
+            case JoinAnswer.Welcome welcome -> !welcome.welcome().name().equals(name);
+            case JoinAnswer.Refused refused -> refused.refusal().reason() == JoinRefusal.REVOKED;
+            case JoinAnswer.Silence _ -> false;
+        };
+    }
+
+    @Override
+    public void await(Invocation invocation)
+            throws CommandException, ControlException, IOException, InterruptedException {
+        new JoinedDaemon(invocation, new Supervisor(), "this host has started", "")
+                .awaitReadiness(JoinCommand.DECISIONS_MAX);
     }
 }

@@ -42,7 +42,7 @@ public final class JoinCommand implements Command {
      * the daemon starts slowly, or the decisions are late.
      */
     private static final Duration TIME_MAX = Duration.ofSeconds(20);
-    private static final Duration DECISIONS_MAX = Duration.ofSeconds(10);
+    static final Duration DECISIONS_MAX = Duration.ofSeconds(30);
     /**
      * The part of {@link #TIME_MAX} for contacting the inviter. The rest is for the daemon to start and get an answer.
      */
@@ -70,8 +70,8 @@ public final class JoinCommand implements Command {
                         "command finds the line, also if it is wrapped, quoted, or in quoted-printable.",
                         "",
                         "The command creates a key if there is none, writes the configuration and the trust in the",
-                        "inviter, starts or reloads the daemon, and returns when the inviter has answered. You can",
-                        "repeat it until the invitation expires.",
+                        "inviter, and starts or reloads the daemon. It returns when this host reaches all that it may",
+                        "and that is on. You can repeat it until the invitation expires.",
                         "",
                         "If this host is already in another mesh, the command refuses, because it would merge both.",
                         "With --network NAME the host is in both, and they stay apart.",
@@ -134,7 +134,7 @@ public final class JoinCommand implements Command {
                         daemon.awaitAnswer(joining.invitation().inviter(),
                                 joining.inviterName(), "this host has joined", endNanos),
                         started);
-                daemon.awaitDecisions(DECISIONS_MAX);
+                daemon.awaitReadiness(DECISIONS_MAX);
                 joining.tellNewName(welcome.welcome().name());
                 if (asJson) {
                     invocation.json(report.document());
@@ -168,8 +168,14 @@ public final class JoinCommand implements Command {
 
     JoinAnswer.Welcome ask(InvitationToken token, Joining joining)
             throws CommandException, IOException, InterruptedException {
-        return welcome(token, runner.call(token, joining.question(token), joining.proxy(),
-                token.reuse() == null ? CONTACT_MAX : REUSABLE_CONTACT_MAX));
+        return welcome(token, call(token, joining, null));
+    }
+
+    /** {@code patience} is null for as long as a newcomer needs. */
+    JoinAnswer call(InvitationToken token, Joining joining, @Nullable Duration patience)
+            throws IOException, InterruptedException {
+        return runner.call(token, joining.question(token), joining.proxy(),
+                Objects.requireNonNullElse(patience, token.reuse() == null ? CONTACT_MAX : REUSABLE_CONTACT_MAX));
     }
 
     /** Writes configuration and trust. The administrator that has answered is the inviter of the result. */
@@ -189,7 +195,7 @@ public final class JoinCommand implements Command {
         return ": create another with `meshd invite` on " + invitation.inviterName();
     }
 
-    private static JoinAnswer.Welcome welcome(InvitationToken token, JoinAnswer answer) throws CommandException {
+    static JoinAnswer.Welcome welcome(InvitationToken token, JoinAnswer answer) throws CommandException {
         Invitation invitation = token.invitation();
         String contacts = LocalInvitation.contacts(token);
         String inviter = invitation.inviterName();

@@ -9,10 +9,12 @@ import io.meshd.operator.cli.daemon.DetachedDaemon;
 import io.meshd.operator.cli.daemon.DownCommand;
 import io.meshd.operator.cli.daemon.Supervisor;
 import io.meshd.operator.cli.daemon.UpCommand;
+import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.NotRunningException;
 import io.meshd.operator.control.PeersReport;
+import io.meshd.operator.control.Readiness;
 import io.meshd.operator.control.ReloadReport;
 import io.meshd.operator.control.StatusReport;
 import java.io.IOException;
@@ -159,16 +161,36 @@ final class JoinedDaemon {
         return ask(ControlRequest.Simple.STATUS, StatusReport.class, done).node().addresses();
     }
 
-    /** Waits until the host knows the mesh's rules, because a script may connect to it next. */
-    void awaitDecisions(Duration limit) throws CommandException, ControlException, IOException, InterruptedException {
-        long endNanos = System.nanoTime() + limit.toNanos();
-        while (ask(ControlRequest.Simple.STATUS, StatusReport.class, done).warnings()
-                .contains(StatusReport.AWAITS_DECISIONS)) {
-            if (System.nanoTime() - endNanos > 0) {
-                invocation.warn(StatusReport.AWAITS_DECISIONS);
+    /**
+     * Waits until the host can do all that it may, because a script connects next.
+     *
+     * @param patience for the first answer of a peer, and again for the decisions
+     * @throws CommandException if it is no member, or cannot know
+     */
+    void awaitReadiness(Duration patience)
+            throws CommandException, ControlException, IOException, InterruptedException {
+        Readiness found;
+        try {
+            found = Readiness.await(() -> ask(ControlRequest.Simple.READINESS, Readiness.class, done), patience);
+        } catch (ControlException e) {
+            if (e.code() == ControlException.Code.UNKNOWN_COMMAND) {
+                // A daemon of an earlier version still runs.
                 return;
             }
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            throw e;
+        }
+        if (!found.answered() || !found.decisions() || !found.member()) {
+            List<String> warnings = ask(ControlRequest.Simple.STATUS, StatusReport.class, done).warnings();
+            warnings.forEach(invocation::warn);
+            throw CommandException.failed(done + ", but " + (!found.answered()
+                    ? "no member has answered it: they are off, out of reach, or have removed this host. See `meshd doctor`"
+                    : found.decisions()
+                            ? "the mesh does not admit it: ask an administrator for a new invitation"
+                            : "it does not have the decisions of its mesh yet: keep an administrator online, and see `meshd status`")
+                    + ". The daemon runs, and keeps trying");
+        }
+        if (!found.missing().isEmpty()) {
+            invocation.note("no answer yet from " + MeshDecisions.names(found.missing()));
         }
     }
 

@@ -38,11 +38,11 @@ import io.meshd.protocol.Invitation;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.trust.Admission;
 import io.meshd.trust.FileOrigin;
-import io.meshd.trust.Founders;
 import io.meshd.trust.GrantLimits;
 import io.meshd.trust.TakenNames;
 import io.meshd.trust.TrustFile;
 import io.meshd.trust.TrustLine;
+import io.meshd.trust.log.Founders;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -292,13 +292,22 @@ final class Joining {
                             + ": " + conflicts.getFirst());
         }
         Admission.Wanted inviter = new Admission.Wanted(invitation.inviter(), invitation.inviterName(),
-                Admission.Naming.KEYED, invitation.inviterPrefixes(), invitation.inviterRelays(), introducer, seed);
+                Admission.Naming.KEYED, inviterPrefixes(), invitation.inviterRelays(), introducer, seed);
         // The operator wants to join now, which counts more than any earlier end of trust in the inviter.
         Admission.Verdict verdict = admission(granted, called).judge(inviter, Instant.MAX);
         if (verdict instanceof Admission.Contradicts(var _, String message)) {
             throw CommandException.failed("the inviter " + inviter.name() + " cannot be trusted here: " + message);
         }
         return verdict;
+    }
+
+    /** The decisions say which prefixes an inviter of this host's own mesh has. A token may be older, and lacks devices. */
+    private List<Prefix> inviterPrefixes() {
+        TrustStore store = Setup.store(home, config, identity.publicKey());
+        return store.entries().stream().filter(entry -> entry.key() instanceof AuthorizedKey.Member member
+                && member.key().equals(invitation.inviter()) && !entry.isExpired(now())
+                && store.described(entry).origin() != null)
+                .map(entry -> entry.key().prefixes()).findFirst().orElse(invitation.inviterPrefixes());
     }
 
     private Admission admission(List<Prefix> granted, String called) throws IOException {

@@ -19,13 +19,15 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.commons.cli.Option;
 
-/** Changes the policy: shows who gains and loses access, asks if somebody loses, and says who has the change. */
+/** Changes the policy: shows who gains and loses access, asks about losses and unnamed gains, and says who has it. */
 public final class PolicyChangeCommand implements Command {
 
     private static final String DRY_RUN = "dry-run";
     private static final String BASIS = "basis";
     private static final String LOCK_OUT = "lock-me-out";
+    private static final String OVERWRITE = "overwrite";
     private static final int STATEMENTS_MAX = 40;
     /** Leaves room in a request for the escapes of JSON. */
     private static final int FILE_BYTES_MAX = ControlProtocol.REQUEST_MAX_BYTES / 2;
@@ -37,10 +39,14 @@ public final class PolicyChangeCommand implements Command {
 
     private PolicyChangeCommand(PolicyRequest.Action action, CommandSpec spec) {
         this.action = action;
-        this.spec = spec.reporting().with(CommandSpec.flag(DRY_RUN, "only show what would change"),
+        List<Option> options = new ArrayList<>(List.of(CommandSpec.flag(DRY_RUN, "only show what would change"),
                 CommandSpec.value(BASIS, "ID", "make only the change for which --dry-run --json printed this basis"),
                 CommandSpec.flag(Prompt.YES, "do not ask"),
-                CommandSpec.flag(LOCK_OUT, "make the change although it ends the ssh connection in which you type"));
+                CommandSpec.flag(LOCK_OUT, "make the change although it ends the ssh connection in which you type")));
+        if (action == PolicyRequest.Action.APPLY) {
+            options.add(CommandSpec.flag(OVERWRITE, "also undo the decisions that the file does not know"));
+        }
+        this.spec = spec.reporting().with(options.toArray(Option[]::new));
     }
 
     public static List<Command> commands() {
@@ -91,7 +97,8 @@ public final class PolicyChangeCommand implements Command {
                 new PolicyChangeCommand(PolicyRequest.Action.APPLY, CommandSpec
                         .of("policy apply", "Replace the rules and tests by those of a file.").taking("FILE|-", 1, 1)
                         .saying("`meshd policy show` prints such a file. Groups that it does not list stay as they are,",
-                                "and so do names and domains if it has no table for them.")
+                                "and so do names and domains if it has no table for them. Decisions that the file does not",
+                                "know stay too, and the command lists them.")
                         .example("sudo meshd policy apply policy.toml --dry-run",
                                 "check the file, and show what it changes")
                         .example("sudo meshd policy apply policy.toml --yes", "in a script")));
@@ -102,6 +109,12 @@ public final class PolicyChangeCommand implements Command {
         return spec;
     }
 
+    /** Scripts take turns. A person who is asked holds nobody up, and is told if the mesh has changed meanwhile. */
+    @Override
+    public boolean edits(Invocation invocation) {
+        return !invocation.has(DRY_RUN) && !Prompt.isPossible(invocation);
+    }
+
     @Override
     public int run(Invocation invocation) throws CommandException, ControlException, IOException {
         boolean asJson = invocation.isJson();
@@ -110,11 +123,21 @@ public final class PolicyChangeCommand implements Command {
                 : CallerEnvironment.variable(invocation.environment().variables(), "SSH_CONNECTION", ANCESTORS_MAX);
         PolicyRequest request = new PolicyRequest(action,
                 action == PolicyRequest.Action.APPLY ? file(invocation) : invocation.peers(), null,
-                connection == null ? null : PolicyRequest.Session.parse(connection));
+                connection == null ? null : PolicyRequest.Session.parse(connection), invocation.has(OVERWRITE));
         PolicyChangeReport report = ask(invocation, request);
         boolean isNothing = report.added().isEmpty() && report.removed().isEmpty();
+        List<String> withheld = report.effects().withheld();
         if (!asJson) {
-            invocation.text(isNothing ? "the policy has that already\n" : text(report));
+            invocation.text(!isNothing
+                    ? text(report)
+                    : withheld.isEmpty() ? "the policy has that already\n" : "nothing changes\n");
+        }
+        report.effects().notes().forEach(invocation::note);
+        if (!withheld.isEmpty()) {
+            invocation
+                    .warn("these parts of the file are not applied, because it does not know the later decisions. Take "
+                            + "those over from `meshd policy show`, or undo them with --" + OVERWRITE + ":\n  "
+                            + String.join("\n  ", shortened(withheld)));
         }
         try {
             requirePossible(report);
@@ -126,7 +149,11 @@ public final class PolicyChangeCommand implements Command {
                 confirm(invocation, report);
                 report = ask(invocation, request.confirming(report));
                 tell(invocation, report);
+            } else if (action == PolicyRequest.Action.APPLY && !invocation.has(DRY_RUN)) {
+                // The log notes with which decisions the file agrees, so that its next version may change them.
+                PolicyChangeReport _ = ask(invocation, request.confirming(report));
             }
+
         } finally {
             if (asJson) {
                 invocation.json(report);
@@ -161,26 +188,31 @@ public final class PolicyChangeCommand implements Command {
         };
     }
 
+    private static List<String> shortened(List<String> lines) {
+        return lines.size() <= STATEMENTS_MAX
+                ? lines
+                : Stream.concat(lines.stream().limit(STATEMENTS_MAX),
+                        Stream.of("and " + (lines.size() - STATEMENTS_MAX) + " more")).toList();
+    }
+
     private static String text(PolicyChangeReport report) {
-        List<String> statements = Stream.concat(report.removed().stream().map(one -> "- " + one),
-                report.added().stream().map(one -> "+ " + one)).toList();
-        List<String> lines = new ArrayList<>(statements.subList(0, Math.min(STATEMENTS_MAX, statements.size())));
-        if (statements.size() > STATEMENTS_MAX) {
-            lines.add("and " + (statements.size() - STATEMENTS_MAX) + " more");
-        }
+        List<String> lines = new ArrayList<>(shortened(Stream.concat(report.removed().stream().map(one -> "- " + one),
+                report.added().stream().map(one -> "+ " + one)).toList()));
         if (report.closes()) {
             lines.add("The mesh was open. From now on, each host refuses what no rule allows.");
-        }
-        for (PolicyChangeReport.Access access : report.access()) {
-            lines.add(MeshDecisions.names(access.from()) + (access.gains() ? " gain" : " lose")
-                    + (access.from().size() == 1 ? "s " : " ") + access.ports() + " on "
-                    + MeshDecisions.names(access.to()));
-        }
-        if (report.omitted() > 0) {
-            lines.add("and " + report.omitted() + " more changes of access");
-        }
-        if (report.access().isEmpty()) {
-            lines.add("nobody gains or loses access");
+            report.effects().kept().forEach(access -> lines.add(AccessText.of(access, "keep")));
+            lines.add(report.effects().kept().isEmpty() ? "everybody loses all access" : "all other access ends");
+        } else {
+            if (report.effects().opens()) {
+                lines.add("The mesh had rules. From now on, everybody reaches everything.");
+            }
+            report.access().forEach(access -> lines.add(AccessText.of(access)));
+            if (report.omitted() > 0) {
+                lines.add("and " + report.omitted() + " more changes of access");
+            }
+            if (report.access().isEmpty()) {
+                lines.add("nobody gains or loses access");
+            }
         }
         return String.join("\n", lines) + "\n";
     }
@@ -189,6 +221,11 @@ public final class PolicyChangeCommand implements Command {
         if (!report.failedTests().isEmpty()) {
             throw CommandException.failed("nothing has changed, because " + String.join("; ", report.failedTests()));
         }
+        if (report.effects().ambiguous()) {
+            throw CommandException
+                    .failed("nothing has changed, because the file opens what another one has closed. If it is "
+                            + "meant to, add --" + OVERWRITE);
+        }
         if (report.lockOut() != null) {
             throw CommandException.failed("nothing has changed, because that would end the ssh connection in which you "
                     + "type. Keep it with `meshd allow " + report.lockOut() + "`, or add --" + LOCK_OUT);
@@ -196,9 +233,10 @@ public final class PolicyChangeCommand implements Command {
     }
 
     private static void confirm(Invocation invocation, PolicyChangeReport report) throws CommandException, IOException {
-        boolean hasLosses = report.closes() || report.omitted() > 0
+        boolean asks = report.closes() || report.effects().opens() || report.effects().unnamedGain()
+                || report.omitted() > 0
                 || report.access().stream().anyMatch(access -> !access.gains());
-        if (Prompt.isPossible(invocation) && hasLosses && !Prompt.confirms(invocation, "Make this change?")) {
+        if (Prompt.isPossible(invocation) && asks && !Prompt.confirms(invocation, "Make this change?")) {
             throw CommandException.failed("nothing has changed");
         }
         if (report.closes() && !Prompt.isPossible(invocation) && !invocation.has(Prompt.YES)) {

@@ -7,9 +7,10 @@ import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.TextTable;
 import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.control.ControlException;
-import io.meshd.operator.control.PolicyReport;
 import io.meshd.operator.control.PolicyRequest;
+import io.meshd.operator.control.policy.PolicyReport;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -71,10 +72,14 @@ public final class PolicyListCommand implements Command {
                 .wrapping("GROUPS");
         report.members().forEach(member -> table.row(member.name(), member.kind(),
                 Texts.list(member.addresses().stream().limit(1).toList()), Texts.list(member.groups()),
-                Texts.orDash(member.expires())));
+                member.kind().equals("invited") ? "invitation: " + member.expires() : Texts.orDash(member.expires())));
         invocation.text(table.text(invocation.columns()));
         List<String> empty = report.groups().stream().filter(group -> group.values().isEmpty())
                 .map(PolicyReport.Named::name).toList();
+        if (!report.ended().isEmpty()) {
+            invocation.line("without access, but with their groups and rules: "
+                    + MeshDecisions.names(report.ended().stream().map(PolicyReport.Member::name).toList()));
+        }
         if (!empty.isEmpty()) {
             invocation.line("without members: " + Texts.list(empty));
         }
@@ -83,7 +88,10 @@ public final class PolicyListCommand implements Command {
     private static void names(Invocation invocation, PolicyReport report) {
         report.names()
                 .forEach(name -> invocation
-                        .line(name.name() + "." + report.domain() + " is " + Texts.list(name.values())));
+                        .line(name.name() + "." + report.domain() + " is "
+                                + (name.values().isEmpty()
+                                        ? "no host: rules use it, and its host is gone"
+                                        : Texts.list(name.values()))));
         report.forwarded().forEach(one -> invocation.line(one.name() + " is forwarded to " + Texts.list(one.values())));
         if (report.names().isEmpty() && report.forwarded().isEmpty()) {
             invocation.line("there are no names but those of the hosts and devices: see `meshd name add --help`");

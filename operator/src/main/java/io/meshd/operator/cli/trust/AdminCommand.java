@@ -14,6 +14,7 @@ import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.NotRunningException;
 import io.meshd.operator.control.StatusReport;
+import io.meshd.protocol.Warning;
 import io.meshd.protocol.invitation.RecoveryLine;
 import java.io.IOException;
 import java.io.InputStream;
@@ -185,8 +186,8 @@ public final class AdminCommand implements Command {
     /** Repeats the daemon's warning about hosts on hold. */
     static void warnOfHold(Invocation invocation) throws CommandException, IOException {
         try {
-            invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).warnings().stream()
-                    .filter(warning -> warning.startsWith("on hold")).forEach(invocation::warn);
+            invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).warnings(Warning.Kind.ON_HOLD)
+                    .forEach(invocation::warn);
         } catch (ControlException e) {
             invocation.warn(String.valueOf(e.getMessage()));
         }

@@ -13,6 +13,7 @@ import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
@@ -87,6 +88,11 @@ public final class ApproveCommand implements Command {
     record Approved(String name, List<String> prefixes, boolean everywhere, @Nullable Delivery delivery) {}
 
     @Override
+    public boolean edits(Invocation invocation) {
+        return true;
+    }
+
+    @Override
     public int run(Invocation invocation)
             throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
         boolean asJson = invocation.isJson();
@@ -116,6 +122,7 @@ public final class ApproveCommand implements Command {
                     ? without(member, offered)
                     : files.adding(new AuthorizedKey.Member(name, member.key(), offered, TrafficOptions.NONE, false,
                             false, null, null, null, name));
+            new PolicyNotes(invocation).tellWhoReaches(isRemoval ? List.of() : offered);
             isAdministrator = decisions.change(files, changed, present, !isRemoval);
         }
         Delivery delivery = isAdministrator && !offered.isEmpty() ? decisions.await() : null;

@@ -19,10 +19,13 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.cli.common.OwnKey;
 import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.cli.policy.PolicyNotes;
+import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.NotRunningException;
 import io.meshd.operator.control.StatusReport;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,6 +66,11 @@ public final class ClaimCommand implements Command {
     }
 
     @Override
+    public boolean edits(Invocation invocation) {
+        return !invocation.arguments().isEmpty();
+    }
+
+    @Override
     public int run(Invocation invocation) throws CommandException, ConfigException, ControlException, IOException {
         List<Prefix> given = given(invocation);
         Config config = invocation.config();
@@ -84,6 +92,9 @@ public final class ClaimCommand implements Command {
             claimed = claims.with(given, TrustFiles.of(invocation).side().trust().peers());
             gateway = with(gateway, given.stream().filter(prefix -> !claims.isOwn(prefix)).toList(),
                     !invocation.has(ROUTED));
+        }
+        if (!invocation.has(REMOVE)) {
+            new PolicyNotes(invocation).tellWhoReaches(given);
         }
         String result = "this host claims " + text(claims.all(claimed));
         if (claimed.equals(claims.claimed()) && gateway.equals(config.gateway())) {
@@ -159,11 +170,16 @@ public final class ClaimCommand implements Command {
     }
 
     /** Prints the commands for other members, which must grant what this host claims. */
-    private static void tellOthers(Invocation invocation, String name, List<Prefix> behind) {
+    private static void tellOthers(Invocation invocation, String name, List<Prefix> behind)
+            throws CommandException, IOException {
+        AdministratorsReport administrators = AdminCommand.administrators(invocation);
         // Each member chooses its exit node itself, so the line for all members leaves out default routes.
         if (!behind.stream().allMatch(Prefix::isDefaultRoute)) {
-            invocation.line("on an administrator of the mesh, or else on each host, run:\nmeshd approve " + name);
+            invocation.line(administrators != null && administrators.includesThisHost()
+                    ? "this host is an administrator, so the hosts that follow it need no further command"
+                    : "on an administrator of the mesh, or else on each host, run:\nmeshd approve " + name);
         }
+
         if (behind.stream().anyMatch(Prefix::isDefaultRoute)) {
             invocation.line("on each host that is to use this exit node, run:\nmeshd exit " + name);
         }
@@ -171,8 +187,9 @@ public final class ClaimCommand implements Command {
 
     /** Repeats what the running daemon could not change on this host. */
     private static void warnOfObstacles(Invocation invocation) throws CommandException, ControlException, IOException {
-        status(invocation).stream().flatMap(status -> status.warnings().stream())
-                .filter(warning -> warning.startsWith(StatusReport.NOT_FORWARDED)).forEach(invocation::warn);
+        status(invocation).stream()
+                .flatMap(status -> status.warnings(Warning.Kind.NOT_FORWARDED, Warning.Kind.FORWARD_DROPPED).stream())
+                .forEach(invocation::warn);
     }
 
     /** Empty if no daemon runs. */

@@ -52,8 +52,8 @@ public final class DecisionsCommand implements Command {
     }
 
     static String table(List<DecisionsReport.Decided> decisions, int columns) {
-        TextTable table = new TextTable().row("TIME", "BY", "DECISION").wrapping("DECISION");
-        decisions.forEach(one -> table.row(TIME.format(one.time()), one.by(),
+        TextTable table = new TextTable().row("ID", "TIME", "BY", "DECISION").wrapping("DECISION");
+        decisions.forEach(one -> table.row(one.id(), TIME.format(one.time()), one.by(),
                 one.text() + (one.effect().equals("counts") ? "" : " (" + one.effect().replace('_', ' ') + ")")));
         return table.text(columns);
     }

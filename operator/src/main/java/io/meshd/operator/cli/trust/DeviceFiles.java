@@ -6,6 +6,7 @@ import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Owner;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Suggestion;
+import io.meshd.identity.TrafficOptions;
 import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TunnelKey;
 import io.meshd.operator.cli.common.CommandException;
@@ -49,6 +50,23 @@ public final class DeviceFiles {
     private static @Nullable TrustEntry withKey(TrustFiles files, TunnelKey key) {
         return files.entries().stream().filter(entry -> entry.key() instanceof AuthorizedKey.Stock
                 && entry.key().tunnelKey().equals(key) && files.path(entry) != null).findFirst().orElse(null);
+    }
+
+    /** Writes the lost file of a device that the mesh has at this host, so that the device keeps its groups and rules. */
+    static void writeMissing(Invocation invocation, DeviceMembership mesh, String name)
+            throws CommandException, ConfigException, IOException {
+        DevicesReport.Device member = mesh.named(name);
+        TrustFiles files = member == null || member.via() != null ? null : TrustFiles.of(invocation);
+        if (member != null && files != null && withKey(files, DeviceMembership.key(member)) == null
+                && Files.notExists(files.file(name))) {
+            AuthorizedKey.Stock entry = new AuthorizedKey.Stock(name, DeviceMembership.key(member),
+                    DeviceMembership.prefixes(member),
+                    TrafficOptions.NONE, true, null, 0, null, "");
+            check(invocation, files, entry, entry.tunnelKey());
+            AtomicFile.write(files.file(name), entry.text(), Access.PUBLIC);
+            invocation.note("the trust file of " + name
+                    + " was missing, and is written again, without any preshared key or port rules");
+        }
     }
 
     /** The failure of a command about a device that has no file here. */

@@ -20,7 +20,9 @@ import io.meshd.operator.control.StatusReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +66,17 @@ final class DeviceMembership {
     /** The member that these entries are, or without any, the one with this name. */
     DevicesReport.@Nullable Device meant(String name, List<TrustEntry> entries) {
         return entries.isEmpty() ? named(name) : withKey(entries.getFirst().key().tunnelKey());
+    }
+
+    /** When the devices expire that do. */
+    Map<TunnelKey, Instant> ends() {
+        Map<TunnelKey, Instant> ends = new HashMap<>();
+        for (DevicesReport.Device device : report.devices()) {
+            if (device.expires() != null) {
+                ends.put(key(device), device.expires());
+            }
+        }
+        return ends;
     }
 
     boolean isRemoved(TunnelKey key) {

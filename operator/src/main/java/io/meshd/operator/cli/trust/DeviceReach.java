@@ -16,6 +16,7 @@ import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.plan.ComparedSetup;
 import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -82,8 +83,8 @@ final class DeviceReach {
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
             }
             TimeUnit.MILLISECONDS.sleep(2 * LOOK_MILLIS);
-            invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).warnings().stream()
-                    .filter(warning -> warning.startsWith(StatusReport.NOT_FORWARDED)).forEach(invocation::warn);
+            invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class)
+                    .warnings(Warning.Kind.NOT_FORWARDED, Warning.Kind.FORWARD_DROPPED).forEach(invocation::warn);
         } catch (NotRunningException _) {
             // The daemon changes the host when it starts.
         } catch (ControlException e) {

@@ -19,6 +19,8 @@ import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.ExitsReport;
 import io.meshd.operator.control.NotRunningException;
 import io.meshd.operator.control.ReloadReport;
+import io.meshd.operator.control.StatusReport;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,6 +54,11 @@ public final class ExitCommand implements Command {
     }
 
     @Override
+    public boolean edits(Invocation invocation) {
+        return !invocation.arguments().isEmpty();
+    }
+
+    @Override
     public int run(Invocation invocation) throws CommandException, ConfigException, ControlException, IOException {
         boolean asJson = invocation.isJson();
         String word = invocation.argument(0);
@@ -63,12 +70,25 @@ public final class ExitCommand implements Command {
         } else {
             use(invocation, results);
         }
+        if (word == null || !invocation.peer().equals(OFF)) {
+            warnOfPolicy(invocation);
+        }
         if (asJson) {
             invocation.json(word == null ? report(invocation) : reportIfRunning(invocation));
         } else if (word == null) {
             invocation.text(text(report(invocation), invocation.columns()));
         }
         return ExitStatus.DONE;
+    }
+
+    private static void warnOfPolicy(Invocation invocation) throws CommandException, ControlException, IOException {
+        try {
+            invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class)
+                    .warnings(Warning.Kind.EXIT_WITHOUT_RULE)
+                    .forEach(invocation::warn);
+        } catch (NotRunningException _) {
+            // The daemon warns when it runs.
+        }
     }
 
     private static ExitsReport report(Invocation invocation) throws CommandException, ControlException, IOException {

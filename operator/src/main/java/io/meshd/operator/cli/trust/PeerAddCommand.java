@@ -21,6 +21,7 @@ import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.NodeRunner;
+import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.control.DevicesReport;
 import io.meshd.operator.plan.ComparedSetup;
 import io.meshd.operator.plan.DeviceProfile;
@@ -117,6 +118,11 @@ public final class PeerAddCommand implements Command {
     }
 
     @Override
+    public boolean edits(Invocation invocation) {
+        return true;
+    }
+
+    @Override
     public int run(Invocation invocation)
             throws CommandException, ConfigException, IOException, InterruptedException {
         boolean _ = invocation.isJson();
@@ -130,12 +136,14 @@ public final class PeerAddCommand implements Command {
         for (String endpoint : invocation.values(NODE_ENDPOINT)) {
             HostPort _ = invocation.parsed(NODE_ENDPOINT, endpoint, HostPort::parse);
         }
+        new PolicyNotes(invocation).tellNewGroups(invocation.words(DeviceMembership.GROUP));
         DeviceMembership mesh = new DeviceMembership(invocation);
         if (invocation.has(DeviceMembership.VIA)) {
             addAtOtherHost(invocation, mesh, name);
             return ExitStatus.DONE;
         }
         DeviceFiles.deleteRemoved(TrustFiles.of(invocation), mesh);
+        DeviceFiles.writeMissing(invocation, mesh, name);
         TrustFiles files = DeviceFiles.following(invocation, mesh);
         String given = invocation.value(WIREGUARD);
         boolean isRenewal = invocation.has(DeviceMembership.NEW_KEY);

@@ -9,7 +9,11 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.control.AdministratorsReport;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.DecisionsReport;
 import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.DevicesReport;
 import java.io.IOException;
@@ -32,6 +36,11 @@ public final class RenameCommand implements Command {
 
     /** The answer for scripts. */
     record Renamed(String former, String name, boolean everywhere, @Nullable Delivery delivery) {}
+
+    @Override
+    public boolean edits(Invocation invocation) {
+        return true;
+    }
 
     @Override
     public int run(Invocation invocation) throws CommandException, ConfigException, IOException {
@@ -66,6 +75,10 @@ public final class RenameCommand implements Command {
             throw EphemeralPeers.withoutFile(invocation, former,
                     "there is no host " + former + ": see `meshd trust list`");
         }
+        if (present == null && device == null && isAdministrator && !wasRenamed(invocation, name)) {
+            throw CommandException.failed(
+                    "there is no host " + former + ", and " + name + " has always had this name: see `meshd peers`");
+        }
         MeshDecisions decisions = new MeshDecisions(invocation);
         if (device != null) {
             mesh.rename(device, name);
@@ -79,12 +92,26 @@ public final class RenameCommand implements Command {
             }
         }
         if (!asJson) {
-            invocation.line(former + " is " + name + " now" + (isAdministrator ? "" : " on this host"));
+            invocation.line(present == null && device == null
+                    ? "there is no host " + former + ", and " + name + " exists already"
+                    : former + " is " + name + " now" + (isAdministrator ? "" : " on this host"));
         }
+        new PolicyNotes(invocation).tellOtherMeaning(name);
         Delivery delivery = isAdministrator ? decisions.await() : null;
         if (asJson) {
             invocation.json(new Renamed(former, name, isAdministrator, delivery));
         }
         return ExitStatus.DONE;
+    }
+
+    /** Whether the command may be repeated after an interruption. The renames of a device are changes of the policy. */
+    private static boolean wasRenamed(Invocation invocation, String name) throws CommandException, IOException {
+        try {
+            return invocation.daemon().ask(new ControlRequest.DecisionLogs(name), DecisionsReport.class).decisions()
+                    .stream()
+                    .anyMatch(one -> one.kind().equals("rename"));
+        } catch (ControlException _) {
+            return true;
+        }
     }
 }

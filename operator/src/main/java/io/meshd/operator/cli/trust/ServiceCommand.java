@@ -4,8 +4,6 @@ import io.meshd.config.Config;
 import io.meshd.config.ConfigEdit;
 import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigTemplate;
-import io.meshd.config.files.Access;
-import io.meshd.config.files.AtomicFile;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.ServiceRules;
@@ -102,6 +100,11 @@ public final class ServiceCommand implements Command {
     private static CommandSpec changing(String name, String summary) {
         return CommandSpec.of(name, summary).taking("RULES…", 1, Integer.MAX_VALUE).saying(RULES)
                 .with(CommandSpec.value(PEER, "NAME", "only this peer"));
+    }
+
+    @Override
+    public boolean edits(Invocation invocation) {
+        return action != Action.LIST && action != Action.SHOW;
     }
 
     @Override
@@ -329,7 +332,7 @@ public final class ServiceCommand implements Command {
         }
         String warning;
         try (EndDelay _ = EndDelay.begin()) {
-            AtomicFile.write(file, edited, Access.KEPT);
+            invocation.writeConfig(edited);
             warning = apply(invocation, file);
         } catch (ControlException e) {
             lines.accept("written to " + file);

@@ -4,10 +4,14 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.PastTime;
 import io.meshd.operator.cli.common.Prompt;
+import io.meshd.operator.cli.policy.AccessText;
+import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.DecisionsReport;
+import io.meshd.operator.control.PolicyChangeReport;
+import io.meshd.operator.control.TheftReport;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -22,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class StolenAdministrator {
     static final String SINCE = "since";
     static final String KEEP = "keep";
+    static final String REOPEN = "reopen";
     private static final String TIMES = "a duration such as 2h or 3d, or a time such as 03:00 or 2026-03-01";
 
     private StolenAdministrator() {}
@@ -37,18 +42,22 @@ final class StolenAdministrator {
         String typed = invocation.value(SINCE);
         Instant since = typed == null ? null : time(invocation, typed);
         List<String> keep = new ArrayList<>(invocation.values(KEEP));
-        if (typed == null ? !keep.isEmpty() : since == null) {
+        boolean reopens = invocation.has(REOPEN);
+        if (typed == null ? !keep.isEmpty() || reopens : since == null) {
             throw typed == null
-                    ? invocation.usage("option --keep needs --since")
+                    ? invocation.usage("option --" + (keep.isEmpty() ? REOPEN : KEEP) + " needs --since")
                     : invocation.malformed(SINCE, typed, TIMES);
         }
+
         if (name != null && since == null && Prompt.isPossible(invocation)) {
             since = askSince(invocation, name);
         }
         if (name != null && since != null) {
             review(invocation, name, since, keep);
+            reopens = tellAccess(invocation, name,
+                    new DecideRequest(DecideRequest.Action.REVIEW, host, null, since, keep, reopens, null));
         }
-        return new DecideRequest(DecideRequest.Action.REMOVE, host, null, since, keep,
+        return new DecideRequest(DecideRequest.Action.REMOVE, host, null, since, keep, reopens,
                 AdminCommand.recoveryLine(invocation));
     }
 
@@ -69,14 +78,14 @@ final class StolenAdministrator {
         return since;
     }
 
-    /** Shows what becomes void, and adds the hosts for which the operator keeps it. */
+    /** Shows what becomes void, and adds the hosts and the decisions that the operator keeps. */
     private static void review(Invocation invocation, String name, Instant since, List<String> keep)
             throws CommandException, IOException {
         List<DecisionsReport.Decided> suspect;
         try {
             suspect = invocation.daemon().ask(new ControlRequest.DecisionLogs(null), DecisionsReport.class).decisions()
                     .stream().dropWhile(one -> one.received().isBefore(since))
-                    .filter(one -> one.by().equals(name) && one.host() != null && !one.kind().equals("vote")).toList();
+                    .filter(one -> one.by().equals(name) && !Set.of("vote", "restate").contains(one.kind())).toList();
         } catch (ControlException e) {
             throw CommandException.failed(String.valueOf(e.getMessage()));
         }
@@ -89,11 +98,44 @@ final class StolenAdministrator {
         for (DecisionsReport.Decided one : Prompt.isPossible(invocation)
                 ? suspect
                 : List.<DecisionsReport.Decided>of()) {
-            String host = String.valueOf(one.host());
-            if (!host.equals(name) && hosts.add(host)
+            String host = one.host();
+            if (host == null) {
+                if (Set.of("policy", "succeed").contains(one.kind()) && !keep.contains(one.id())
+                        && Prompt.confirms(invocation, "Keep that " + name + " " + one.text() + "?")) {
+                    keep.add(one.id());
+                }
+            } else if (!host.equals(name) && hosts.add(host)
                     && Prompt.confirms(invocation, "Keep what " + name + " decided about " + host + "?")) {
                 keep.add(String.valueOf(one.peerId()));
             }
         }
+    }
+
+    /** Shows what stays closed, and who gains and loses access. Returns whether the operator opens the former again. */
+    private static boolean tellAccess(Invocation invocation, String name, DecideRequest request)
+            throws CommandException, IOException {
+        TheftReport report;
+        try {
+            report = invocation.daemon().ask(request, TheftReport.class);
+        } catch (ControlException e) {
+            throw CommandException.failed("nothing was changed: " + e.getMessage());
+        }
+        if (!report.stillClosed().isEmpty()) {
+            invocation.note(
+                    name + " has removed this from the policy since then: " + PolicyNotes.quoted(report.stillClosed())
+                            + ". You may have done that yourself, so it stays closed without --" + REOPEN);
+            if (Prompt.isPossible(invocation)
+                    && Prompt.confirms(invocation, "Was that the thief, so that all of it shall return?")) {
+                return tellAccess(invocation, name,
+                        new DecideRequest(request.action(), request.host(), null, request.since(),
+                                request.keep(), true, null));
+            }
+        }
+        report.access().forEach(access -> invocation.note(AccessText.of(access)));
+        if (report.access().stream().anyMatch(PolicyChangeReport.Access::gains) && Prompt.isPossible(invocation)
+                && !Prompt.confirms(invocation, "Remove " + name + " with these effects?")) {
+            throw CommandException.failed("nothing was changed");
+        }
+        return request.reopens();
     }
 }

@@ -88,6 +88,11 @@ public final class TrustCommand implements Command {
     }
 
     @Override
+    public boolean edits(Invocation invocation) {
+        return true;
+    }
+
+    @Override
     public int run(Invocation invocation) throws CommandException, ConfigException, IOException {
         boolean asJson = invocation.isJson();
         List<String> texts = GivenKeys.texts(invocation);

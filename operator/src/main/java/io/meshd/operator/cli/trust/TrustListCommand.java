@@ -9,6 +9,7 @@ import io.meshd.identity.PrefixMapping;
 import io.meshd.identity.TrafficOptions;
 import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustedPeer;
+import io.meshd.identity.TunnelKey;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
@@ -48,21 +49,25 @@ public final class TrustListCommand implements Command {
         if (entries.isEmpty() && !reading.problems().isEmpty()) {
             throw CommandException.failed(reading.problems().getFirst().toString());
         }
+        Map<TunnelKey, Instant> ends = entries.stream().anyMatch(entry -> entry.key() instanceof AuthorizedKey.Stock)
+                ? new DeviceMembership(invocation).ends()
+                : Map.of();
         if (asJson) {
             Map<String, Object> document = new LinkedHashMap<>();
-            document.put("trust", entries.stream().map(entry -> document(entry, reading, files.now())).toList());
+            document.put("trust", entries.stream().map(entry -> document(entry, reading, ends, files.now())).toList());
             invocation.json(document);
         } else if (entries.isEmpty()) {
             invocation.line("no trusted peers: add one with `meshd trust` or `meshd invite`");
         } else {
-            invocation.text(text(entries, reading, files.now(), invocation.columns()));
+            invocation.text(text(entries, reading, ends, files.now(), invocation.columns()));
         }
         reading.problems().stream().map(Problem::toString).forEach(invocation::warn);
         reading.notes().forEach(note -> invocation.warn(note.toString()));
         return ExitStatus.DONE;
     }
 
-    private static String text(List<TrustEntry> entries, TrustReading reading, Instant now, int columns) {
+    private static String text(List<TrustEntry> entries, TrustReading reading, Map<TunnelKey, Instant> ends,
+            Instant now, int columns) {
         TextTable table = new TextTable().row("NAME", "PEER ID", "FINGERPRINT", "PREFIXES", "RELAY", "EXPIRES", "SEED",
                 "SOURCE", "OPTIONS").leavingOut("PEER ID", "FINGERPRINT", "SOURCE", "SEED", "RELAY", "OPTIONS")
                 .wrapping("PREFIXES", "EXPIRES", "OPTIONS").below("PREFIXES");
@@ -74,11 +79,16 @@ public final class TrustListCommand implements Command {
                         member.expires() == null ? "never" : member.expires() + (entry.isExpired(now) ? " (past)" : ""),
                         Texts.orDash(member.seed()), entry.source(), options(member));
                 case AuthorizedKey.Stock stock -> table.row(stock.name(), "wireguard " + stock.tunnelKey().base64(),
-                        "-", Texts.list(prefixes), "no", "never", Texts.orDash(stock.endpoint()), entry.source(),
+                        "-", Texts.list(prefixes), "no", end(ends.get(stock.tunnelKey()), now),
+                        Texts.orDash(stock.endpoint()), entry.source(),
                         options(stock));
             }
         }
         return table.text(columns);
+    }
+
+    private static String end(@Nullable Instant end, Instant now) {
+        return end == null ? "never" : end + (now.isBefore(end) ? "" : " (past)");
     }
 
     /** The options without a column of their own, as in the trust file; a dash if none is set. */
@@ -106,19 +116,21 @@ public final class TrustListCommand implements Command {
         return options.isEmpty() ? "-" : String.join(" ", options);
     }
 
-    private static Map<String, @Nullable Object> document(TrustEntry entry, TrustReading reading, Instant now) {
+    private static Map<String, @Nullable Object> document(TrustEntry entry, TrustReading reading,
+            Map<TunnelKey, Instant> ends, Instant now) {
         Map<String, @Nullable Object> document = new LinkedHashMap<>();
         AuthorizedKey key = entry.key();
         AuthorizedKey.Member member = key instanceof AuthorizedKey.Member m ? m : null;
+        Instant end = ends.get(key.tunnelKey());
         document.put("name", key.name());
         document.put("peer_id", member == null ? null : member.key().peerId());
         document.put("fingerprint", member == null ? null : member.key().fingerprint());
         document.put("prefixes", prefixes(entry, reading));
         document.put("relay_capable", member != null && member.relay());
-        document.put("expires", member == null ? null : Objects.toString(member.expires(), null));
+        document.put("expires", Objects.toString(member == null ? end : member.expires(), null));
         document.put("seed", member == null ? null : Objects.toString(member.seed(), null));
         document.put("source", entry.source());
-        document.put("expired", entry.isExpired(now));
+        document.put("expired", entry.isExpired(now) || (end != null && !now.isBefore(end)));
         document.put("introducer", member != null && member.introducer());
         document.put("wireguard_public_key", key.tunnelKey().base64());
         document.put("as", key.traffic().mappings().stream().map(PrefixMapping::toString).toList());

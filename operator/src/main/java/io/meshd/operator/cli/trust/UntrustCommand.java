@@ -22,6 +22,7 @@ import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.cli.common.Prompt;
+import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.DecideReport;
 import io.meshd.operator.control.DecideRequest;
@@ -50,7 +51,7 @@ public final class UntrustCommand implements Command {
     public CommandSpec spec() {
         return CommandSpec.of("untrust", "End the trust in peers. The daemon disconnects them within a second.")
                 .aliased("revoke", "peer remove")
-                .taking("NAME…", 1, Integer.MAX_VALUE)
+                .taking("NAME…", 0, Integer.MAX_VALUE)
                 .saying("NAME can also be a peer_id, or at least 6 characters of its beginning. On an administrator,",
                         "this removes the host or device from the whole mesh. On others it applies only there, and no",
                         "administrator or older invitation can undo it. `meshd trust NAME` trusts the host again.",
@@ -62,24 +63,41 @@ public final class UntrustCommand implements Command {
                 .reporting()
                 .with(CommandSpec.value(StolenAdministrator.SINCE, "TIME",
                         "what the stolen administrator decided since then is void: 2h, 3d, 03:00, 2026-03-01"),
-                        CommandSpec.values(StolenAdministrator.KEEP, "NAME", "keep what it decided about this host"),
+                        CommandSpec.values(StolenAdministrator.KEEP, "NAME|ID",
+                                "keep what it decided about this host, or this decision"),
+                        CommandSpec.flag(StolenAdministrator.REOPEN,
+                                "with --since: also open again what it closed in the policy"),
+                        CommandSpec.value(GroupRemoval.GROUP, "GROUP",
+                                "remove all hosts, devices and invitations of this group"),
                         AdminCommand.recovery(), CommandSpec.flag(Prompt.YES, "do not ask"))
                 .example("sudo meshd untrust beta", "remove authorized_keys/beta.pub")
                 .example("sudo meshd untrust beta gamma", "both")
+                .example("sudo meshd untrust --group bob", "all machines of a person who leaves")
                 .example("sudo meshd untrust alpha --since 2d --recovery", "the administrator alpha was stolen")
                 .example("meshd revoke beta --home /srv/mesh", "in another directory");
     }
 
     @Override
+    public boolean edits(Invocation invocation) {
+        return true;
+    }
+
+    @Override
     public int run(Invocation invocation) throws CommandException, ConfigException, IOException {
         boolean asJson = invocation.isJson();
-        List<String> names = invocation.peers().stream().distinct().toList();
+        String group = invocation.value(GroupRemoval.GROUP);
+        if (invocation.arguments().isEmpty() == (group == null)) {
+            throw invocation.usage(group == null ? "`meshd untrust` needs NAME…" : "expected either NAME… or --group");
+        }
+        List<String> names = group == null
+                ? invocation.peers().stream().distinct().toList()
+                : GroupRemoval.begin(invocation, group);
         for (String name : names) {
             if (!NodeName.isValid(name)) {
                 throw invocation.usage("expected a name that matches " + NodeName.RULE + ", found \"" + name + "\"");
             }
         }
-        if (names.size() == 1) {
+        if (names.size() == 1 && group == null) {
             Ended ended = untrust(invocation, names.getFirst(), asJson);
             if (asJson) {
                 invocation.json(ended);
@@ -153,6 +171,8 @@ public final class UntrustCommand implements Command {
                     + ": run the command on an administrator");
         }
         boolean isEphemeral = entries.isEmpty() && EphemeralPeers.include(invocation, text);
+        boolean decides = administrators != null && administrators.includesThisHost();
+        String statements = decides ? new PolicyNotes(invocation).statements(text) : null;
         DecideReport decided = device == null
                 ? decide(invocation, files, text, found, administrators)
                 : mesh.remove(device);
@@ -187,6 +207,11 @@ public final class UntrustCommand implements Command {
                     : "If this host is an administrator, its daemon tells them when it runs"));
         }
         Delivery delivery = tellWhoFollows(invocation, names.getFirst(), decided, administrators);
+        if (statements != null && decided != null && decided.everywhere()) {
+            invocation.note("this ends " + statements + (device == null
+                    ? ". To give them to a new machine, run `meshd invite --replace " + names.getFirst() + "`"
+                    : ""));
+        }
         if (forgotten != null) {
             invocation.warn("the trust in " + names.getFirst()
                     + " ended, but its key could not be put on the list of revoked keys: "

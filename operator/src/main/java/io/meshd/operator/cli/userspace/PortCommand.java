@@ -66,6 +66,11 @@ public final class PortCommand implements Command {
     }
 
     @Override
+    public boolean edits(Invocation invocation) {
+        return !invocation.arguments().isEmpty();
+    }
+
+    @Override
     public int run(Invocation invocation) throws CommandException, ConfigException, ControlException, IOException {
         PortForward given = given(invocation);
         Config config = invocation.config();

@@ -19,7 +19,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -128,19 +127,18 @@ final class JoinedDaemonTest {
     void decisionsAreAwaitedWhateverElseTheDaemonWarnsOf() throws Exception {
         daemon.node.willAwaitDecisions(3);
 
-        new JoinedDaemon(invocation, supervisor).awaitDecisions(Duration.ofMinutes(1));
+        new JoinedDaemon(invocation, supervisor).awaitReadiness(Duration.ofMinutes(1));
 
-        assertThat(daemon.node.asked()).filteredOn("status"::equals).hasSize(4);
+        assertThat(daemon.node.asked()).filteredOn("readiness"::equals).hasSize(4);
         assertThat(err.size()).isZero();
     }
 
     @Test
-    void decisionsThatNeverComeAreAWarningAndNoFailure() throws Exception {
+    void decisionsThatNeverComeAreAFailure() {
         daemon.node.willAwaitDecisions(Integer.MAX_VALUE);
 
-        new JoinedDaemon(invocation, supervisor).awaitDecisions(Duration.ofMillis(100));
-
-        assertThat(err.toString(StandardCharsets.UTF_8)).containsOnlyOnce("accepts no connections");
+        assertThatThrownBy(() -> new JoinedDaemon(invocation, supervisor).awaitReadiness(Duration.ofMillis(100)))
+                .isInstanceOf(CommandException.class).hasMessageContaining("does not have the decisions of its mesh");
     }
 
     @Test

@@ -187,8 +187,7 @@ final class NarrowTerminalTest {
                 List.of(endpoint(0), endpoint(1)), new StatusReport.Nat(MappingBehaviour.ENDPOINT_INDEPENDENT, true),
                 new StatusReport.Files(null, "/etc/meshd/meshd.toml"), 93_784,
                 new StatusReport.PeerCounts(10, 8, 3, 3, 2, 1), new StatusReport.RouteCounts(30, 29), seeds, List.of(),
-                List.of(), null, List.of(),
-                new Overview(NAMES.subList(2, 10),
+                List.of(), List.of(), null, List.of(), new Overview(NAMES.subList(2, 10),
                         List.of(new Overview.Missing(NAMES.get(1), NOW.minusSeconds(200_000)),
                                 new Overview.Missing("laptop", null)),
                         new Overview.Exit(NAMES.getFirst(), true),
@@ -206,7 +205,7 @@ final class NarrowTerminalTest {
             boolean isUsed = i % 2 == 0;
             entries.add(new InvitationsReport.Entry("q3l4zzy" + i, isUsed ? Invited.State.USED : Invited.State.OPEN,
                     NAMES.get(i), i == 3 ? prefixes(i) : List.of(), false, NOW, NOW, isUsed ? NAMES.get(i) : null, null,
-                    isUsed ? NOW : null, null, 1, isUsed ? 1 : 0, List.of(), List.of(), false));
+                    isUsed ? NOW : null, null, 1, isUsed ? 1 : 0, List.of(), List.of(), false, 604_800));
         }
 
         assertThat(fits(InviteListCommand.text(new InvitationsReport(entries), COLUMNS))).contains("EXPIRES",

@@ -1,0 +1,65 @@
+package io.meshd.daemon.report;
+
+import io.meshd.identity.HostPort;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
+import io.meshd.node.MeshNode;
+import io.meshd.node.NeighbourView;
+import io.meshd.protocol.Warning;
+import io.meshd.trust.policy.AccessPlan;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Collects the warnings of a status report. Node thread. */
+public final class StatusWarnings {
+    private static final Set<String> WORKING = Set.of("chosen", "alive", "unsound");
+
+    private StatusWarnings() {}
+
+    /**
+     * Returns all that the operator should know now.
+     *
+     * @param logged those of the daemon's parts
+     * @param others further ones of no special kind
+     */
+    public static List<Warning> of(MeshNode node, ReportBuilder reports, Collection<NeighbourView> neighbours,
+            List<Warning> logged, List<String> others) {
+        WhyReportBuilder why = new WhyReportBuilder(node, reports);
+        return Stream.of(logged.stream().filter(one -> !isInSameLan(one, reports, neighbours)).toList(),
+                others.stream().map(Warning::of).toList(), why.warnings(neighbours), why.refusals(neighbours),
+                why.foreignSources(neighbours), awaitedDecisions(node.plan().access(), neighbours))
+                .flatMap(List::stream).toList();
+    }
+
+    /** A host that reaches a gateway within that one's network is in the network itself, and needs no route to it. */
+    private static boolean isInSameLan(Warning warning, ReportBuilder reports, Collection<NeighbourView> neighbours) {
+        List<Prefix> networks = warning.kind() == Warning.Kind.OWN_NETWORK
+                ? Prefix.parseList(String.valueOf(warning.subject())).orNull()
+                : null;
+        return networks != null && networks.stream().allMatch(network -> reports.sessions(neighbours.stream()
+                .filter(view -> view.record() != null && view.record().prefixes().contains(network))
+                .toList())
+                .sessions().stream().flatMap(session -> session.candidates().stream())
+                .anyMatch(path -> WORKING.contains(path.state())
+                        && isIn(network, path.endpoint())));
+    }
+
+    private static boolean isIn(Prefix network, String endpoint) {
+        HostPort at = HostPort.parse(endpoint).orNull();
+        IpAddress address = at == null ? null : at.address();
+        return address != null && network.contains(address);
+    }
+
+    private static List<Warning> awaitedDecisions(@Nullable AccessPlan access, Collection<NeighbourView> neighbours) {
+        boolean drops = access != null && access.isAwaited() && neighbours.stream()
+                .anyMatch(view -> view.hasSession() && !access.exempt().contains(view.grant().tunnelKey()));
+        return drops
+                ? List.of(Warning.of(Warning.Kind.AWAITS_DECISIONS,
+                        "this host accepts no connections until it has the decisions of its mesh",
+                        "keep an administrator online"))
+                : List.of();
+    }
+}

@@ -1,0 +1,213 @@
+package io.meshd.daemon.trust;
+
+import io.meshd.daemon.core.MeshParties;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.control.policy.AccessReport;
+import io.meshd.operator.control.policy.PolicyReport;
+import io.meshd.operator.control.policy.ReachReport;
+import io.meshd.operator.control.policy.SubjectReport;
+import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.FleetCommands;
+import io.meshd.trust.LocalTrust;
+import io.meshd.trust.PolicyCommands;
+import io.meshd.trust.TrustKeeper;
+import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Parties;
+import io.meshd.trust.policy.Party;
+import io.meshd.trust.policy.Place;
+import io.meshd.trust.policy.Policy;
+import io.meshd.trust.policy.PolicyEditor;
+import io.meshd.trust.policy.PolicyText;
+import io.meshd.trust.policy.PolicyWords;
+import io.meshd.trust.policy.Ports;
+import io.meshd.trust.policy.Reach;
+import io.meshd.trust.policy.Statement;
+import io.meshd.trust.policy.Subject;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Says what the policy is and what it allows. An instance serves one command, and needs no lock once it is made. */
+final class PolicyView {
+
+    /** Nobody reads more. */
+    static final int LINES_MAX = 200;
+
+    final Policy policy;
+    final Parties parties;
+    /** The next host of each reusable invitation. */
+    final List<Party> expected;
+    final String domain;
+    final Instant now;
+    final PublicKey self;
+
+    PolicyView(TrustKeeper keeper, LocalTrust local, Snapshot snapshot, OtherAddresses addresses) {
+        MeshPolicy mesh = new PolicyCommands(keeper, local).whole();
+        this.policy = mesh.policy();
+        this.self = local.host().key();
+        this.parties = addresses.added(
+                MeshParties.of(mesh, snapshot.config(), self, snapshot.trust(), snapshot.node().grants()), snapshot);
+        this.expected = new FleetCommands(keeper, local).expected();
+        this.domain = snapshot.config().names().domain();
+        this.now = local.now();
+    }
+
+    PolicyWords words(Policy of) {
+        return new PolicyWords(of, parties, domain);
+    }
+
+    PolicyReport report(PolicyCommands commands) {
+        PolicyWords words = words(policy);
+        Map<String, List<String>> groups = new TreeMap<>();
+        policy.groups().forEach(group -> groups.put(group, new ArrayList<>()));
+        Set<PublicKey> ephemeral = commands.ephemeralHosts();
+        List<PolicyReport.Member> members = new ArrayList<>();
+        List<PolicyReport.Member> ended = new ArrayList<>();
+        for (Party member : parties.members().stream().sorted(Comparator.comparing(Party::name)).toList()) {
+            List<String> its = List.copyOf(policy.groupsOf(member));
+            boolean hasEnded = member.isExpired(now);
+            its.stream().filter(_ -> !hasEnded)
+                    .forEach(group -> groups.computeIfAbsent(group, _ -> new ArrayList<>()).add(member.name()));
+            (hasEnded ? ended : members).add(new PolicyReport.Member(member.name(), Texts.constant(member.kind()),
+                    member.addresses().stream().map(Party::text).toList(),
+                    member.networks().stream().map(Prefix::toString).toList(), its, member.expires(),
+                    ephemeral.contains(member.key()), Objects.requireNonNull(member.key()).peerId()));
+        }
+        return new PolicyReport(policy.isClosed(), commands.isAdministrator(), domain, members, ended,
+                groups.entrySet().stream().map(one -> new PolicyReport.Named(one.getKey(), one.getValue())).toList(),
+                policy.names().entrySet().stream().map(one -> new PolicyReport.Named(one.getKey(),
+                        one.getValue().stream().map(words::word).toList())).toList(),
+                policy.all(Statement.Forward.class).stream()
+                        .collect(Collectors.groupingBy(Statement.Forward::domain, TreeMap::new,
+                                Collectors.mapping(one -> one.server().toString(), Collectors.toList())))
+                        .entrySet().stream().map(one -> new PolicyReport.Named(one.getKey(), one.getValue())).toList(),
+                policy.rules().stream().map(rule -> rule(rule, words)).toList(),
+                List.copyOf(failures(policy, parties).values()), earlierHosts(commands),
+                commands.withRevision(PolicyText.of(policy, parties, words)));
+    }
+
+    private static PolicyReport.Rule rule(Statement.Allow rule, PolicyWords words) {
+        return new PolicyReport.Rule(words.word(rule.from()), words.word(rule.to()), rule.ports().words());
+    }
+
+    List<String> earlierHosts(PolicyCommands commands) {
+        return commands.earlierHosts().stream().map(parties::member).filter(Objects::nonNull).map(Party::name).sorted()
+                .toList();
+    }
+
+    ReachReport table(String from, String to) {
+        return new ReachReports(policy, parties, words(policy), now).report(from, to);
+    }
+
+    /** What the policy says about a host, a device or a network. */
+    SubjectReport about(String typed) throws DecisionRefused {
+        PolicyWords words = words(policy);
+        Subject subject = PolicyEditor.valid(words.target(typed));
+        Reach reach = new Reach(policy, parties, Instant.MIN);
+        return new SubjectReport(policy.isClosed(),
+                policy.statements().stream().filter(one -> one.subjects().anyMatch(subject::equals)).limit(LINES_MAX)
+                        .map(words::text).toList(),
+                reach.covering(subject, false).stream().limit(LINES_MAX).map(words::text).toList());
+    }
+
+    /** Finds the rules that decide between two parties. */
+    AccessReport why(Policy of, String from, String to, String typedPorts) throws DecisionRefused {
+        PolicyWords words = words(policy);
+        Ports ports = PolicyEditor.valid(Ports.parse(typedPorts));
+        if (!of.isClosed() && parties.members().isEmpty()) {
+            return new AccessReport(from, to, ports.toString(), false, List.of(), List.of());
+        }
+        Reach reach = new Reach(of, parties, now);
+        Subject source = from.isEmpty() ? new Subject.Host(self) : PolicyEditor.valid(words.source(from));
+        Subject destination = PolicyEditor.valid(words.subject(to));
+        List<String> obstacles = new ArrayList<>();
+        for (Subject subject : List.of(source, destination)) {
+            reach.places(subject).stream().filter(reach::hasEnded).map(place -> ended(place.party()))
+                    .forEach(obstacles::add);
+            if (reach.places(subject).isEmpty()) {
+                obstacles.add(subject instanceof Subject.Name
+                        ? words.word(subject) + " stands for no host: run `meshd name add " + words.word(subject)
+                                + " HOST`"
+                        : "this host is no member of the mesh");
+            }
+        }
+        List<AccessReport.Pair> pairs = reach.places(source).stream()
+                .flatMap(sender -> reach.places(destination).stream().filter(sender::canSendTo)
+                        .flatMap(receiver -> byAddress(reach, sender, receiver, ports)))
+                .filter(pair -> !pair.getLast().isOtherAddress()
+                        || reach.open(pair.getFirst(), pair.getLast()).some().intersects(ports))
+                .limit(LINES_MAX)
+                .map(pair -> new AccessReport.Pair(pair.getFirst().name(), pair.getLast().name(),
+                        ports.minus(reach.open(pair.getFirst(), pair.getLast()).each()).words(),
+                        reach.allowing(pair.getFirst(), pair.getLast(), ports).stream().filter(_ -> of.isClosed())
+                                .map(rule -> rule(rule, words)).toList()))
+                .toList();
+        return new AccessReport(words.word(source), words.word(destination), ports.toString(), of.isClosed(), pairs,
+                obstacles);
+    }
+
+    /** One pair of places, or one for each pair of their addresses if those differ. */
+    private static Stream<List<Place>> byAddress(Reach reach, Place from, Place to, Ports ports) {
+        Reach.Open open = reach.open(from, to);
+        return open.each().and(ports).equals(open.some().and(ports))
+                ? Stream.of(List.of(from, to))
+                : from.addresses()
+                        .flatMap(one -> to.addresses().filter(one::canSendTo).map(other -> List.of(one, other)));
+    }
+
+    static String ended(Party member) {
+        return member.name() + (member.kind() == Party.Kind.INVITED
+                ? " has no open invitation. Its rules wait for `meshd invite --name " + member.name() + "`"
+                : Instant.EPOCH.equals(member.expires())
+                        ? " or its host is on hold or has expired, so it has no access: see `meshd decisions`"
+                        : " has expired at " + member.expires() + ", so it has no access");
+    }
+
+    /** Why each test fails that does. */
+    Map<Statement, String> failures(Policy of, Parties among) {
+        Map<Statement, String> failures = new LinkedHashMap<>();
+        List<Statement.Test> tests = of.all(Statement.Test.class);
+        if (!tests.isEmpty()) {
+            Reach reach = new Reach(of, among.with(expected), now);
+            PolicyWords words = new PolicyWords(of, among, domain);
+            tests.stream().flatMap(Statement::ranges).map(Statement.Test.class::cast)
+                    .forEach(test -> Stream.ofNullable(reach.failure(test))
+                            .forEach(failure -> failures.put(test, "the " + words.text(test) + " fails: " + failure)));
+        }
+        return failures;
+    }
+
+    /** Checks the groups of a new host or device, also against the tests, and returns their plain names. */
+    List<String> groupsFor(PublicKey key, @Nullable String name, List<String> typed, PolicyCommands commands)
+            throws DecisionRefused {
+        List<String> groups = new ArrayList<>();
+        for (String word : typed) {
+            groups.add(PolicyEditor.valid(words(policy).newWord(word, true)));
+        }
+        if (!groups.isEmpty()) {
+            // The first invitation makes its author an administrator.
+            if (!parties.members().isEmpty()) {
+                commands.requireAdministrator();
+            }
+            Party newcomer = Party.of(Party.Kind.INVITED, name == null ? "the new host" : name, key, null).in(groups);
+            Map<Statement, String> failed = failures(policy, parties.with(List.of(newcomer)));
+            failed.keySet().removeAll(failures(policy, parties).keySet());
+            if (!failed.isEmpty()) {
+                throw new DecisionRefused("with these groups, " + failed.values().iterator().next());
+            }
+        }
+        return groups;
+    }
+}

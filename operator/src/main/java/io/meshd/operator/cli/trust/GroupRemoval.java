@@ -1,0 +1,105 @@
+package io.meshd.operator.cli.trust;
+
+import io.meshd.config.Invited;
+import io.meshd.identity.Suggestion;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.Prompt;
+import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.control.AdministratorsReport;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.InvitationsReport;
+import io.meshd.operator.control.PolicyChangeReport;
+import io.meshd.operator.control.PolicyRequest;
+import io.meshd.operator.control.policy.PolicyReport;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** Finds all that belongs to a group, such as the machines of one person. */
+final class GroupRemoval {
+    static final String GROUP = "group";
+
+    private GroupRemoval() {}
+
+    /** Asks the operator, and cancels the invitations of the group. Returns its hosts and devices, also expired ones. */
+    static List<String> begin(Invocation invocation, String typed) throws CommandException, IOException {
+        String group = typed.toLowerCase(Locale.ROOT);
+        try {
+            PolicyReport policy = invocation.daemon().ask(PolicyRequest.SHOW, PolicyReport.class);
+            List<String> groups = policy.groups().stream().map(PolicyReport.Named::name).toList();
+            if (!policy.administrator() || !groups.contains(group)) {
+                throw CommandException.failed(policy.administrator()
+                        ? "there is no group " + group + Suggestion.hint(group, groups) + ": see `meshd group list`"
+                        : "only an administrator removes a group's machines: see `meshd admin list`");
+            }
+            List<InvitationsReport.Entry> invitations = invocation.daemon()
+                    .ask(ControlRequest.Simple.INVITATIONS, InvitationsReport.class).invitations().stream()
+                    .filter(one -> one.state() == Invited.State.OPEN && one.groups().contains(group)).toList();
+            confirm(invocation, group, members(policy, group), invitations);
+            for (InvitationsReport.Entry one : invitations) {
+                InvitationsReport _ = invocation.daemon().ask(new ControlRequest.CancelInvitation(one.id(), false),
+                        InvitationsReport.class);
+                invocation.note("cancelled the invitation " + one.id());
+            }
+            // A host may have joined meanwhile.
+            List<PolicyReport.Member> members = members(invocation.daemon().ask(PolicyRequest.SHOW, PolicyReport.class),
+                    group);
+            for (PolicyReport.Member invited : members.stream().filter(one -> one.kind().equals("invited")).toList()) {
+                endInvitation(invocation, group, invited);
+            }
+            // A device goes with its host. Two hosts can have one name if one has expired.
+            return members.stream().filter(one -> !one.kind().equals("invited"))
+                    .sorted(Comparator.comparing(PolicyReport.Member::kind))
+                    .map(one -> one.kind().equals("host") && policy.ended().contains(one)
+                            ? String.valueOf(one.key())
+                            : one.name())
+                    .toList();
+        } catch (ControlException e) {
+            throw CommandException.failed(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static List<PolicyReport.Member> members(PolicyReport policy, String group) {
+        return Stream.concat(policy.members().stream(), policy.ended().stream())
+                .filter(one -> one.groups().contains(group)).toList();
+    }
+
+    private static void confirm(Invocation invocation, String group, List<PolicyReport.Member> members,
+            List<InvitationsReport.Entry> invitations) throws CommandException, IOException {
+        AdministratorsReport administrators = AdminCommand.administrators(invocation);
+        for (PolicyReport.Member member : members) {
+            if (administrators != null
+                    && administrators.administrators().stream().anyMatch(one -> one.peerId().equals(member.key()))) {
+                throw CommandException
+                        .failed("nothing has changed, because " + member.name() + " is an administrator: first run "
+                                + "`meshd admin remove " + member.name() + "`");
+            }
+        }
+        invocation.note(members.isEmpty()
+                ? group + " has no hosts or devices"
+                : "this removes from the mesh: "
+                        + Texts.list(members.stream().map(PolicyReport.Member::name).toList()));
+        if (!(members.isEmpty() && invitations.isEmpty()) && Prompt.isPossible(invocation)
+                && !Prompt.confirms(invocation, "Remove them, and cancel the open invitations of " + group + "?")) {
+            throw CommandException.failed("nothing has changed");
+        }
+    }
+
+    /** Only its author can cancel an invitation for one host. Each administrator can take the group from it. */
+    private static void endInvitation(Invocation invocation, String group, PolicyReport.Member invited)
+            throws CommandException, ControlException, IOException {
+        PolicyRequest request = new PolicyRequest(PolicyRequest.Action.GROUP_REMOVE,
+                List.of(group, String.valueOf(invited.key())), null, null);
+        PolicyChangeReport _ = invocation.daemon().ask(
+                request.confirming(invocation.daemon().ask(request, PolicyChangeReport.class)),
+                PolicyChangeReport.class);
+        if (invited.expires() != null && invited.expires().isAfter(invocation.environment().clock().instant())) {
+            invocation.warn("another administrator has invited " + invited.name() + ", which is out of " + group
+                    + " now, but can still join: run `meshd invite cancel " + invited.name() + "` there");
+        }
+    }
+}

@@ -1,0 +1,11 @@
+package io.meshd.operator.control;
+
+import java.util.List;
+
+/**
+ * What the removal of a stolen administrator would do to the policy.
+ *
+ * @param access      who gains and who loses which access
+ * @param stillClosed the statements that it has removed, and that do not return
+ */
+public record TheftReport(List<PolicyChangeReport.Access> access, List<String> stillClosed) {}

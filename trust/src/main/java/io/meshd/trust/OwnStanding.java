@@ -1,0 +1,38 @@
+package io.meshd.trust;
+
+import io.meshd.identity.Identity;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Roster;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+
+/** What the stored decisions say about the host that has them. It may not have heard the last ones. */
+public enum OwnStanding {
+    MEMBER,
+    /** They do not have it: it is ephemeral, or has not got them yet. */
+    UNKNOWN,
+    /** It was removed, has expired, or has the files of another host. */
+    OUT;
+
+    /** Reads the text of a {@link TrustMemory}. */
+    public static OwnStanding of(Identity identity, String text, Instant now) {
+        TrustMemory memory = new TrustMemory(identity, text, "");
+        List<Roster> rosters = memory.logs().stream().map(LoggedMesh::roster)
+                .filter(roster -> !roster.hosts().isEmpty()).toList();
+        List<Roster.Host> own = rosters.stream().map(roster -> roster.host(identity.publicKey()))
+                .filter(Objects::nonNull).toList();
+        if (!own.isEmpty()) {
+            return own.stream().anyMatch(
+                    host -> host.state() != Roster.State.REMOVED && !host.admitted().isExpired(now)) ? MEMBER : OUT;
+        }
+        if (memory.isNew) {
+            return text.isEmpty() ? UNKNOWN : MEMBER;
+        }
+        if (!memory.seen.containsKey(identity.publicKey()) && !rosters.isEmpty()) {
+            return OUT;
+        }
+        // Without an anchor, the host follows no log, so none will ever have it.
+        return memory.anchors.isEmpty() ? MEMBER : UNKNOWN;
+    }
+}

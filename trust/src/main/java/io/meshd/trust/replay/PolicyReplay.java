@@ -1,0 +1,274 @@
+package io.meshd.trust.replay;
+
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.trust.TakenNames;
+import io.meshd.trust.TrustText;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Parties;
+import io.meshd.trust.policy.Party;
+import io.meshd.trust.policy.Policy;
+import io.meshd.trust.policy.Statement;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the {@link Policy} of a log. Like the roster, it depends on the set of decisions alone. One thread at a time.
+ *
+ * <p>Each decision becomes a {@link PolicyStep}, with the keys that {@link Successors} gives, and {@link PolicyMerge}
+ * combines the steps. The removal of a host ends all statements about it, so it has none if it is admitted again.
+ */
+public final class PolicyReplay {
+
+    private final Replay replay;
+    private final Successors successors;
+    private final EarlierPolicy earlier;
+    private final List<PolicyStep> steps = new ArrayList<>();
+    private final Set<PublicKey> removedDevices = new HashSet<>();
+    private final List<PolicyMerge.Loss> losses;
+    private final Set<LogEntry> overruled = new HashSet<>();
+    private final Policy merged;
+    private final Policy policy;
+    private @Nullable Map<PublicKey, List<LogEntry>> origins;
+    private @Nullable List<Change.Amend> restatement;
+
+    public PolicyReplay(Replay replay) {
+        List<Amendment> amendments = Amendment.all(replay);
+        this.replay = replay;
+        this.successors = new Successors(replay, amendments);
+        this.earlier = new EarlierPolicy(replay);
+        for (Amendment amendment : amendments) {
+            if (amendment.form() != Change.Amend.Form.RESTATED) {
+                steps.add(PolicyStep.of(amendment, replay, successors, earlier));
+                noteDevices(amendment);
+            }
+            earlier.apply(amendment);
+        }
+        if (!steps.isEmpty()) {
+            replay.roster().hosts().forEach(host -> addRemovals(host.key()));
+        }
+        steps.sort(Comparator.comparing(PolicyStep::entry, LogEntry.ORDER));
+        PolicyMerge merge = new PolicyMerge(steps, this::known);
+        this.merged = merge.policy();
+        this.losses = merge.losses().stream().filter(loss -> !(loss.statement() instanceof Statement.Group)).toList();
+        losses.stream().filter(this::lasts).forEach(loss -> overruled.add(loss.entry()));
+        removedDevices.removeIf(key -> merged.device(key) != null);
+        this.policy = withUniqueNames(merged);
+    }
+
+    /** Notes the keys of devices that are removed, or have a successor. */
+    private void noteDevices(Amendment amendment) {
+        new Policy(amendment.removed()).all(Statement.Device.class).forEach(device -> removedDevices.add(device.key()));
+        removedDevices.addAll(steps.getLast().ended());
+        new Policy(amendment.added()).all(Statement.Device.class).stream().map(Statement.Device::key)
+                .filter(key -> !successors.holder(key, amendment.entry()).equals(key)).forEach(removedDevices::add);
+    }
+
+    private void addRemovals(PublicKey host) {
+        for (LogEntry removal : replay.removals(host)) {
+            if (!successors.isSucceeded(host, removal)) {
+                steps.add(PolicyStep.ending(removal, successors.holder(host, removal)));
+                successors.unaware(host, removal).forEach(overruled::add);
+            }
+        }
+    }
+
+    private Parties known(Predicate<LogEntry> view, List<Statement> statements) {
+        if (origins == null) {
+            origins = successors.origins();
+        }
+        Map<PublicKey, List<LogEntry>> heard = origins;
+        Policy all = new Policy(statements);
+        Stream<Party> named = statements.stream().flatMap(Statement::keys).distinct()
+                .filter(key -> heard.getOrDefault(key, List.of()).stream().anyMatch(view))
+                .map(key -> Party.of(Party.Kind.HOST, key.peerId(), key, null).at(addresses(key, all), List.of()));
+        Stream<Party> ephemeral = replay.fleets().values().stream()
+                .filter(fleet -> fleet.terms().isEphemeral() && view.test(fleet.made)).map(Fleet::terms)
+                .map(terms -> Party.of(Party.Kind.INVITED, terms.guest().peerId(), terms.guest(), null)
+                        .in(terms.groups()));
+        return parties(Stream.concat(named, ephemeral).toList());
+    }
+
+    /** Members with the ranges of the mesh. */
+    Parties parties(List<Party> members) {
+        return new Parties(members,
+                Stream.of(replay.ranges().v4(), replay.ranges().v6()).filter(Objects::nonNull).toList());
+    }
+
+    /** The addresses of a host or device as far as the log tells them. */
+    List<Prefix> addresses(PublicKey key, Policy devices) {
+        Roster.Host host = replay.roster().host(key);
+        Statement.Device device = devices.device(key);
+        Stream<Prefix> all = host == null
+                ? device == null ? Stream.empty() : device.prefixes().stream()
+                : Stream.concat(replay.ranges().of(host.admitted().key()).stream().map(Prefix::host),
+                        host.admitted().prefixes().stream());
+        return all.filter(prefix -> prefix.equals(Prefix.host(prefix.address()))).distinct().toList();
+    }
+
+    /** Two administrators can give one name at once. A host keeps it, else the first device. */
+    private Policy withUniqueNames(Policy decided) {
+        Set<String> taken = replay.roster().hosts().stream().filter(Roster.Host::isIn).map(Roster.Host::name)
+                .collect(Collectors.toCollection(HashSet::new));
+        List<Statement> renamed = new ArrayList<>();
+        for (Statement.Device device : decided.all(Statement.Device.class)) {
+            if (!taken.add(device.name())) {
+                renamed.add(device.named(TakenNames.withKey(device.name(), device.key())));
+            }
+        }
+        return renamed.isEmpty() ? decided : decided.with(renamed);
+    }
+
+    /** The statements in force, also those about hosts on hold and about what has expired. */
+    public Policy statements() {
+        return policy;
+    }
+
+    List<PolicyStep> steps() {
+        return steps;
+    }
+
+    Successors successors() {
+        return successors;
+    }
+
+    /** The guests of the invitations with this name whose host has not joined, oldest first. */
+    public List<PublicKey> unusedInvitations(String name) {
+        return replay.invitations().stream()
+                .filter(entry -> entry.change() instanceof Change.Invite invite && !name.isEmpty()
+                        && invite.name().equals(name) && replay.hasInvitation(successors.holder(invite.guest(), entry)))
+                .map(entry -> ((Change.Invite) entry.change()).guest()).toList();
+    }
+
+    /** Whether statements wait for the host that uses this invitation. */
+    public boolean isAboutInvitation(PublicKey guest) {
+        PublicKey key = successors.holder(guest, replay.ordered().getLast());
+        return replay.roster().host(key) == null
+                && policy.statements().stream().flatMap(Statement::keys).anyMatch(key::equals);
+    }
+
+    /** Whether a host has given its place to another since it was last admitted. */
+    public boolean hasSuccessor(PublicKey host) {
+        return !successors.holder(host, replay.about(host).getLast()).equals(host);
+    }
+
+    /** The devices that an administrator has removed or given a new key, and nobody has added again. */
+    public Set<PublicKey> removedDevices() {
+        return removedDevices;
+    }
+
+    /** The parts of decisions that have lost against concurrent ones, and that nobody has repeated. */
+    public Stream<PolicyMerge.Loss> losses() {
+        return losses.stream().filter(this::lasts);
+    }
+
+    private boolean lasts(PolicyMerge.Loss loss) {
+        return switch (loss.statement()) {
+            // It is the opening of the mesh that has lost.
+            case Statement.Closed _ -> merged.isClosed();
+            case Statement.Device device -> !merged.statements().contains(device);
+            case Statement other -> !merged.ports(other).containsAll(other.ports());
+        };
+    }
+
+    /** Whether a part of this decision has lost. */
+    boolean isOverruled(LogEntry entry) {
+        return overruled.contains(entry);
+    }
+
+    /** The decisions that hosts of version 0.2.0 need for the same policy; none if they have it. */
+    List<Change.Amend> restatement() {
+        if (restatement == null) {
+            restatement = earlier.restatement(merged);
+        }
+        return restatement;
+    }
+
+    /** The policy that hosts of that version have. */
+    public Policy asEarlier() {
+        return withUniqueNames(new Policy(earlier.statements()));
+    }
+
+    /** The policy without the statements about those who are no members at this time. */
+    public MeshPolicy at(Instant now) {
+        MeshPolicy whole = whole(now);
+        Map<PublicKey, Party> members = new LinkedHashMap<>();
+        for (Party member : whole.members()) {
+            PublicKey key = Objects.requireNonNull(member.key());
+            // A host that has expired has no trust, so its statements do no harm.
+            if (member.kind() == Party.Kind.HOST ? replay.roster().is(key, Roster.State.IN) : !member.isExpired(now)) {
+                members.put(key, member);
+            }
+        }
+        return new MeshPolicy(whole.policy().without(one -> !one.keys().allMatch(members::containsKey)
+                || (one instanceof Statement.Device device && !members.containsKey(device.key()))),
+                List.copyOf(members.values()), whole.removedDevices(), Set.of(), false);
+    }
+
+    /**
+     * The policy as commands show and change it: also with those whose access has ended and may return with its rules.
+     * These are hosts on hold, expired devices, and the names of invitations that nobody has used.
+     */
+    public MeshPolicy whole(Instant now) {
+        Map<PublicKey, Party> members = new LinkedHashMap<>();
+        for (Roster.Host host : replay.roster().hosts()) {
+            Party party = Party.of(Party.Kind.HOST, host.name(), host.key(), host.admitted().expires());
+            if (host.state() != Roster.State.REMOVED) {
+                members.put(host.key(), host.isIn() ? party : party.ended());
+            }
+        }
+        Set<PublicKey> removed = new HashSet<>(removedDevices);
+        for (Statement.Device device : policy.all(Statement.Device.class)) {
+            Party party = Party.of(Party.Kind.DEVICE, device.name(), device.key(), device.expires());
+            Roster.Host home = replay.roster().host(device.home());
+            boolean isHost = replay.roster().host(device.key()) != null;
+            if (isHost || device.isExpired(now)) {
+                removed.add(device.key());
+            }
+            if (!isHost) {
+                members.put(device.key(),
+                        home != null && home.isIn() && !home.admitted().isExpired(now) ? party : party.ended());
+            }
+        }
+        invited(now).forEach(party -> members.putIfAbsent(Objects.requireNonNull(party.key()), party));
+        return new MeshPolicy(policy.without(one -> !one.keys().allMatch(members::containsKey)
+                || (one instanceof Statement.Device device && replay.roster().host(device.key()) != null)),
+                // The name of one that has expired means its successor.
+                members.values().stream().sorted(Comparator.comparing(member -> member.isExpired(now))).toList(),
+                removed, Set.of(), false);
+    }
+
+    /** The hosts that have not joined yet. Of several invitations for one, it has the key of the last. */
+    private List<Party> invited(Instant now) {
+        Set<PublicKey> named = policy.statements().stream().flatMap(Statement::keys).collect(Collectors.toSet());
+        Set<PublicKey> ruled = policy.statements().stream().filter(one -> !(one instanceof Statement.InGroup))
+                .flatMap(Statement::keys).collect(Collectors.toSet());
+        Map<PublicKey, Party> invited = new LinkedHashMap<>();
+        for (LogEntry entry : replay.invitations()) {
+            Change.Invite invite = (Change.Invite) entry.change();
+            PublicKey key = successors.holder(invite.guest(), entry);
+            boolean isOpen = replay.isOpen(invite, now);
+            boolean isNamed = !invite.name().isEmpty();
+            if (replay.hasInvitation(key)
+                    && (isOpen ? isNamed || named.contains(key) : isNamed && ruled.contains(key))) {
+                Party party = Party.of(Party.Kind.INVITED,
+                        isNamed ? invite.name() : "invitation-" + TrustText.shortName(key), key, invite.expires());
+                invited.merge(key, isOpen ? party : party.ended(), (first, last) -> isOpen ? last : first);
+            }
+        }
+        return List.copyOf(invited.values());
+    }
+}

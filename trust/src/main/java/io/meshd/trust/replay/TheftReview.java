@@ -1,0 +1,185 @@
+package io.meshd.trust.replay;
+
+import io.meshd.identity.PublicKey;
+import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.policy.AccessChange;
+import io.meshd.trust.policy.ClosedAccess;
+import io.meshd.trust.policy.Parties;
+import io.meshd.trust.policy.Party;
+import io.meshd.trust.policy.Policy;
+import io.meshd.trust.policy.PolicyWords;
+import io.meshd.trust.policy.Statement;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What becomes of the policy when the decisions of a stolen administrator since some time are void. Its owner may have
+ * made them, so what they have closed stays closed unless the operator opens it. Immutable.
+ */
+public final class TheftReview {
+
+    /**
+     * What the operator has said.
+     *
+     * @param hosts     those that stay as they are now, in or out
+     * @param decisions the IDs of decisions that were the owner's
+     * @param reopens   whether the access returns that the other decisions have closed
+     */
+    public record Choice(List<PublicKey> hosts, List<String> decisions, boolean reopens) {
+        public static final Choice NONE = new Choice(List.of(), List.of(), false);
+    }
+
+    private final Replay replay;
+    private final Set<LogEntry> suspect;
+    private final Set<PublicKey> hosts = new LinkedHashSet<>();
+    private final Set<LogEntry> kept = new LinkedHashSet<>();
+    private final Replay result;
+    private final Policy voided;
+    private final Policy unguarded;
+    private final Policy wanted;
+    private final PublicKey stolen;
+    private final Instant now;
+
+    public TheftReview(LoggedMesh mesh, PublicKey stolen, Instant since, Choice choice, Instant now)
+            throws DecisionRefused {
+        this.replay = mesh.replay();
+        this.stolen = stolen;
+        this.now = now;
+        this.suspect = replay.entries().stream().skip(mesh.before(since).size())
+                .filter(entry -> entry.author().equals(stolen)
+                        || replay.authority().isFormerKey(entry.author(), stolen))
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+        choose(choice);
+        Predicate<LogEntry> isVoid = entry -> suspect.contains(entry) && !isOfKeptHost(entry)
+                && !(kept.contains(entry) && entry.change() instanceof Change.Succeed);
+        this.voided = replay.without(isVoid).policy().statements();
+        this.result = replay.without(isVoid.and(entry -> !kept.contains(entry)));
+        this.unguarded = result.policy().statements();
+        this.wanted = choice.reopens
+                ? unguarded
+                : closedAs(replay.without(isVoid.and(entry -> !(entry.change() instanceof Change.Amend))).policy());
+    }
+
+    private void choose(Choice choice) throws DecisionRefused {
+        hosts.addAll(choice.hosts);
+        for (String id : choice.decisions) {
+            keep(suspect.stream().filter(one -> one.decision().id().equals(id)).findFirst().orElseThrow(
+                    () -> new DecisionRefused("the stolen administrator has made no decision " + id + " since then")));
+        }
+        for (LogEntry entry : suspect) {
+            // A machine that stays keeps the place of the one that it has replaced.
+            if (entry.change() instanceof Change.Succeed succession
+                    && hosts.contains(replay.policy().successors().holder(succession.next(), entry))) {
+                keep(entry);
+            }
+        }
+    }
+
+    private void keep(LogEntry entry) {
+        PublicKey about = switch (entry.change()) {
+            case Change.OfHost change -> change.host();
+            case Change.Succeed succession -> succession.former();
+            default -> null;
+        };
+        Roster.Host host = about == null ? null : replay.roster().host(about);
+        if (host != null) {
+            hosts.add(host.key());
+        }
+        if (kept.add(entry) && entry.change() instanceof Change.Amend) {
+            // A large change has several parts, and the new key of a device has its succession before it.
+            entry.parents().stream().filter(suspect::contains)
+                    .filter(parent -> parent.change() instanceof Change.Amend amend
+                            ? amend.isContinued()
+                            : parent.change() instanceof Change.Succeed succession
+                                    && !replay.hasInvitation(succession.next()))
+                    .forEach(this::keep);
+        }
+    }
+
+    private boolean isOfKeptHost(LogEntry entry) {
+        return entry.change() instanceof Change.OfHost change && hosts.contains(replay.present(change.host()));
+    }
+
+    /** The policy without the void decisions, and without any access that it lacks with their statements. */
+    private Policy closedAs(PolicyReplay counted) {
+        Policy present = counted.statements();
+        List<Statement> limits = new ArrayList<>(present.isClosed() ? List.of(PolicyStep.CLOSED) : List.of());
+        Set<PublicKey> gone = new HashSet<>();
+        for (Statement.Device device : unguarded.all(Statement.Device.class)) {
+            Statement.Device other = present.device(device.key());
+            if (counted.removedDevices().contains(device.key())) {
+                gone.add(device.key());
+            } else if (other != null && other.endsBefore(device)) {
+                limits.add(device.until(other.expires()));
+            }
+        }
+        Policy common = unguarded.without(unguarded.minus(present));
+        Policy left = unguarded.with(limits).without(one -> one.keys().anyMatch(gone::contains) || common.hasMoved(one)
+                || (one instanceof Statement.Device device && gone.contains(device.key())));
+        List<Statement> returning = left.minus(present).stream().filter(Statement::givesAccess).toList();
+        // What gave no access in a mesh without rules would give it with the next rule.
+        return left.without(present.isClosed()
+                ? ClosedAccess.reopening(returning, left.without(returning), left, present, parties(result, left))
+                : returning.stream().filter(Statement.InGroup.class::isInstance).toList());
+    }
+
+    /** The members before and after; those that one of the two logs lacks have ended there. */
+    private Parties parties(Replay of, Policy devices) {
+        Map<PublicKey, Party> all = new LinkedHashMap<>();
+        Stream.of(result, replay).flatMap(one -> one.policy().whole(now).members().stream())
+                .forEach(member -> all.putIfAbsent(Objects.requireNonNull(member.key()), member.ended()));
+        of.policy().whole(now).members().stream()
+                .filter(member -> member.kind() != Party.Kind.DEVICE
+                        || devices.device(Objects.requireNonNull(member.key())) != null)
+                .forEach(member -> all.put(Objects.requireNonNull(member.key()), member));
+        all.computeIfPresent(stolen, (_, member) -> member.ended());
+        Policy known = replay.policy().statements().with(unguarded.statements());
+        return replay.policy().parties(all.entrySet().stream()
+                .map(one -> one.getValue().at(replay.policy().addresses(one.getKey(), known), List.of())).toList());
+    }
+
+    /** The hosts that stay as they are now. */
+    public Set<PublicKey> hosts() {
+        return hosts;
+    }
+
+    /** Signs what must outlast the void decisions, after the decisions about the {@link #hosts}. */
+    public void sign(LoggedMesh mesh) throws DecisionRefused {
+        for (LogEntry entry : kept) {
+            if (entry.change() instanceof Change.Succeed) {
+                mesh.decide(entry.change(), now);
+            }
+        }
+        mesh.amend(voided.minus(wanted).stream()
+                .filter(one -> !(one instanceof Statement.Device device) || wanted.device(device.key()) == null)
+                .toList(),
+                wanted.minus(voided), null, now);
+    }
+
+    /** Who gains and loses access. Without rules, that follows from the hosts alone. */
+    public List<AccessChange> access() {
+        Policy before = replay.policy().statements();
+        return AccessChange.between(before, parties(replay, before), wanted, parties(result, wanted), now);
+    }
+
+    /** In words, what would return if nothing stayed closed. */
+    public List<String> stillClosed(String domain) {
+        PolicyWords words = new PolicyWords(unguarded, parties(result, unguarded), domain);
+        return Stream.concat(wanted.isClosed() && !unguarded.isClosed() ? Stream.of("default allow") : Stream.empty(),
+                unguarded.minus(wanted).stream().filter(one -> one.keys().noneMatch(stolen::equals)
+                        || one instanceof Statement.Device).map(words::text))
+                .toList();
+    }
+}

@@ -1,0 +1,52 @@
+package io.meshd.trust.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.protocol.time.Deadlines;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** All members get all decisions, and a change costs each little. {@link LogCost} measures more hosts. */
+final class LogExchangeTest {
+    private static final long SECOND = LogCost.SECOND;
+
+    @Test
+    void changeCostsWhatItChanges() {
+        for (LogCost.Cost cost : new LogCost(200).measureEach()) {
+            assertThat(cost.share()).as(cost.toString()).isEqualTo(1);
+            assertThat(cost.meanBytes()).as(cost.toString()).isLessThan(2_000);
+            assertThat(cost.mostBytes()).as(cost.toString()).isLessThan(3_000);
+        }
+    }
+
+    @Test
+    void changePassesHostsThatHaveJustFailed() {
+        for (int place = 10; place < 60; place += 10) {
+            LogCost mesh = new LogCost(100);
+            List<LogCost.Host> off = mesh.hosts.subList(place, place + 3);
+            mesh.loses = off::contains;
+
+            assertThat(mesh.measure(new Change.Withdraw()).share()).isEqualTo(0.97);
+        }
+    }
+
+    @Test
+    void hostThatLosesEverythingForMinutesStillGetsAllAndIsAskedEverLess() {
+        LogCost mesh = new LogCost(4);
+        LogCost.Host slow = mesh.hosts.getLast();
+        mesh.loses = slow::equals;
+        IntStream.range(0, 300).forEach(i -> mesh.administrator.decide(new Change.Rename(slow.key, "name-" + i)));
+        mesh.hosts.getFirst().share();
+        mesh.run(300 * SECOND);
+        assertThat(slow.bytes).isLessThan(10_000);
+
+        SplittableRandom random = new SplittableRandom(1);
+        mesh.loses = _ -> random.nextInt(3) == 0;
+        mesh.run(600 * SECOND);
+
+        assertThat(mesh.informed()).isEqualTo(1);
+        assertThat(mesh.hosts).allMatch(host -> host.exchange.nextDeadlineNanos() == Deadlines.NEVER);
+    }
+}
