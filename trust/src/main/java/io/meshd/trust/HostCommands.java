@@ -243,13 +243,16 @@ public final class HostCommands {
         }
         if (replaced != null && !mesh.replay().policy().hasSuccessor(replaced.key())) {
             Policy present = mesh.replay().policy().statements();
+            Set<String> movedNames = mesh.replay().policy().namesMovedWithout(replaced.key());
             policy.succeed(replaced.key(), guest);
             // Since the host was removed, its names may have moved, and its groups may have ended.
             Policy inherited = mesh.replay().policy().statements();
-            policy.amend(inherited, inherited.without(one -> one.keys().anyMatch(guest::equals) && (present
-                    .hasMoved(one)
-                    || one.subjects().anyMatch(
-                            any -> any instanceof Subject.Group(String name) && !present.groups().contains(name)))));
+            policy.amend(inherited,
+                    inherited.without(one -> one.keys().anyMatch(guest::equals)
+                            && ((one instanceof Statement.Name name && movedNames.contains(name.name()))
+                                    || one.subjects().anyMatch(
+                                            any -> any instanceof Subject.Group(String group)
+                                                    && !present.groups().contains(group)))));
         }
     }
 

@@ -278,7 +278,7 @@ final class PlantedFaultsTest {
                 warns(Topic.MESH_NAMES, "10.42.0.1 port 21854: Address already in use", "ss -lnup sport = :21854, ",
                         p -> p.up().warnings
                                 .add(Warning.of(Warning.Kind.NAME_PORT,
-                                        "cannot answer for names of the mesh at 10.42.0.1 port 21854: Address already in use",
+                                        "cannot answer at 10.42.0.1 port 21854: Address already in use",
                                         "see `meshd doctor`"))),
                 warns(Topic.MESH_NAMES, "the unit meshd-names does not write them",
                         "systemctl enable --now meshd-names.path",

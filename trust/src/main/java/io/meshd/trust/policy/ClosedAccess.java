@@ -45,6 +45,10 @@ public final class ClosedAccess<T extends ClosedAccess.Candidate> {
         boolean isUnaware() {
             return by != null && by.isUnaware();
         }
+
+        Stream<T> needs() {
+            return by == null ? Stream.empty() : Stream.of(by);
+        }
     }
 
     private final List<T> candidates;
@@ -155,13 +159,16 @@ public final class ClosedAccess<T extends ClosedAccess.Candidate> {
             List<Reopening<T>> found) {
         if (rule.isUnaware()) {
             Predicate<Way<T>> isOld = way -> !way.isUnaware() && (way.by == null || mayJoin.test(rule, way.by));
-            if (from.stream().filter(isOld)
-                    .anyMatch(one -> to.stream().filter(isOld).anyMatch(other -> joins(one, other)))) {
-                found.add(new Reopening<>(rule, rule.statement() instanceof Statement.Allow ? ports : Ports.ALL,
-                        List.of()));
+            List<T> with = from.stream().filter(isOld)
+                    .flatMap(one -> to.stream().filter(isOld).filter(other -> joins(one, other))
+                            .map(other -> Stream.concat(one.needs(), other.needs()).toList()))
+                    .findFirst().orElse(null);
+            if (with != null) {
+                found.add(new Reopening<>(rule, rule.statement() instanceof Statement.Allow ? ports : Ports.ALL, with));
                 return;
             }
         }
+
         for (Way<T> source : from) {
             leaveOut(source, rule, to.stream().filter(other -> joins(source, other)), mayJoin, found);
         }

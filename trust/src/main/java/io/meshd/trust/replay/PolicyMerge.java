@@ -267,14 +267,18 @@ public final class PolicyMerge {
             if (!before.isClosed()) {
                 return false;
             }
-            List<Candidate> all = Stream.concat(additions.values().stream().flatMap(List::stream)
-                    .filter(one -> one.isIn(view)).flatMap(one -> candidate(one, view, false)), unaware.stream())
+            // A later step knows what was closed, but not what its own additions open together with the unaware ones.
+            Stream<Addition> aware = Stream.concat(
+                    additions.values().stream().flatMap(List::stream).filter(one -> one.isIn(view)),
+                    made.stream().filter(one -> one.by != null && one.by.knows(entry) && !one.isIn(view)));
+            List<Candidate> all = Stream.concat(aware.flatMap(one -> candidate(one, view, false)), unaware.stream())
                     .toList();
+
             ClosedAccess<Candidate> closed = new ClosedAccess<>(before, seen(view), all, members.known(view,
                     Stream.concat(before.statements().stream(), all.stream().map(Candidate::statement)).toList()));
             for (ClosedAccess.Reopening<Candidate> one : closed.reopenings(this::mayJoin)) {
                 cut(one.candidate().addition, one.ports(), Stream.concat(Stream.of(entry),
-                        one.with().stream().filter(Candidate::isUnaware)
+                        one.with().stream().filter(other -> !other.addition.isIn(view))
                                 .map(other -> Objects.requireNonNull(other.addition.by)))
                         .toList(), view);
             }

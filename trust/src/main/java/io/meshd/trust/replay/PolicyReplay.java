@@ -165,6 +165,14 @@ public final class PolicyReplay {
         return !successors.holder(host, replay.about(host).getLast()).equals(host);
     }
 
+    /** The names that got a target from somebody who knew that this host was removed. */
+    public Set<String> namesMovedWithout(PublicKey host) {
+        List<LogEntry> removals = replay.removals(host);
+        return steps.stream().filter(step -> !removals.isEmpty() && removals.stream().allMatch(step.entry()::knows))
+                .flatMap(step -> step.added().stream()).filter(Statement.Name.class::isInstance)
+                .map(one -> ((Statement.Name) one).name()).collect(Collectors.toSet());
+    }
+
     /** The devices that an administrator has removed or given a new key, and nobody has added again. */
     public Set<PublicKey> removedDevices() {
         return removedDevices;

@@ -110,7 +110,7 @@ public final class MemoryDisk implements TrustDisk {
 
     /** The entries of all files. */
     List<AuthorizedKey.Member> entries() {
-        return list().files().stream().map(TrustFile::member).toList();
+        return list().files().stream().map(TrustFile::member).filter(Objects::nonNull).toList();
     }
 
     @Override
@@ -134,7 +134,8 @@ public final class MemoryDisk implements TrustDisk {
     }
 
     void deleteFilesOf(PublicKey key) {
-        list().files().stream().filter(file -> file.member().key().equals(key)).forEach(this::delete);
+        list().files().stream().filter(file -> file.member() != null && file.member().key().equals(key))
+                .forEach(this::delete);
     }
 
     @Override

@@ -363,9 +363,10 @@ public final class SimulatedHosts implements StoryHosts {
     }
 
     /** What the newcomer writes. */
-    private static void welcome(StoryMachine host, StoryMachine guest, Founders founders) {
+    static void welcome(StoryMachine host, StoryMachine guest, Founders founders) {
         host.disk.invited.add(guest.key());
-        TrustFile present = guest.disk.list().files().stream().filter(file -> file.member().key().equals(host.key()))
+        TrustFile present = guest.disk.list().files().stream()
+                .filter(file -> file.member() != null && file.member().key().equals(host.key()))
                 .findFirst().orElse(null);
         // A host that returns may still have a file with the inviter's former key.
         String name = present == null && guest.disk.files.containsKey(host.disk.name)

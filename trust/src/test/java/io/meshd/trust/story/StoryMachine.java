@@ -43,10 +43,10 @@ final class StoryMachine {
         void run() throws IOException;
     }
 
-    StoryMachine(int number, StoryNetwork network) {
+    StoryMachine(int number, String name, StoryNetwork network) {
         this.number = number;
         this.network = network;
-        this.disk = new MemoryDisk(Identity.generate(network.random), Step.NAMES.get(number), network.parsedFiles);
+        this.disk = new MemoryDisk(Identity.generate(network.random), name, network.parsedFiles);
         keys.add(key());
     }
 

@@ -47,7 +47,7 @@ final class StoryNetwork {
 
     StoryNetwork(long seed, int size) {
         random = new SplittableRandom(seed);
-        IntStream.range(0, size).forEach(number -> hosts.add(new StoryMachine(number, this)));
+        IntStream.range(0, size).forEach(number -> hosts.add(new StoryMachine(number, Step.NAMES.get(number), this)));
     }
 
     void send(StoryMachine from, PublicKey peer, Frame frame) {

@@ -10,6 +10,7 @@ import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.Prompt;
+import io.meshd.operator.cli.trust.AccessText;
 import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlProtocol;

@@ -10,7 +10,7 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.Paint;
 import io.meshd.operator.cli.common.TextTable;
 import io.meshd.operator.cli.common.Texts;
-import io.meshd.operator.cli.policy.AccessText;
+import io.meshd.operator.cli.trust.AccessText;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;

@@ -19,7 +19,6 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.cli.common.OwnKey;
 import io.meshd.operator.cli.common.Texts;
-import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;

@@ -21,7 +21,6 @@ import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.NodeRunner;
-import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.control.DevicesReport;
 import io.meshd.operator.plan.ComparedSetup;
 import io.meshd.operator.plan.DeviceProfile;

@@ -9,7 +9,6 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
-import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;

@@ -4,8 +4,6 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.PastTime;
 import io.meshd.operator.cli.common.Prompt;
-import io.meshd.operator.cli.policy.AccessText;
-import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.DecideRequest;

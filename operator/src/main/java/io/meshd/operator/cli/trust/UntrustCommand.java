@@ -22,7 +22,6 @@ import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.cli.common.Prompt;
-import io.meshd.operator.cli.policy.PolicyNotes;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.DecideReport;
 import io.meshd.operator.control.DecideRequest;

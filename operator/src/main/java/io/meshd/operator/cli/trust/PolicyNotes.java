@@ -1,4 +1,4 @@
-package io.meshd.operator.cli.policy;
+package io.meshd.operator.cli.trust;
 
 import io.meshd.identity.Prefix;
 import io.meshd.identity.Suggestion;

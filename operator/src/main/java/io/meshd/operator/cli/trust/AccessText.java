@@ -1,6 +1,5 @@
-package io.meshd.operator.cli.policy;
+package io.meshd.operator.cli.trust;
 
-import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.control.PolicyChangeReport;
 import io.meshd.operator.control.policy.AccessReport;
 import java.util.List;
@@ -17,7 +16,7 @@ public final class AccessText {
         return of(access, access.gains() ? "gain" : "lose");
     }
 
-    static String of(PolicyChangeReport.Access access, String verb) {
+    public static String of(PolicyChangeReport.Access access, String verb) {
         boolean isMutual = access.from().size() > 1 && Set.copyOf(access.from()).equals(Set.copyOf(access.to()));
         return MeshDecisions.names(access.from()) + " " + verb + (access.from().size() == 1 ? "s " : " ")
                 + access.ports()

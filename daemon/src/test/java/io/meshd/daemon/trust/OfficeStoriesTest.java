@@ -1,0 +1,73 @@
+package io.meshd.daemon.trust;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.meshd.config.ConfigException;
+import io.meshd.config.ConfigLoader;
+import io.meshd.config.Overrides;
+import io.meshd.config.Setup;
+import io.meshd.config.files.Home;
+import io.meshd.daemon.core.ConfigurationSources;
+import io.meshd.daemon.office.OfficeStory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code -Dmeshd.stories=N} tells N stories about the policy; {@code -Dmeshd.story=SEED} only that one. */
+@Tag("slow")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class OfficeStoriesTest {
+    private static final int STORIES = 20;
+    private static final int STEPS = 30;
+
+    @AutoClose
+    private ConfigurationSources sources;
+    private Setup setup;
+
+    @BeforeAll
+    void configure(@TempDir Path directory) throws ConfigException, IOException {
+        Home home = Home.at(directory.resolve("home"));
+        Files.createDirectories(home.operatorTrust());
+        Files.writeString(home.config(), "[node]\nname = \"host\"\n[tun]\nenabled = false\n");
+        sources = new ConfigurationSources(home, new ConfigLoader(home, null, Overrides.NONE), () -> Instant.EPOCH);
+        setup = sources.load().setup();
+    }
+
+    private void play(LongStream seeds, SimulatedOfficeHosts.Fault fault) {
+        seeds.forEach(seed -> new OfficeStory(seed, new SimulatedOfficeHosts(seed, sources, setup, fault)).play(STEPS));
+    }
+
+    @Test
+    void packetsAndCommandsAgreeWithTheModel() {
+        Long only = Long.getLong("meshd.story");
+        play(only == null
+                ? LongStream.range(0, Integer.getInteger("meshd.stories", STORIES)).parallel()
+                : LongStream.of(only),
+                SimulatedOfficeHosts.Fault.NONE);
+    }
+
+    @Test
+    @Tag("long")
+    void theyAgreeInFurtherStories() {
+        play(LongStream.range(STORIES, 8 * STORIES).parallel(), SimulatedOfficeHosts.Fault.NONE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"REOPENS, open again", "OVERWRITES, the mesh is closed|against a decision|without a reason",
+            "IGNORES_EXPIRY, why", "FORGETS_INTENT, the policy on hq|without a reason"})
+    @Tag("long")
+    void hostsThatBreakARuleFailAStory(SimulatedOfficeHosts.Fault fault, String complaint) {
+        assertThatThrownBy(() -> play(LongStream.range(0, 8 * STORIES), fault))
+                .hasMessageFindingMatch("=> .*\\[.*(" + complaint + ")");
+    }
+}

@@ -1,0 +1,296 @@
+package io.meshd.daemon.trust;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.config.Setup;
+import io.meshd.config.TrustReading;
+import io.meshd.daemon.core.ConfigurationSources;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.office.OfficeHosts;
+import io.meshd.daemon.office.OfficeModel;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Bytes;
+import io.meshd.identity.Identity;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.OverlayAddresses;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.ServiceRules;
+import io.meshd.identity.TrafficOptions;
+import io.meshd.identity.Trust;
+import io.meshd.identity.TrustEntry;
+import io.meshd.identity.TunnelKey;
+import io.meshd.node.forwarding.AccessTable;
+import io.meshd.operator.control.PolicyChangeReport;
+import io.meshd.operator.control.PolicyRequest;
+import io.meshd.operator.control.policy.AccessReport;
+import io.meshd.operator.control.policy.PolicyReport;
+import io.meshd.protocol.Event;
+import io.meshd.protocol.Frame;
+import io.meshd.protocol.Warning;
+import io.meshd.protocol.invitation.RecoveryLine;
+import io.meshd.trust.AdministratorCommands;
+import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.DeviceCommands;
+import io.meshd.trust.Facts;
+import io.meshd.trust.FleetCommands;
+import io.meshd.trust.HostCommands;
+import io.meshd.trust.LocalTrust;
+import io.meshd.trust.PolicyCommands;
+import io.meshd.trust.TrustKeeper;
+import io.meshd.trust.TrustMap;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.policy.Ports;
+import io.meshd.trust.policy.Statement;
+import io.meshd.trust.replay.TheftReview;
+import io.meshd.trust.story.NamedMachines;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Plays an office on simulated machines. The judge of packets is the table that each node would get. */
+final class SimulatedOfficeHosts implements OfficeHosts {
+    private static final String HQ = OfficeModel.HQ;
+    private static final Prefix DEVICES = Prefix.parse("10.99.0.16/28").orThrow();
+
+    /** Ways to break one rule of the policy. */
+    enum Fault {
+        NONE,
+        /** What a stolen administrator has closed opens again. */
+        REOPENS,
+        /** A file undoes what it does not know. */
+        OVERWRITES,
+        /** {@code why} has an evaluator of its own, which knows no expiry. */
+        IGNORES_EXPIRY,
+        /** Rules end with the key. */
+        FORGETS_INTENT
+    }
+
+    /** The node's settings, and what they were made of. */
+    private record Node(List<Object> sources, Snapshot snapshot, AccessTable table) {}
+
+    private final NamedMachines machines;
+    private final ConfigurationSources sources;
+    private final Setup setup;
+    private final Fault fault;
+    private final Map<String, PublicKey> guests = new HashMap<>();
+    private final Map<String, Node> nodes = new HashMap<>();
+    private Statement.Device phone;
+    private RecoveryLine recovery;
+    private Instant theft;
+
+    /** All hosts have the configuration of {@code setup}. */
+    SimulatedOfficeHosts(long seed, ConfigurationSources sources, Setup setup, Fault fault) {
+        this.machines = new NamedMachines(seed);
+        this.sources = sources;
+        this.setup = setup;
+        this.fault = fault;
+        machines.install(HQ);
+    }
+
+    private PublicKey key(String host) {
+        return machines.identity(host).publicKey();
+    }
+
+    private PublicKey newKey() {
+        return Identity.generate(machines.random()).publicKey();
+    }
+
+    private interface Work {
+        void run(TrustKeeper keeper, LocalTrust local) throws DecisionRefused, IOException;
+    }
+
+    private void type(String host, Work work) throws DecisionRefused {
+        machines.type(host, (keeper, local) -> {
+            work.run(keeper, local);
+            return true;
+        });
+    }
+
+    @Override
+    public void play(Event event, String machine) throws DecisionRefused {
+        Instant later = machines.now().plus(Duration.ofDays(300));
+        switch (event) {
+            case INVITE, REPLACE -> type(HQ, (keeper, local) -> {
+                HostCommands hosts = new HostCommands(keeper, local);
+                boolean replaces = event == Event.REPLACE && fault != Fault.FORGETS_INTENT;
+                boolean _ = event == Event.REPLACE && !replaces && hosts.remove(key(machine));
+                guests.put(machine, newKey());
+                hosts.invite(new Change.Invite(guests.get(machine), machine, later), false, List.of(),
+                        replaces ? hosts.replaceable(machine) : null);
+            });
+            case JOIN -> machines.welcome(HQ, machine,
+                    machines.type(HQ, (keeper, local) -> new HostCommands(keeper, local)
+                            .join(guests.get(machine),
+                                    new Facts(machines.install(machine), machine, List.of(), false, null).entry())));
+            case INVITE_FLEET ->
+                type(HQ, (keeper, local) -> new FleetCommands(keeper, local).invite(new Change.InviteMany(
+                        newKey(), later, Change.InviteMany.ANY, false, false, 0, List.of("ci"), List.of(key(HQ)))));
+            case JOIN_FLEET -> machines.welcome(HQ, machine, machines.type(HQ, (keeper, local) -> {
+                FleetCommands fleets = new FleetCommands(keeper, local);
+                return Founders.decode(((Frame.Welcome) fleets.admit(fleets.all().getFirst(),
+                        new Frame.Join(machines.install(machine), machines.networkId(), machine, Bytes.EMPTY),
+                        local.names()))
+                        .founders());
+            }));
+            case ADD_DEVICE -> addDevice(machine);
+            case MAKE_ADMINISTRATOR -> recovery = machines.type(HQ,
+                    (keeper, local) -> new AdministratorCommands(keeper, local, null).add(key(machine),
+                            machines.random()));
+            case EXPIRE,
+                    EXTEND ->
+                type(HQ, (keeper, local) -> new HostCommands(keeper, local).change(new Facts(key(machine),
+                        machine, List.of(), false, event == Event.EXPIRE ? local.now().plusSeconds(2) : null).entry(),
+                        false));
+            case CLAIM_LAN, UNCLAIM_LAN -> machines.configure(HQ, Stream.concat(
+                    OverlayAddresses.DEFAULT.of(key(HQ)).stream().map(Prefix::host),
+                    event == Event.CLAIM_LAN
+                            ? Stream.of(DEVICES, Prefix.parse(OfficeModel.LAN).orThrow())
+                            : Stream.of(DEVICES))
+                    .toList());
+            case CUT_OFF, RECONNECT -> machines.cut(machine, event == Event.CUT_OFF);
+            case BACK_UP -> machines.backUp(machine);
+            case RESTORE -> machines.restore(machine);
+            case FILL_DISK -> machines.fillDisk(machine, true);
+            case RESTART -> {
+                machines.restart(machine);
+                machines.fillDisk(machine, false);
+            }
+            case STEAL -> {
+                machines.settle();
+                theft = machines.now().minusMillis(1);
+            }
+            case END_THEFT -> type(HQ, (keeper, local) -> new AdministratorCommands(keeper, local, recovery)
+                    .endStolen(key(machine), theft,
+                            new TheftReview.Choice(List.of(), List.of(), fault == Fault.REOPENS)));
+        }
+    }
+
+    private void addDevice(String name) throws DecisionRefused {
+        TunnelKey key = newKey().tunnelKey();
+        phone = new Statement.Device(Statement.Device.keyOf(key), name, key(HQ),
+                Prefix.parseList("10.99.0.17/32").orThrow(), null);
+        type(HQ, (keeper, local) -> new DeviceCommands(keeper, local).put(phone, List.of("staff"), null));
+        machines.write(HQ,
+                new AuthorizedKey.Stock(name, key, phone.prefixes(), TrafficOptions.NONE, true, null, 0, null, ""));
+    }
+
+    @Override
+    public void untrust(String administrator, String member) throws DecisionRefused {
+        type(administrator, member.equals(OfficeModel.PHONE)
+                ? (keeper, local) -> new DeviceCommands(keeper, local).remove(phone)
+                : (keeper, local) -> new HostCommands(keeper, local).remove(key(member)));
+    }
+
+    private PolicyView view(String host, TrustKeeper keeper, LocalTrust local) {
+        return new PolicyView(keeper, local, node(host).snapshot, new OtherAddresses());
+    }
+
+    @Override
+    public PolicyChangeReport change(String administrator, PolicyRequest.Action action, List<String> words)
+            throws DecisionRefused {
+        return machines.type(administrator, (keeper, local) -> {
+            PolicyRequest request = new PolicyRequest(action, words, null, null, fault == Fault.OVERWRITES);
+            PolicyCommands commands = new PolicyCommands(keeper, local);
+            PolicyView view = view(administrator, keeper, local);
+            PolicyChangeReport shown = new PolicyChanges(commands, view, request, _ -> "a decision").change();
+            return shown.effects().ambiguous()
+                    ? shown
+                    : new PolicyChanges(commands, view, request.confirming(shown), _ -> "a decision").change();
+        });
+    }
+
+    @Override
+    public PolicyReport show(String administrator) throws DecisionRefused {
+        return machines.ask(administrator,
+                (keeper, local) -> view(administrator, keeper, local).report(new PolicyCommands(keeper, local)));
+    }
+
+    @Override
+    public AccessReport why(String from, String to) throws DecisionRefused {
+        PolicyView view = machines.ask(HQ, (keeper, local) -> view(HQ, keeper, local));
+        AccessReport report = view.why(view.policy, from, to, "all");
+        if (fault != Fault.IGNORES_EXPIRY) {
+            return report;
+        }
+        return new AccessReport(from, to, "all", true, report.pairs().stream().map(pair -> report.obstacles().isEmpty()
+                ? pair
+                : new AccessReport.Pair(pair.from(), pair.to(), List.of(), List.of())).toList(), List.of());
+    }
+
+    @Override
+    public List<String> warnings(String host) {
+        return machines.state(host).warnings().stream().map(Warning::text).toList();
+    }
+
+    @Override
+    public void settle() {
+        machines.settle();
+    }
+
+    private Node node(String host) {
+        Instant now = machines.now();
+        TrustMap map = machines.state(host).map();
+        List<TrustEntry> entries = machines.entries(host).stream().filter(entry -> !entry.isExpired(now)).toList();
+        List<Object> from = List.of(key(host), map, entries, machines.prefixes(host));
+        return nodes.compute(host, (_, known) -> {
+            if (known != null && known.sources.equals(from)) {
+                return known;
+            }
+            Trust.Self self = new Trust.Self(key(host),
+                    machines.prefixes(host).stream().filter(prefix -> !prefix.equals(DEVICES)).toList(),
+                    OverlayAddresses.DEFAULT);
+            TrustReading reading = new TrustReading(((Trust.Consistent) Trust.build(self, entries, now)).trust(),
+                    List.of(),
+                    List.of(), null);
+            Snapshot snapshot = sources.snapshot(
+                    new Setup(setup.config(), machines.identity(host), setup.store(), reading),
+                    reading, map.withoutAdmitted());
+            return new Node(from, snapshot,
+                    snapshot.node().access() == null ? null : new AccessTable(snapshot.node().access()));
+        });
+    }
+
+    private static String site(String place) {
+        return place.equals(OfficeModel.PHONE) || OfficeModel.IN_LAN.contains(place) ? HQ : place;
+    }
+
+    private IpAddress address(String place) {
+        return OfficeModel.IN_LAN.contains(place)
+                ? IpAddress.parse(place).orThrow()
+                : place.equals(OfficeModel.PHONE)
+                        ? phone.prefixes().getFirst().address()
+                        : OverlayAddresses.DEFAULT.v4Of(key(place));
+    }
+
+    private static boolean routes(Node node, IpAddress address) {
+        return node.snapshot.node().grants().stream().flatMap(grant -> grant.prefixes().stream())
+                .anyMatch(prefix -> prefix.contains(address));
+    }
+
+    @Override
+    public void assertOpen(String from, Map<String, Set<String>> ports) {
+        IpAddress source = address(from);
+        Node sender = node(site(from));
+        ports.forEach((to, expected) -> {
+            Node receiver = node(site(to));
+            IpAddress target = address(to);
+            byte[] packet = ByteBuffer.allocate(20).put((byte) 0x45).put(12, source.bytes()).put(16, target.bytes())
+                    .array();
+            boolean hasTunnel = site(from).equals(site(to))
+                    ? routes(sender, address(OfficeModel.PHONE))
+                    : routes(sender, target) && routes(receiver, source);
+            assertThat(OfficeModel.PORTS).filteredOn(port -> hasTunnel && receiver.table.allows(packet, 0, Ports.number(
+                    port.startsWith("tcp") ? ServiceRules.Protocol.TCP : ServiceRules.Protocol.UDP,
+                    Integer.parseInt(port.substring(4)))))
+                    .as("packets from %s to %s", from, to).containsExactlyInAnyOrderElementsOf(expected);
+        });
+    }
+}
