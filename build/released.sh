@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . build/needs.sh
 # ReleasedMeshd.Version has the same list. All of them use the libraries of the last one.
-commits=(be90367 00e76e0 3a20039)
+commits=(be90367 00e76e0 3a20039 3826871c)
 folder=$PWD/.build/released
 dist=daemon/target/dist
 
@@ -38,7 +38,8 @@ build() (
     for resources in */src/main/resources; do
         cp -r "$resources/." classes
     done
-    find classes -name version.properties -exec sed -i 's/${project.version}/0.1.0/' {} +
+    version=$(sed -n 's|^  <version>\(.*\)</version>|\1|p' pom.xml)
+    find classes -name version.properties -exec sed -i "s/\${[a-z]*.version}/$version/" {} +
     find ./*/src/main/java -name '*.java' >sources
     "$jdk/bin/javac" -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -proc:none -parameters -nowarn -encoding UTF-8 \
         -cp "$dist/lib/*" -d classes @sources
@@ -73,5 +74,5 @@ if ((${#missing[@]} > 0)); then
 fi
 
 if [[ ${1:-} != build ]]; then
-    ./test daemon ReleasedVersionIT UpgradeIT "$@"
+    ./test daemon ReleasedVersionIT UpgradeIT PolicyUpgradeIT "$@"
 fi

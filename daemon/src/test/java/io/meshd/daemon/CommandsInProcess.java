@@ -30,7 +30,7 @@ public final class CommandsInProcess {
     /** Without a daemon they look at the host, or change it. */
     private static final Set<String> COMMANDS_WITH_DAEMON = Set.of("status", "peers", "routes", "sessions", "counters",
             "snapshot", "why", "ping", "reload", "plan", "untrust", "invite", "netcheck", "peer", "down",
-            "admin");
+            "admin", "policy", "allow", "disallow", "group", "name", "decisions");
     /** Arguments with which these commands look at the host, or change it, even if there is a daemon. */
     private static final Set<String> FOR_HOST = Set.of("--meet", "new", "config", "--open", "renew");
     /** The position of the first word after {@code --home} and its directory. */

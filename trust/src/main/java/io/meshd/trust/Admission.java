@@ -168,7 +168,7 @@ public final class Admission {
             return new Contradicts(
                     reason + " there" + (wanted.naming() == Naming.INVITED ? "" : ": choose another --name"),
                     name != null && names.isUsed(name, wanted.key())
-                            ? reason + ": if that host has a new key, run `meshd untrust " + name + "`"
+                            ? reason + ": if that host has a new key, run `meshd invite --replace " + name + "`"
                             : reason);
         }
         return check(new AuthorizedKey.Member(name, wanted.key(), prefixes, wanted.relay(),

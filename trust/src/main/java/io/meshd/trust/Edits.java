@@ -3,8 +3,10 @@ package io.meshd.trust;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
+import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.trust.log.Change;
+import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Roster;
 import java.time.Instant;
@@ -241,6 +243,23 @@ final class Edits {
         return isDecided;
     }
 
+    /** The networks in a configuration that its host has had in the mesh and has no more, as after a restore. */
+    static List<Prefix> withdrawn(Mesh mesh, Facts own) {
+        Roster.Host host = mesh.roster().host(own.key());
+        return host == null || !(mesh instanceof LoggedMesh logged)
+                ? List.of()
+                : own.prefixes().stream()
+                        .filter(prefix -> !host.admitted().prefixes().contains(prefix) && !prefix.isDefaultRoute()
+                                && !Devices.isAccepted(logged.replay().ranges(), prefix))
+                        .filter(prefix -> logged.replay().about(own.key()).stream()
+                                .anyMatch(entry -> switch (entry.change()) {
+                                    case Change.Grant grant -> grant.prefixes().contains(prefix);
+                                    case Change.Admit admit -> admit.facts().prefixes().contains(prefix);
+                                    default -> false;
+                                }))
+                        .toList();
+    }
+
     /** An administrator's configuration says how it is called and which prefixes it has. */
     private void describeSelf(LocalTrust local, Facts before) throws DecisionRefused {
         Facts now = local.host().facts();
@@ -249,7 +268,10 @@ final class Edits {
                 mesh.decide(new Change.Rename(now.key(), now.name()), local.now());
             }
             if (!now.prefixes().equals(before.prefixes()) || now.relay() != before.relay()) {
-                mesh.decide(new Change.Grant(now.key(), now.prefixes(), now.relay()), local.now());
+                List<Prefix> restored = withdrawn(mesh, before);
+                mesh.decide(new Change.Grant(now.key(),
+                        now.prefixes().stream().filter(prefix -> !restored.contains(prefix)).toList(), now.relay()),
+                        local.now());
             }
         }
     }

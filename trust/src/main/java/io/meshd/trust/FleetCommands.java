@@ -215,7 +215,9 @@ public final class FleetCommands {
             return new Frame.JoinRefused(JoinRefusal.CONFLICT, "the mesh has no room for it or its prefixes");
         }
         if (!terms.isEphemeral()) {
-            new PolicyCommands(keeper, local).join(key, terms.groups());
+            PolicyCommands policy = new PolicyCommands(keeper, local);
+            policy.forgetExpired(key);
+            policy.join(key, terms.groups());
             Founders _ = new HostCommands(keeper, local).join(terms.guest(), entry);
         } else if (isFull(terms, others.stream().filter(
                 one -> one.invitation().equals(terms.guest()) && !one.facts().name().equals(entry.name())).count())) {

@@ -118,6 +118,16 @@ public final class HostCommands {
         return new Outcome(isDecided && isHome(entry.key()), present.origin() == null ? null : write(file, present));
     }
 
+    /** Grants this administrator again the prefixes of its configuration that it has withdrawn. Returns whether it had. */
+    public boolean claim() throws DecisionRefused {
+        Facts own = local.host().facts();
+        List<Mesh> behind = meshes.deciding().stream().filter(mesh -> !Edits.withdrawn(mesh, own).isEmpty()).toList();
+        for (Mesh mesh : behind) {
+            mesh.decide(new Change.Grant(own.key(), own.prefixes(), own.relay()), local.now());
+        }
+        return !behind.isEmpty();
+    }
+
     /** Whether this host decides about that one in the mesh that the operator means. */
     public boolean isHome(PublicKey key) {
         Mesh home = meshes.home();
@@ -223,6 +233,7 @@ public final class HostCommands {
         }
         if (mesh instanceof LoggedMesh logged) {
             inherit(logged, invitation.guest(), groups, unused, replaced);
+            cancelOpen(replaced == null ? List.of() : unused);
         }
         keeper.save();
     }
@@ -285,6 +296,14 @@ public final class HostCommands {
         }
     }
 
+    private void cancelOpen(List<PublicKey> guests) throws DecisionRefused {
+        for (PublicKey guest : guests) {
+            if (logs().stream().noneMatch(log -> log.isCancelled(guest) || log.use(guest) != null)) {
+                cancel(guest);
+            }
+        }
+    }
+
     /** The logs that may know what became of this host's invitations. */
     public List<Replay> logs() {
         return meshes.exchanged().stream().map(LoggedMesh::replay).toList();
@@ -314,7 +333,15 @@ public final class HostCommands {
         boolean isInPolicy = mesh instanceof LoggedMesh logged && logged.replay().policy().isAboutInvitation(guest);
         if (mesh != null && (host == null || !host.isIn() || host.forInvited() || !host.key().equals(key) || !isTrusted
                 || isInPolicy)) {
+            List<PublicKey> spare = mesh instanceof LoggedMesh logged
+                    ? logged.replay().policy().unusedInvitations(entry.name())
+                    : List.of();
+            if (mesh instanceof LoggedMesh logged && logged.replay().hasInvitation(guest) && !spare.contains(guest)) {
+                new PolicyCommands(keeper, local).forgetExpired(key);
+            }
             mesh.decide(new Change.Admit(Facts.of(entry), false, false, guest), local.now());
+            // A mislaid token for this name must not work once the host is removed.
+            cancelOpen(spare.contains(guest) ? spare : List.of());
         }
         Stream.concat(Stream.of(key), host == null ? Stream.empty() : host.keys().stream())
                 .forEach(keeper.edits::trust);

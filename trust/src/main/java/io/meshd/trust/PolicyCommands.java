@@ -21,6 +21,7 @@ import io.meshd.trust.replay.Roster;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -80,13 +81,17 @@ public final class PolicyCommands {
         return decided.ending(lapsedDevices(mesh)).with(mesh.equals(meshes.home()) ? ephemeral.parties() : List.of());
     }
 
-    /** The hosts that were removed, last one first. */
+    /** The hosts and devices that were removed, last one first. */
     public List<Party> removedHosts() {
         LoggedMesh mesh = ruling();
         return mesh == null
                 ? List.of()
-                : mesh.roster().hosts().reversed().stream().filter(host -> host.state() == Roster.State.REMOVED)
-                        .map(host -> Party.of(Party.Kind.HOST, host.name(), host.key(), null).ended()).toList();
+                : Stream.concat(
+                        mesh.roster().hosts().reversed().stream().filter(host -> host.state() == Roster.State.REMOVED)
+                                .map(host -> Party.of(Party.Kind.HOST, host.name(), host.key(), null)),
+                        mesh.replay().policy().formerDevices().stream()
+                                .map(one -> Party.of(Party.Kind.DEVICE, one.name(), one.key(), null)))
+                        .map(Party::ended).toList();
     }
 
     /** A host that joins another mesh must not keep for ever the devices that it had added for a time. */
@@ -184,12 +189,17 @@ public final class PolicyCommands {
         return FileRevision.write(mesh == null ? List.of() : FileKnowledge.heads(mesh.replay()), text);
     }
 
-    /** Merges a file with this name and text into the {@link #whole} policy. For the others, see {@link FileMerge}. */
-    public FileMerge merge(String name, String text, Policy wanted, Predicate<Statement> isListed, Parties parties,
-            boolean overwrites) throws DecisionRefused {
-        return new FileMerge(deciding().replay(), FileRevision.of(name, text), whole().policy(), wanted, isListed,
+    /** Merges a file with this text into the {@link #whole} policy. For the others, see {@link FileMerge}. */
+    public FileMerge merge(String text, Policy wanted, Predicate<Statement> isListed, Parties parties,
+            FileMerge.Undoing undoing) throws DecisionRefused {
+        return new FileMerge(deciding().replay(), FileRevision.of(text), whole().policy(), wanted, isListed,
                 parties,
-                overwrites);
+                undoing);
+    }
+
+    /** See {@link FileMerge#formerNames}. */
+    public Map<PublicKey, String> formerNames(String text) throws DecisionRefused {
+        return FileMerge.formerNames(deciding().replay(), FileRevision.of(text));
     }
 
     public Set<PublicKey> ephemeralHosts() {
@@ -213,6 +223,17 @@ public final class PolicyCommands {
             Policy before = deciding().replay().policy().statements();
             amend(before, before.with(groups.stream().<Statement>flatMap(
                     group -> Stream.of(new Statement.Group(group), new Statement.InGroup(group, key))).toList()));
+        }
+    }
+
+    /** Ends what the policy says about a host that has expired, before an invitation that is not for it admits it again. */
+    void forgetExpired(PublicKey key) throws DecisionRefused {
+        LoggedMesh mesh = ruling();
+        Roster.Host host = mesh == null ? null : mesh.roster().host(key);
+        if (mesh != null && host != null && host.admitted().isExpired(local.now()) && isAdministrator()) {
+            Policy before = mesh.replay().policy().statements();
+            amend(before, before
+                    .without(one -> !(one instanceof Statement.Device) && one.keys().anyMatch(host.key()::equals)));
         }
     }
 

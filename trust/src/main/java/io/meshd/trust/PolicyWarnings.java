@@ -79,6 +79,10 @@ final class PolicyWarnings {
 
     private void ofAdministrator(Replay replay, List<String> warnings) {
         Policy policy = replay.policy().statements();
+        keeper.meshes.deciding().stream().flatMap(mesh -> Edits.withdrawn(mesh, local.host().facts()).stream())
+                .limit(TrustWarnings.EACH_MAX).forEach(prefix -> warnings.add("the configuration claims " + prefix
+                        + ", which a later decision has withdrawn: run `meshd claim " + prefix
+                        + "`, or the same with --remove"));
         List<PublicKey> earlier = commands.earlierHosts();
         if (policy.isClosed() && !earlier.isEmpty()) {
             warnings.add("the policy does not protect "

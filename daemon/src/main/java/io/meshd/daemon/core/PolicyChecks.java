@@ -11,27 +11,22 @@ import io.meshd.trust.policy.Place;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.PolicyWords;
 import io.meshd.trust.policy.Reach;
-import io.meshd.trust.policy.Statement;
 import io.meshd.trust.policy.Subject;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Finds where the policy defeats what the operator wants. */
 final class PolicyChecks {
-    private static final int TESTS_TOLD_MAX = 4;
-
     private PolicyChecks() {}
 
     static List<Warning> warnings(TrustMap map, Parties parties, Trust trust, PublicKey self, String domain,
             Instant now) {
         Policy policy = map.policy().policy();
-        List<Statement.Test> tests = map.isAdministrator() ? policy.all(Statement.Test.class) : List.of();
         TrustedPeer exit = trust.peers().stream().filter(peer -> policy.isClosed() && parties.member(self) != null
                 && peer.prefixes().stream().anyMatch(Prefix::isDefaultRoute) && peer.key() != null
                 && parties.member(peer.key()) != null).findFirst().orElse(null);
-        if (tests.isEmpty() && exit == null) {
+        if (exit == null) {
             return List.of();
         }
         Reach reach = new Reach(policy, parties, now);
@@ -39,17 +34,13 @@ final class PolicyChecks {
         List<Warning> warnings = new ArrayList<>();
         Subject host = new Subject.Host(self);
         Place internet = reach.places(new Subject.Internet()).getFirst();
-        if (exit != null && reach.open(reach.places(host).getFirst(), internet).some().isEmpty()) {
+        if (reach.open(reach.places(host).getFirst(), internet).some().isEmpty()) {
             warnings.add(Warning.of(Warning.Kind.EXIT_WITHOUT_RULE,
                     "the policy of the mesh has no rule that lets this host "
                             + "reach the internet, so the exit node " + exit.name() + " refuses its packets",
                     "run `meshd allow " + words.word(host)
                             + " internet all` on an administrator, or `meshd exit off` here"));
         }
-        tests.stream().flatMap(test -> Stream.ofNullable(reach.failure(test)).filter(_ -> !test.isAllowed())
-                .map(failure -> Warning
-                        .of("the " + words.text(test) + " fails: " + failure + ". See `meshd policy show`")))
-                .limit(TESTS_TOLD_MAX).forEach(warnings::add);
         return warnings;
     }
 }

@@ -24,8 +24,9 @@ public final class OverviewBuilder {
         this.why = why;
     }
 
+    /** {@code ownNetworks} are granted, and left out because this host is in them. So they are no offers. */
     public Overview build(Collection<NeighbourView> neighbours, List<RouteView> routes, ExitGrants exits,
-            List<Overview.Removed> removed, List<DevicesReport.Device> devices) {
+            List<Overview.Removed> removed, List<DevicesReport.Device> devices, List<Prefix> ownNetworks) {
         List<String> reached = new ArrayList<>();
         List<Overview.Missing> notReached = new ArrayList<>();
         List<Overview.Offer> offers = new ArrayList<>();
@@ -37,7 +38,9 @@ public final class OverviewBuilder {
             } else {
                 notReached.add(new Overview.Missing(name, reportBuilder.time(ReportBuilder.lastSeen(view))));
             }
-            List<Prefix> offered = view.state() == MemberState.ALIVE ? view.ungranted() : List.of();
+            List<Prefix> offered = view.state() == MemberState.ALIVE
+                    ? view.ungranted().stream().filter(prefix -> !ownNetworks.contains(prefix)).toList()
+                    : List.of();
             if (!offered.isEmpty()) {
                 offers.add(new Overview.Offer(name, offered.stream().map(Prefix::toString).toList()));
             }

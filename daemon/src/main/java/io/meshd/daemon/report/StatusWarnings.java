@@ -1,5 +1,6 @@
 package io.meshd.daemon.report;
 
+import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
@@ -7,8 +8,11 @@ import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
 import io.meshd.protocol.Warning;
 import io.meshd.trust.policy.AccessPlan;
+import io.meshd.trust.policy.Party;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,17 +38,34 @@ public final class StatusWarnings {
                 .flatMap(List::stream).toList();
     }
 
+    /** Says if the time of this host has run out, because its peers only tell that they do not trust it. */
+    public static List<String> ownExpiry(Snapshot snapshot, Instant now) {
+        Party own = snapshot.parties().member(snapshot.identity().publicKey());
+        return own == null || !own.isExpired(now)
+                ? List.of()
+                : List.of("the access of this host has expired at " + own.expires()
+                        + ": an administrator can extend it with "
+                        + "`meshd trust " + own.name() + " --add --expires 30d`");
+    }
+
+    /** The networks of a gateway that a warning says overlap those of this host. */
+    public static List<Prefix> ownNetworks(Warning warning) {
+        return warning.kind() == Warning.Kind.OWN_NETWORK
+                ? Objects.requireNonNullElse(Prefix.parseList(String.valueOf(warning.subject())).orNull(), List.of())
+                : List.of();
+    }
+
     /** A host that reaches a gateway within that one's network is in the network itself, and needs no route to it. */
     private static boolean isInSameLan(Warning warning, ReportBuilder reports, Collection<NeighbourView> neighbours) {
-        List<Prefix> networks = warning.kind() == Warning.Kind.OWN_NETWORK
-                ? Prefix.parseList(String.valueOf(warning.subject())).orNull()
-                : null;
-        return networks != null && networks.stream().allMatch(network -> reports.sessions(neighbours.stream()
-                .filter(view -> view.record() != null && view.record().prefixes().contains(network))
-                .toList())
-                .sessions().stream().flatMap(session -> session.candidates().stream())
-                .anyMatch(path -> WORKING.contains(path.state())
-                        && isIn(network, path.endpoint())));
+        List<Prefix> networks = ownNetworks(warning);
+        return !networks.isEmpty() &&
+
+                networks.stream().allMatch(network -> reports.sessions(neighbours.stream()
+                        .filter(view -> view.record() != null && view.record().prefixes().contains(network))
+                        .toList())
+                        .sessions().stream().flatMap(session -> session.candidates().stream())
+                        .anyMatch(path -> WORKING.contains(path.state())
+                                && isIn(network, path.endpoint())));
     }
 
     private static boolean isIn(Prefix network, String endpoint) {

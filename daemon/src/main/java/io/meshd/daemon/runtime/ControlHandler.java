@@ -203,9 +203,11 @@ final class ControlHandler implements NodeControl {
                 count(neighbours, PathClass.RELAY),
                 (int) neighbours.stream().filter(reportBuilder::isByKernel).count());
         Overview overview = new OverviewBuilder(reportBuilder, why).build(neighbours, node.routes(),
-                daemon.snapshot().exits(), log.removed().list(), devices);
+                daemon.snapshot().exits(), log.removed().list(), devices,
+                log.present().stream().flatMap(one -> StatusWarnings.ownNetworks(one).stream()).toList());
         List<Warning> warnings = StatusWarnings.of(node, reportBuilder, neighbours, log.present(),
-                Stream.concat(daemon.streams().warnings(neighbours).stream(), devices().warnings().stream()).toList());
+                Stream.of(StatusWarnings.ownExpiry(daemon.snapshot(), clock.instant()),
+                        daemon.streams().warnings(neighbours), devices().warnings()).flatMap(List::stream).toList());
         return new StatusReport(daemon.program(), daemon.node(),
                 own.publicEndpoints(reportBuilder.nowNanos()).stream()
                         .filter(seen -> !unconfirmed.contains(seen.endpoint()))

@@ -146,6 +146,10 @@ public final class DecisionHandler {
             trust.settle();
             return new DecideReport(List.of(), true, null, delivery());
         }
+        if (request.action() == DecideRequest.Action.CLAIM) {
+            return new DecideReport(List.of(),
+                    trust.command((keeper, local) -> new HostCommands(keeper, local).claim()), null, null);
+        }
         if (request.action() == DecideRequest.Action.LEAVE) {
             return new DecideReport(List.of(), trust.command((keeper, _) -> keeper.ephemeral().leave()), null, null);
         }

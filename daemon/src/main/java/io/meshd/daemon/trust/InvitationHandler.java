@@ -322,7 +322,9 @@ public final class InvitationHandler {
             followLog(new HostCommands(keeper, local));
             Policy policy = new PolicyCommands(keeper, local).present().policy();
             return new InvitationsReport(Stream.concat(
-                    invitations.all().stream().map(one -> InvitationsReport.Entry.of(one, policy, local.now())),
+                    invitations.all().stream()
+                            .map(one -> InvitationsReport.Entry.of(one, policy,
+                                    key -> keeper.meshes().is(key, Roster.State.REMOVED), local.now())),
                     new FleetHandler(keeper, local).entries().stream())
                     .sorted(Comparator.comparing(InvitationsReport.Entry::created)).toList());
         });

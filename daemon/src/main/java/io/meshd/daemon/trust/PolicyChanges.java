@@ -78,7 +78,8 @@ final class PolicyChanges {
 
         String basis = HexFormat.of().formatHex(
                 Digests.sha256(List.of(added, removed, access).toString().getBytes(UTF_8)), 0, BASIS_BYTES);
-        boolean isApplied = basis.equals(request.basis()) && failed.isEmpty() && lockOut == null;
+        boolean isApplied = basis.equals(request.basis()) && failed.isEmpty() && lockOut == null
+                && (file == null || !file.isAmbiguous());
         if (isApplied) {
             commands.amend(policy, after, file == null ? null : file.note());
         }
@@ -138,6 +139,7 @@ final class PolicyChanges {
             case NAME_ADD -> editor.addName(first, rest);
             case NAME_FORWARD -> editor.forward(first, rest, view.domain);
             case NAME_REMOVE -> editor.removeName(first);
+            case FORGET -> editor.forget(first);
             case APPLY -> applied(first, rest.getFirst());
             case SHOW, WHY, TABLE, ABOUT -> policy;
         };
@@ -145,7 +147,7 @@ final class PolicyChanges {
 
     private Policy applied(String name, String text) throws DecisionRefused {
         List<Party> removed = commands.removedHosts();
-        PolicyFile.Content content = switch (PolicyFile.read(text, policy, view.parties, removed, view.domain)) {
+        PolicyFile.Content content = switch (PolicyFile.read(text, policy, asNamedIn(text), removed, view.domain)) {
             case Parsed.Valid(PolicyFile.Content read) -> read;
             case Parsed.Invalid<PolicyFile.Content>(var faults) -> throw new DecisionRefused(faults.stream()
                     .map(fault -> name + ":" + (fault.line() == 0 ? "" : fault.line() + ":") + " " + fault.message())
@@ -153,10 +155,29 @@ final class PolicyChanges {
         };
         content.absent()
                 .forEach(host -> notes.add(host + " was removed from the mesh, so what the file says about it has no "
-                        + "effect. `meshd invite --replace " + host + "` gives its place to a new machine"));
-        file = commands.merge(name, text, content.policy(), content.isListed(), view.parties.with(view.expected),
-                request.overwrites());
+                        + "effect"
+                        + (removed.stream().anyMatch(one -> one.kind() == Party.Kind.HOST && one.name().equals(host))
+                                ? ". `meshd invite --replace " + host + "` gives its place to a new machine"
+                                : "")));
+        file = commands.merge(text, content.policy(), content.isListed(), view.parties.with(view.expected),
+                request.undoing());
         return file.policy();
+    }
+
+    /** A file means the host that had a name when it was written, also if another one has it now. */
+    private Parties asNamedIn(String text) throws DecisionRefused {
+        Map<PublicKey, String> former = commands.formerNames(text);
+        List<Party> members = new ArrayList<>();
+        for (Party member : view.parties.members()) {
+            String was = former.get(member.key());
+            if (was == null) {
+                members.add(member);
+            } else {
+                members.addFirst(member.named(was));
+                notes.add(was + " in the file means the host that is " + member.name() + " now: write that name there");
+            }
+        }
+        return view.parties.of(members);
     }
 
     /** Refuses to end a membership that an invitation gives, because no statement can. */

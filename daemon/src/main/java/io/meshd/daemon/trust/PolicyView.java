@@ -95,7 +95,17 @@ final class PolicyView {
                         .entrySet().stream().map(one -> new PolicyReport.Named(one.getKey(), one.getValue())).toList(),
                 policy.rules().stream().map(rule -> rule(rule, words)).toList(),
                 List.copyOf(failures(policy, parties).values()), earlierHosts(commands),
-                commands.withRevision(PolicyText.of(policy, parties, words)));
+                commands.withRevision(PolicyText.of(policy, listed(commands.removedHosts()), words)));
+    }
+
+    /** A file keeps the groups of a host while its new machine is awaited. */
+    private Parties listed(List<Party> removed) {
+        Set<String> names = removed.stream().map(Party::name).collect(Collectors.toSet());
+        return parties.of(parties.members().stream()
+                .map(one -> one.kind() == Party.Kind.INVITED && names.contains(one.name())
+                        ? Party.of(Party.Kind.HOST, one.name(), Objects.requireNonNull(one.key()), null)
+                        : one)
+                .toList());
     }
 
     private static PolicyReport.Rule rule(Statement.Allow rule, PolicyWords words) {

@@ -40,6 +40,10 @@ import io.meshd.trust.log.Founders;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.log.LogExchange;
 import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Policy;
+import io.meshd.trust.policy.PolicyWords;
+import io.meshd.trust.policy.Reach;
+import io.meshd.trust.policy.Statement;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Roster;
@@ -68,6 +72,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TrustService implements Part {
     private static final System.Logger LOG = System.getLogger("io.meshd.node");
+
+    private static final int TESTS_TOLD_MAX = 3;
 
     private final Home home;
     private final InstantSource clock;
@@ -314,10 +320,27 @@ public final class TrustService implements Part {
         tellNode(state);
         ticketFile.save(keeper.ephemeral().tickets());
         state.news().forEach(line -> LOG.log(System.Logger.Level.INFO, "{0}", line));
-        warn(Stream.concat(state.warnings().stream(), disk.problems().stream().map(Warning::of)).toList());
+        warn(Stream.concat(state.warnings().stream(),
+                Stream.concat(disk.problems().stream(), failedTests()).map(Warning::of)).toList());
         isInTrouble = disk.isInTrouble() && !state.isWaiting();
         isWaiting = state.isWaiting() || isInTrouble;
         return state.newName();
+    }
+
+    /** A new network or a concurrent change can open what a test forbids. */
+    private Stream<String> failedTests() {
+        Snapshot now = snapshot.get();
+        Policy policy = now.policy().policy();
+        List<Statement.Test> tests = policy.all(Statement.Test.class).stream().filter(test -> !test.isAllowed())
+                .toList();
+        if (tests.isEmpty() || !now.map().isAdministrator()) {
+            return Stream.empty();
+        }
+        Reach reach = new Reach(policy, addresses.added(now.parties(), now), clock.instant());
+        PolicyWords words = new PolicyWords(policy, now.parties(), now.config().names().domain());
+        return tests.stream().flatMap(test -> Stream.ofNullable(reach.failure(test))
+                .map(failure -> "the " + words.text(test) + " fails: " + failure + ". See `meshd policy show`"))
+                .limit(TESTS_TOLD_MAX);
     }
 
     private void publish(TrustMap newer) {

@@ -31,7 +31,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -131,20 +130,8 @@ class OfficeIT {
         });
     }
 
-    /** Sets up a device as the apps do. */
     private void configure(String name, String configuration) {
-        Function<String, String> value = key -> configuration.lines().filter(line -> line.startsWith(key + " = "))
-                .map(line -> line.substring(key.length() + " = ".length()).replace(" ", "")).findFirst().orElseThrow();
-        List<String> own = List.of(value.apply("Address").split(",", -1));
-        StockWireGuard device = new StockWireGuard(lab.host(name), own, 51_820);
-        device.host().run("wg", "set", device.device(), "private-key",
-                device.write("key", value.apply("PrivateKey")).toString()).orThrow();
-        device.peer(value.apply("PublicKey"), value.apply("AllowedIPs"), "endpoint", value.apply("Endpoint"),
-                "persistent-keepalive", "1");
-        Stream.of(value.apply("AllowedIPs").split(",", -1))
-                .forEach(prefix -> device.host().run("ip", "route", "replace", prefix, "dev", device.device())
-                        .orThrow());
-        addresses.put(name, own.stream().map(prefix -> prefix.replaceFirst("/.*", "")).toList());
+        addresses.put(name, StockWireGuard.importing(lab.host(name), configuration));
     }
 
     /** Each attempt must be answered: a port that is wrongly open or refused fails at once. */

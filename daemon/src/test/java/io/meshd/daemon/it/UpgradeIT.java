@@ -8,6 +8,7 @@ import io.meshd.daemon.lab.ReleasedMeshd;
 import io.meshd.daemon.lab.ReleasedMeshd.Version;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,7 +56,8 @@ class UpgradeIT {
     static Stream<Arguments> upgrades() {
         Random random = new Random(SEED);
         List<Arguments> upgrades = new ArrayList<>();
-        for (Version version : Version.values()) {
+        // PolicyUpgradeIT has the versions with a log.
+        for (Version version : EnumSet.range(Version.FIRST, Version.ADMINISTRATORS)) {
             List<String> orders = new ArrayList<>(ALL_ORDERS);
             Collections.shuffle(orders, random);
             if (version.commit().startsWith(FROM)) {

@@ -12,7 +12,10 @@ import java.net.PortUnreachableException;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 
 /** Listens on some ports of lab hosts, and finds out which of them another host reaches. All servers send back. */
 public final class PortScan implements AutoCloseable {
@@ -80,6 +83,16 @@ public final class PortScan implements AutoCloseable {
             socket.connect(new InetSocketAddress(InetAddress.ofLiteral(address), port), TIMEOUT_MILLIS);
             return socket;
         });
+    }
+
+    /** Tries all {@link #PORTS} at once, and returns the open ones. */
+    public static Set<String> open(LabHost from, String address) {
+        List<CompletableFuture<Seen>> seen = PORTS.stream()
+                .map(port -> CompletableFuture.supplyAsync(() -> probe(from, address, port),
+                        Thread::startVirtualThread))
+                .toList();
+        return PORTS.stream().filter(port -> seen.get(PORTS.indexOf(port)).join() == Seen.OPEN)
+                .collect(Collectors.toSet());
     }
 
     /** Tries one of the {@link #PORTS}. */

@@ -22,7 +22,9 @@ public final class ReleasedMeshd {
         /** The last one with introducers. */
         INTRODUCERS("00e76e0"),
         /** Several administrators, which also rename hosts. */
-        ADMINISTRATORS("3a20039");
+        ADMINISTRATORS("3a20039"),
+        /** Version 0.2.0, with the signed log and the policy. */
+        POLICY("3826871c");
 
         private final String commit;
 

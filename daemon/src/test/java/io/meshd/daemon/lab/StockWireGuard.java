@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** An independent implementation of WireGuard: Debian's wireguard-go, configured with {@code wg}. */
 @Needs({"wg", "wireguard-go"})
@@ -35,6 +36,19 @@ public final class StockWireGuard {
             host.run("ip", "addr", "add", address, "dev", device).orThrow();
         }
         host.run("ip", "link", "set", device, "mtu", "1420", "up").orThrow();
+    }
+
+    /** Sets up a device as the apps do, and returns its addresses. */
+    public static List<String> importing(LabHost host, String configuration) {
+        Function<String, String> value = key -> configuration.lines().filter(line -> line.startsWith(key + " = "))
+                .map(line -> line.substring(key.length() + " = ".length()).replace(" ", "")).findFirst().orElseThrow();
+        List<String> own = List.of(value.apply("Address").split(",", -1));
+        StockWireGuard device = new StockWireGuard(host, own, 51_820);
+        host.run("wg", "set", device.device, "private-key", device.write("key", value.apply("PrivateKey")).toString())
+                .orThrow();
+        device.peer(value.apply("PublicKey"), value.apply("AllowedIPs"), "endpoint", value.apply("Endpoint"),
+                "persistent-keepalive", "1");
+        return own.stream().map(prefix -> prefix.replaceFirst("/.*", "")).toList();
     }
 
     private String newKey() {

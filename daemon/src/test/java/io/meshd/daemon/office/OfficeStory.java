@@ -43,6 +43,8 @@ public final class OfficeStory {
     private final List<String> transcript = new ArrayList<>();
     private final List<Saved> files = new ArrayList<>();
     private final Set<Clause> fromFiles = new HashSet<>();
+    /** For each revision, what the applied files with it have had. All are versions of a file without one. */
+    private final Map<String, Set<Clause>> versions = new HashMap<>();
     private final Set<String> backups = new TreeSet<>();
     /** What each removed host had. */
     private final Map<String, OfficeModel> removed = new HashMap<>();
@@ -229,14 +231,15 @@ public final class OfficeStory {
         OfficeModel before = of(at).copy();
         if (!file.shown.since(before).isEmpty() || !file.shown.invited.isEmpty()
                 || file.shown.members.stream()
-                        .anyMatch(one -> !before.members.contains(one) && !removed.containsKey(one))
-                || (file.text.contains(OfficeModel.PHONE) && !before.members.contains(OfficeModel.PHONE))) {
+                        .anyMatch(one -> !before.members.contains(one) && !removed.containsKey(one))) {
             return false;
         }
         List<MatchResult> rules = RULE.matcher(file.text).results().toList();
         String name = "file" + number + " at " + transcript.size();
         String text = file.text;
         Outcome outcome = Outcome.ofFile(before, file.shown, Set.of(), Set.of());
+        Set<Clause> dropped = Set.of();
+        Set<Clause> written = Set.of();
         int edit = random.nextInt(5);
         if (edit == 0) {
             name += " without its revision";
@@ -246,20 +249,33 @@ public final class OfficeStory {
             MatchResult rule = pick(rules);
             name += " without " + rule.group(1) + " to " + rule.group(2);
             text = text.replace(rule.group(), "");
-            outcome = Outcome.ofFile(before, file.shown, rules(List.of(rule.group(1), rule.group(2), "all")).stream()
-                    .filter(file.shown.clauses::contains).collect(Collectors.toSet()), Set.of());
+            dropped = rules(List.of(rule.group(1), rule.group(2), "all")).stream().filter(file.shown.clauses::contains)
+                    .collect(Collectors.toSet());
+            outcome = Outcome.ofFile(before, file.shown, dropped, Set.of());
+
         } else if (edit <= 3 && file.isClosed) {
             List<String> words = List.of(subject(file.shown), subject(file.shown), pick(RANGES));
-            if (words.contains(OfficeModel.PHONE) && !before.members.contains(OfficeModel.PHONE)) {
-                return false;
-            }
             name += " with " + String.join(" ", words).replace('/', '_');
             text += "\n[[allow]]\nfrom = \"%s\"\nto = \"%s\"\nports = \"%s\"\n".formatted(words.toArray());
-            outcome = Outcome.ofFile(before, file.shown, Set.of(), OfficeModel.minus(rules(words), file.shown.clauses));
+            written = OfficeModel.minus(rules(words), file.shown.clauses);
+            outcome = Outcome.ofFile(before, file.shown, Set.of(), written);
         }
         PolicyChangeReport report = type(at, PolicyRequest.Action.APPLY, List.of(name, text));
         assertThat(hosts.show(at).closed()).as("the mesh is closed").isTrue();
-        adopt(at, outcome, Set.of());
+        String revision = edit == 0 ? "" : text.substring(0, text.indexOf('.'));
+        Set<Clause> listed = OfficeModel.union(OfficeModel.minus(file.shown.clauses, dropped), written);
+        if (report.effects().ambiguous()) {
+            assertThat(edit == 0 || versions.containsKey(revision)).as("the file has other versions").isTrue();
+            outcome = new Outcome(before.clauses, before.clauses, Set.of());
+        }
+        // A file may remove what its other versions have.
+        adopt(at,
+                new Outcome(
+                        OfficeModel.minus(outcome.sure(),
+                                OfficeModel.minus(versions.getOrDefault(revision, Set.of()), listed)),
+                        outcome.possible(), outcome.closed()),
+                Set.of());
+        Stream.of(revision, "").forEach(key -> versions.merge(key, listed, OfficeModel::union));
         fromFiles.addAll(OfficeModel.minus(of(at).clauses, before.clauses));
         if (report.applied()) {
             OfficeComparison.compare(before, of(at), report);

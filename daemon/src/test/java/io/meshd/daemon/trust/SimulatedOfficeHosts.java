@@ -197,7 +197,8 @@ final class SimulatedOfficeHosts implements OfficeHosts {
     public PolicyChangeReport change(String administrator, PolicyRequest.Action action, List<String> words)
             throws DecisionRefused {
         return machines.type(administrator, (keeper, local) -> {
-            PolicyRequest request = new PolicyRequest(action, words, null, null, fault == Fault.OVERWRITES);
+            PolicyRequest request = new PolicyRequest(action, words, null, null,
+                    PolicyRequest.undoing(fault == Fault.OVERWRITES, false));
             PolicyCommands commands = new PolicyCommands(keeper, local);
             PolicyView view = view(administrator, keeper, local);
             PolicyChangeReport shown = new PolicyChanges(commands, view, request, _ -> "a decision").change();

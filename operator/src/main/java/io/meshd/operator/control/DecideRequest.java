@@ -36,6 +36,8 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
         ADMIT,
         /** Admits a host that is on hold; without {@code host}, all of them. */
         CONFIRM,
+        /** Grants an administrator all that its configuration claims, also what the mesh has withdrawn. */
+        CLAIM,
         /** Tells the members that this host leaves, if it is ephemeral. */
         LEAVE,
         /** Waits a moment for members to confirm that they have this host's decisions. */
@@ -47,7 +49,7 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
         if (switch (action) {
             case CHANGE, SHARE -> entry == null;
             case REMOVE, REVIEW, ADMIT -> entry == null && host == null;
-            case CONFIRM, LEAVE, AWAIT -> false;
+            case CONFIRM, CLAIM, LEAVE, AWAIT -> false;
         }) {
             throw new IllegalArgumentException("this action needs \"host\", or \"name\" and \"entry\"");
         }

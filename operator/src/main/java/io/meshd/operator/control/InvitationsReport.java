@@ -1,12 +1,14 @@
 package io.meshd.operator.control;
 
 import io.meshd.config.Invited;
+import io.meshd.identity.PublicKey;
 import io.meshd.trust.TrustLine;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The invitations that a node remembers, oldest first. The report contains no secrets with which a host could join. */
@@ -17,7 +19,8 @@ public record InvitationsReport(List<Entry> invitations) {
 
     /** Describes invitations, with their states at the given time. */
     public static InvitationsReport of(List<Invited> invitations, Instant now) {
-        return new InvitationsReport(invitations.stream().map(one -> Entry.of(one, Policy.NONE, now)).toList());
+        return new InvitationsReport(
+                invitations.stream().map(one -> Entry.of(one, Policy.NONE, _ -> false, now)).toList());
     }
 
     /**
@@ -30,7 +33,7 @@ public record InvitationsReport(List<Entry> invitations) {
      * @param peer         name of the host that used it, or null
      * @param peerId       key of that host, or null
      * @param usedAt       when it was used, or null
-     * @param trustLine    command for members that do not trust this node as introducer; null until it is used
+     * @param trustLine    command for members that do not trust this node as introducer; null unless its host is in the mesh
      * @param uses         how many hosts it admits, of ephemeral ones at a time; null for any number
      * @param used         how many of these uses are taken
      * @param hosts        the names of the hosts that it has admitted
@@ -54,13 +57,16 @@ public record InvitationsReport(List<Entry> invitations) {
         }
 
         /** Describes an invitation for one host. While it is open, the policy has its groups. */
-        public static Entry of(Invited one, Policy policy, Instant now) {
+        public static Entry of(Invited one, Policy policy, Predicate<PublicKey> isRemoved, Instant now) {
             Invited.Use use = one.use();
             return new Entry(one.id(), one.state(now), one.name().isEmpty() ? null : one.name(),
                     Arguments.texts(one.prefixes()), one.relay(), one.created().truncatedTo(ChronoUnit.SECONDS),
                     one.expires(), use == null ? null : use.name(), use == null ? null : use.key().peerId(),
                     use == null ? null : use.at(),
-                    use == null ? null : TrustLine.of(use.key(), use.name(), one.prefixes(), one.relay()), 1,
+                    use == null || isRemoved.test(use.key())
+                            ? null
+                            : TrustLine.of(use.key(), use.name(), one.prefixes(), one.relay()),
+                    1,
                     use == null ? 0 : 1, use == null ? List.of() : List.of(use.name()),
                     List.copyOf(policy.groupsOf(Party.of(Party.Kind.INVITED, one.name(), one.guest(), null))), false,
                     one.trustSeconds());

@@ -5,6 +5,7 @@ import io.meshd.operator.control.policy.AccessReport;
 import io.meshd.operator.control.policy.PolicyReport;
 import io.meshd.operator.control.policy.ReachReport;
 import io.meshd.operator.control.policy.SubjectReport;
+import io.meshd.trust.replay.FileMerge;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -17,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  * @param words   the arguments of the action
  * @param basis   from the answer that the operator has seen; null to change nothing
  * @param session the connection over which the operator types, which a change must not end; null if there is none
- * @param overwrites whether a file also undoes the decisions that it does not know
+ * @param undoing what a file may undo without knowing it
  */
 public record PolicyRequest(Action action, List<String> words, @Nullable String basis,
-        @Nullable Session session, boolean overwrites) implements ControlRequest {
+        @Nullable Session session, FileMerge.Undoing undoing) implements ControlRequest {
 
     static final String COMMAND = "policy";
     public static final PolicyRequest SHOW = new PolicyRequest(Action.SHOW, List.of(), null, null);
@@ -37,6 +38,8 @@ public record PolicyRequest(Action action, List<String> words, @Nullable String 
         TABLE(2, 2),
         /** Asks for a {@link SubjectReport}. */
         ABOUT(1, 1),
+        /** Removes all statements about a host that has not joined. */
+        FORGET(1, 1),
         /** Source, destination and ports. */
         ALLOW(3, 3),
         DISALLOW(3, 3),
@@ -87,12 +90,12 @@ public record PolicyRequest(Action action, List<String> words, @Nullable String 
     }
 
     public PolicyRequest(Action action, List<String> words, @Nullable String basis, @Nullable Session session) {
-        this(action, words, basis, session, false);
+        this(action, words, basis, session, FileMerge.Undoing.NONE);
     }
 
     /** The request that makes the change which this one has shown. */
     public PolicyRequest confirming(PolicyChangeReport shown) {
-        return new PolicyRequest(action, words, shown.basis(), session, overwrites);
+        return new PolicyRequest(action, words, shown.basis(), session, undoing);
     }
 
     @Override
@@ -107,8 +110,8 @@ public record PolicyRequest(Action action, List<String> words, @Nullable String 
         if (session != null) {
             arguments.put("session", session.toString());
         }
-        if (overwrites) {
-            arguments.put("overwrite", true);
+        if (undoing != FileMerge.Undoing.NONE) {
+            arguments.put(undoing == FileMerge.Undoing.ALL ? "overwrite" : "reopen", true);
         }
         return arguments;
     }
@@ -122,6 +125,11 @@ public record PolicyRequest(Action action, List<String> words, @Nullable String 
         String session = arguments.textOrNull("session");
         return new PolicyRequest(arguments.choice("action", Action.class), arguments.names("words"),
                 arguments.textOrNull("basis"), session == null ? null : Session.parse(session),
-                arguments.flag("overwrite"));
+                undoing(arguments.flag("overwrite"), arguments.flag("reopen")));
+    }
+
+    /** What the options {@code --overwrite} and {@code --reopen} mean. */
+    public static FileMerge.Undoing undoing(boolean overwrites, boolean reopens) {
+        return overwrites ? FileMerge.Undoing.ALL : reopens ? FileMerge.Undoing.OF_VERSIONS : FileMerge.Undoing.NONE;
     }
 }

@@ -190,7 +190,7 @@ final class KilledCommandTest {
             String name = file.getKey();
             if (name.endsWith("identity")) {
                 IdentityStore.load(directory.resolve(name)).destroy();
-            } else if (!name.contains(TEMPORARY)) {
+            } else if (!name.contains(TEMPORARY) && !name.endsWith(".meshd.lock")) {
                 assertThat(file.getValue()).as("%s after %s", name, step).isIn(old.get(name), after.get(name));
             }
         }

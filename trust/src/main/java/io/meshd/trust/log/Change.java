@@ -148,10 +148,9 @@ public sealed interface Change {
      * Says which file of the policy a change comes from.
      *
      * @param series  equal for the versions of one file
-     * @param text    equal for equal versions
      * @param adopted the {@linkplain SignedDecision#shortHash short hashes} of other decisions with which it agrees
      */
-    record AppliedFile(long series, long text, List<Long> adopted) {
+    record AppliedFile(long series, List<Long> adopted) {
         /** Fits into one decision. */
         public static final int ADOPTED_MAX = 1_024;
 

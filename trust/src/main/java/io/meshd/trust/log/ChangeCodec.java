@@ -107,7 +107,7 @@ final class ChangeCodec {
                 | flag(amend.form() == Change.Amend.Form.RESTATED, RESTATED) | flag(file != null, OF_FILE));
         StatementCodec.write(amend.added(), StatementCodec.write(amend.removed(), writer));
         if (file != null) {
-            writer.i64(file.series()).i64(file.text()).u16(file.adopted().size());
+            writer.i64(file.series()).u16(file.adopted().size());
             file.adopted().forEach(writer::i64);
         }
         return writer;
@@ -172,7 +172,7 @@ final class ChangeCodec {
         List<Statement> added = StatementCodec.read(reader);
         byte[] further = reader.array(reader.remaining());
         WireReader rest = new WireReader(further, 0, further.length);
-        Change.AppliedFile file = new Change.AppliedFile(rest.i64(), rest.i64(),
+        Change.AppliedFile file = new Change.AppliedFile(rest.i64(),
                 Stream.generate(rest::i64).limit(Math.min(rest.u16(), Change.AppliedFile.ADOPTED_MAX)).toList());
         Change.Amend.Form form = (flags & RESTATED) != 0
                 ? Change.Amend.Form.RESTATED

@@ -3,6 +3,7 @@ package io.meshd.trust.policy;
 import io.meshd.identity.FileText;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Parsed;
+import io.meshd.identity.PublicKey;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.DomainName;
 import java.net.InetAddress;
@@ -68,6 +69,13 @@ public final class PolicyEditor {
             gone.add(new Statement.InGroup(subject.name(), valid(words.member(member)).key()));
         }
         return policy.without(gone);
+    }
+
+    /** Removes all that the policy says about a member. */
+    public Policy forget(String member) throws DecisionRefused {
+        PublicKey key = valid(words.member(member)).key();
+        return policy.without(
+                statement -> !(statement instanceof Statement.Device) && statement.keys().anyMatch(key::equals));
     }
 
     private void requireUnused(Subject subject) throws DecisionRefused {

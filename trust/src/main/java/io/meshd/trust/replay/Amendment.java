@@ -44,7 +44,7 @@ record Amendment(List<LogEntry> parts) {
     static List<Change.Amend> split(List<Statement> removed, List<Statement> added, Change.Amend.Form form,
             Change.@Nullable AppliedFile file) {
         List<Statement> all = Stream.concat(removed.stream(), added.stream()).toList();
-        int fileBytes = file == null ? 0 : (3 + file.adopted().size()) * Long.BYTES;
+        int fileBytes = file == null ? 0 : (2 + file.adopted().size()) * Long.BYTES;
         List<Change.Amend> parts = new ArrayList<>();
         boolean isLast = all.isEmpty() && (file == null || file.adopted().isEmpty());
         for (int first = 0; !isLast;) {

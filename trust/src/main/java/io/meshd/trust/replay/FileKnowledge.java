@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tells which decisions the author of a file of the policy has known. One thread at a time.
  *
- * <p>A file knows the decisions up to its {@link FileRevision}. It also knows what its earlier versions have decided, and
- * the decisions with which they agreed. A file without a revision may remove what any file or version 0.2.0 has added.
+ * <p>A file knows the decisions up to its {@link FileRevision}. It may also remove what its other versions have added,
+ * or agreed with. A file without a revision may remove what any file or version 0.2.0 has added.
  */
 public final class FileKnowledge {
 
@@ -33,8 +33,6 @@ public final class FileKnowledge {
     private final Map<Object, List<LastChange>> voided = new HashMap<>();
     /** The applied files that have made or adopted each decision, by its short hash. */
     private final Map<Long, List<LogEntry>> files = new HashMap<>();
-    /** Where this very text was applied last; null if never. */
-    private @Nullable LogEntry applied;
 
     public FileKnowledge(Replay replay, FileRevision file) {
         this.file = file;
@@ -51,7 +49,7 @@ public final class FileKnowledge {
             if (source != null) {
                 Stream.concat(Stream.of(entry.decision().shortHash()), source.adopted().stream())
                         .forEach(hash -> files.computeIfAbsent(hash, _ -> new ArrayList<>()).add(entry));
-                applied = source.text() == file.text() ? entry : applied;
+
             }
         }
         replay.entries().stream()
@@ -83,7 +81,9 @@ public final class FileKnowledge {
     public static List<String> heads(Replay replay) {
         List<LogEntry> heads = new ArrayList<>();
         Stream.concat(replay.policy().steps().stream().filter(step -> !step.isEmpty()).map(PolicyStep::entry),
-                replay.entries().stream().filter(entry -> entry.change() instanceof Change.Admit || isTheft(entry)))
+                replay.entries().stream()
+                        .filter(entry -> entry.change() instanceof Change.Admit
+                                || entry.change() instanceof Change.Rename || isTheft(entry)))
                 .sorted(LogEntry.ORDER)
                 .forEach(entry -> {
                     heads.removeIf(entry::knows);
@@ -131,13 +131,12 @@ public final class FileKnowledge {
         return revision != null && revision.get(entry.index());
     }
 
-    /** Whether the file may undo a decision by giving access. An old version does not know what newer ones closed. */
-    boolean mayOpen(LogEntry entry) {
-        return isInRevision(entry) || (file.isEdited() && series(entry)
-                .anyMatch(other -> applied == null || applied.equals(other) || applied.knows(other)));
+    /** Whether a version of the file has made or adopted a decision. It may be an earlier version, or a later one. */
+    boolean isOfVersion(LogEntry entry) {
+        return revision == null ? source(entry) != null : series(entry).findAny().isPresent();
     }
 
-    /** Whether it may undo a decision by taking access away. */
+    /** Whether the file may undo a decision by taking access away. */
     boolean mayClose(LogEntry entry) {
         return isAdopted(entry) || (revision == null && (files.containsKey(entry.decision().shortHash())
                 || (entry.change() instanceof Change.Amend amend && amend.form() == Change.Amend.Form.BY_RANGES)));
@@ -155,7 +154,7 @@ public final class FileKnowledge {
 
     /** The note for the decision that applies the file. */
     Change.AppliedFile note(Stream<LogEntry> adopted) {
-        return new Change.AppliedFile(file.series(), file.text(), adopted.distinct().sorted(LogEntry.ORDER.reversed())
+        return new Change.AppliedFile(file.series(), adopted.distinct().sorted(LogEntry.ORDER.reversed())
                 .limit(Change.AppliedFile.ADOPTED_MAX).map(entry -> entry.decision().shortHash()).toList());
     }
 }

@@ -31,9 +31,20 @@ public final class FileMerge {
      */
     public record Withheld(Statement statement, boolean isRemoval, LogEntry because) {}
 
+    /** Which of the decisions that a file does not know the operator wants undone. */
+    public enum Undoing {
+        NONE,
+        /** Those by which other versions of the file have closed something. */
+        OF_VERSIONS,
+        ALL
+    }
+
     private final Replay replay;
     private final FileKnowledge file;
     private final Policy present;
+    private final Set<String> formerDevices;
+    private final boolean isEdited;
+    private final Predicate<LogEntry> mayOpen;
     private final List<Withheld> withheld = new ArrayList<>();
     private final Policy policy;
     private final Change.AppliedFile note;
@@ -43,16 +54,19 @@ public final class FileMerge {
      *
      * @param wanted     the policy with all of the file
      * @param isListed   tells the statements of which the file says whether they are in force
-     * @param overwrites whether the operator has seen what the file does not know, and wants it undone
      */
     public FileMerge(Replay replay, FileRevision revision, Policy present, Policy wanted, Predicate<Statement> isListed,
-            Parties parties, boolean overwrites) {
+            Parties parties, Undoing undoing) {
         this.replay = replay;
         this.file = new FileKnowledge(replay, revision);
         this.present = present;
+        this.formerDevices = replay.policy().formerDevices().stream().map(Statement.Device::name)
+                .collect(Collectors.toSet());
+        this.isEdited = revision.isEdited();
+        this.mayOpen = entry -> file.isInRevision(entry) || (undoing == Undoing.OF_VERSIONS && file.isOfVersion(entry));
         List<Statement> removed = present.minus(wanted);
         List<Statement> added = wanted.minus(present);
-        if (!overwrites) {
+        if (undoing != Undoing.ALL) {
             removed.forEach(this::checkRemoval);
             added.forEach(this::checkAddition);
             keepTogether(removed, added);
@@ -62,9 +76,16 @@ public final class FileMerge {
         Set<LogEntry> disputed = Stream.concat(withheld.stream().map(Withheld::because), file.all()
                 .filter(change -> !isListed.test(change.statement()) || (change.isRemoval() && withholdsAddition()))
                 .map(FileKnowledge.LastChange::entry)).collect(Collectors.toSet());
-        this.note = file.note(Stream.concat(file.all().map(FileKnowledge.LastChange::entry),
+        Stream<LogEntry> agreed = Stream.concat(file.all().map(FileKnowledge.LastChange::entry),
+                new FileNames(replay, file, revision.words()).followed());
+        this.note = file.note(Stream.concat(agreed,
                 policy.all(Statement.InGroup.class).stream().filter(isListed).flatMap(in -> admission(in.member())))
                 .filter(entry -> !disputed.contains(entry) && !file.isAdopted(entry)));
+    }
+
+    /** The hosts and devices that a file calls by a name that they no longer have. */
+    public static Map<PublicKey, String> formerNames(Replay replay, FileRevision revision) {
+        return new FileNames(replay, new FileKnowledge(replay, revision), revision.words()).former();
     }
 
     private boolean withholdsAddition() {
@@ -82,7 +103,7 @@ public final class FileMerge {
 
     private void checkRemoval(Statement statement) {
         if (statement instanceof Statement.Closed) {
-            file.all().map(FileKnowledge.LastChange::entry).filter(entry -> !file.mayOpen(entry))
+            file.all().map(FileKnowledge.LastChange::entry).filter(entry -> !mayOpen.test(entry))
                     .filter(entry -> !isInvitation(entry)).max(LogEntry.ORDER)
                     .ifPresent(entry -> withheld.add(new Withheld(statement, true, entry)));
             return;
@@ -103,11 +124,13 @@ public final class FileMerge {
     }
 
     private void checkAddition(Statement statement) {
-        withhold(statement, false, statement.givesAccess() ? file::mayOpen : file::mayClose);
+        withhold(statement, false, statement.givesAccess() ? mayOpen : file::mayClose);
         if (statement.givesAccess()) {
             file.voided(statement)
                     .forEach(change -> withheld.add(new Withheld(change.statement(), false, change.entry())));
-            statement.keys().flatMap(this::admission).filter(entry -> !file.isAdopted(entry) && hasTakenName(entry))
+            Stream.concat(statement.keys().flatMap(this::admission).filter(this::hasTakenName),
+                    statement.keys().flatMap(this::asNamesake))
+                    .filter(entry -> !file.isAdopted(entry))
                     .forEach(entry -> withheld.add(new Withheld(statement, false, entry)));
         }
     }
@@ -134,6 +157,16 @@ public final class FileMerge {
         return host.name().equals(admit.facts().name()) && !replay.hasNamedInvitation(admit.invitation())
                 && replay.roster().hosts().stream()
                         .anyMatch(other -> other.state() == Roster.State.REMOVED && other.name().equals(host.name()));
+    }
+
+    /** The decision that has added a device with the name of a removed one, which the file may mean. */
+    private Stream<LogEntry> asNamesake(PublicKey key) {
+        Statement.Device device = present.device(key);
+        return device == null || !file.hasRevision() || !formerDevices.contains(device.name())
+                ? Stream.empty()
+                : replay.policy().steps().stream()
+                        .filter(step -> step.added().stream().anyMatch(one -> one.slot().equals(key)))
+                        .map(PolicyStep::entry).limit(1);
     }
 
     /** A name moves as a whole, and the rules go with the default. */
@@ -164,7 +197,7 @@ public final class FileMerge {
     private void checkAccess(Policy merged, Parties parties) {
         List<FileKnowledge.LastChange> unknown = file.all()
                 .filter(change -> change.isRemoval() && change.statement().givesAccess()
-                        && !file.mayOpen(change.entry()))
+                        && !mayOpen.test(change.entry()))
                 .toList();
         List<Statement> added = merged.minus(present).stream().filter(Statement::givesAccess).toList();
         if (!unknown.isEmpty() && !added.isEmpty() && present.isClosed()) {
@@ -194,7 +227,7 @@ public final class FileMerge {
      * must fail then, because opening it may be its whole purpose.
      */
     public boolean isAmbiguous() {
-        return !file.hasRevision() && withheld.stream().anyMatch(one -> FileKnowledge.source(one.because) != null
+        return (isEdited || !file.hasRevision()) && withheld.stream().anyMatch(one -> file.isOfVersion(one.because)
                 && (one.isRemoval ? one.statement instanceof Statement.Closed : one.statement.givesAccess()));
     }
 

@@ -173,6 +173,13 @@ public final class PolicyReplay {
                 .map(one -> ((Statement.Name) one).name()).collect(Collectors.toSet());
     }
 
+    /** The devices that are gone without a successor, last one first. */
+    public List<Statement.Device> formerDevices() {
+        return steps.reversed().stream().flatMap(step -> step.added().stream())
+                .filter(Statement.Device.class::isInstance)
+                .map(Statement.Device.class::cast).filter(device -> merged.device(device.key()) == null).toList();
+    }
+
     /** The devices that an administrator has removed or given a new key, and nobody has added again. */
     public Set<PublicKey> removedDevices() {
         return removedDevices;

@@ -487,7 +487,7 @@ public final class Replay {
         return ordered;
     }
 
-    OverlayAddresses ranges() {
+    public OverlayAddresses ranges() {
         return ranges;
     }
 

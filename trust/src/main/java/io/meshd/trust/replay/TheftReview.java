@@ -143,7 +143,11 @@ public final class TheftReview {
         of.policy().whole(now).members().stream()
                 .filter(member -> member.kind() != Party.Kind.DEVICE
                         || devices.device(Objects.requireNonNull(member.key())) != null)
-                .forEach(member -> all.put(Objects.requireNonNull(member.key()), member));
+                .forEach(member -> {
+                    PublicKey key = Objects.requireNonNull(member.key());
+                    Statement.Device device = devices.device(key);
+                    all.put(key, device != null && device.isExpired(now) ? member.ended() : member);
+                });
         all.computeIfPresent(stolen, (_, member) -> member.ended());
         Policy known = replay.policy().statements().with(unguarded.statements());
         return replay.policy().parties(all.entrySet().stream()
@@ -157,15 +161,33 @@ public final class TheftReview {
 
     /** Signs what must outlast the void decisions, after the decisions about the {@link #hosts}. */
     public void sign(LoggedMesh mesh) throws DecisionRefused {
-        for (LogEntry entry : kept) {
-            if (entry.change() instanceof Change.Succeed) {
-                mesh.decide(entry.change(), now);
+        Set<Change> signed = new HashSet<>();
+        for (LogEntry entry : suspect) {
+            // A token may have been cancelled because it has leaked, and a new one costs nothing.
+            Change again = switch (entry.change()) {
+                case Change.Succeed succession -> kept.contains(entry) ? succession : null;
+                case Change.Cancel cancel -> cancel;
+                case Change.CancelMany cancel ->
+                    kept.contains(entry) ? cancel : new Change.CancelMany(cancel.guest(), false);
+                default -> null;
+            };
+            if (again != null && signed.add(again) && !isForUnknownInvitation(again)) {
+                mesh.decide(again, now);
             }
         }
         mesh.amend(voided.minus(wanted).stream()
                 .filter(one -> !(one instanceof Statement.Device device) || wanted.device(device.key()) == null)
                 .toList(),
                 wanted.minus(voided), null, now);
+    }
+
+    /** A thief must not make the owner sign without end. */
+    private boolean isForUnknownInvitation(Change change) {
+        return switch (change) {
+            case Change.Cancel cancel -> !result.hasInvitation(cancel.guest());
+            case Change.CancelMany cancel -> !result.fleets().containsKey(cancel.guest());
+            default -> false;
+        };
     }
 
     /** Who gains and loses access. Without rules, that follows from the hosts alone. */

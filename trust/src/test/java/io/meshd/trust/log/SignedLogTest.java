@@ -96,7 +96,7 @@ final class SignedLogTest {
                 new Change.Amend(List.of(new Statement.Group("old")), List.of(new Statement.Closed()), true,
                         Change.Amend.Form.BY_PORTS, null),
                 new Change.Amend(List.of(), List.of(), false, Change.Amend.Form.RESTATED,
-                        new Change.AppliedFile(1, 2, List.of(3L))),
+                        new Change.AppliedFile(1, List.of(3L))),
                 new Change.Succeed(beta.key, gamma.key), new Change.Cancel(beta.key), new Change.Withdraw(),
                 new Change.Vote(new Change.Proposal(beta.key, gamma.key, true, next.publicKey()), alpha.log.parents(),
                         Bytes.EMPTY));

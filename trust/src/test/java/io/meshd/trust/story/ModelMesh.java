@@ -118,7 +118,7 @@ final class ModelMesh {
     private static Standing judge(Decided one, List<Decided> votes) {
         boolean admits = one.act == Act.ADMIT || one.act == Act.INVITE;
         if (votes.getLast().act != Act.THEFT) {
-            boolean stays = one.act == Act.REMOVE || one.act == Act.CANCEL
+            boolean stays = one.act == Act.REMOVE || one.act == Act.CANCEL || one.act == Act.DISALLOW
                     || votes.stream().anyMatch(vote -> vote.saw.get(one.id));
             return stays ? IN : admits ? ON_HOLD : OUT;
         }

@@ -28,6 +28,7 @@ import io.meshd.operator.control.InviteRequest;
 import io.meshd.trust.TrustText;
 import io.meshd.trust.log.Change;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -104,6 +105,10 @@ public final class InviteCommand implements Command {
         Path out = invocation.outputFile(OUT);
         PolicyNotes policy = new PolicyNotes(invocation);
         String name = request.name();
+        if (request.replaces() && out != null
+                && (Files.isDirectory(out) || !Files.isWritable(out.resolveSibling("")))) {
+            throw CommandException.failed("nothing has changed, because the invitation cannot be written to " + out);
+        }
         if (request.replaces() && Prompt.isPossible(invocation) && TrustFiles.of(invocation).names().contains(name)
                 && !Prompt.confirms(invocation, "The present " + name + " is removed from the mesh now. Continue?")) {
             throw CommandException.failed("nothing has changed");
@@ -187,6 +192,7 @@ public final class InviteCommand implements Command {
         } else {
             Optional.ofNullable(new PolicyNotes(invocation).statements(name))
                     .ifPresent(statements -> invocation.note("the new host gets " + statements));
+            new PolicyNotes(invocation).tellOtherMeaning(name);
         }
     }
 

@@ -29,6 +29,7 @@ public final class PolicyChangeCommand implements Command {
     private static final String BASIS = "basis";
     private static final String LOCK_OUT = "lock-me-out";
     private static final String OVERWRITE = "overwrite";
+    private static final String REOPEN = "reopen";
     private static final int STATEMENTS_MAX = 40;
     /** Leaves room in a request for the escapes of JSON. */
     private static final int FILE_BYTES_MAX = ControlProtocol.REQUEST_MAX_BYTES / 2;
@@ -45,6 +46,7 @@ public final class PolicyChangeCommand implements Command {
                 CommandSpec.flag(Prompt.YES, "do not ask"),
                 CommandSpec.flag(LOCK_OUT, "make the change although it ends the ssh connection in which you type")));
         if (action == PolicyRequest.Action.APPLY) {
+            options.add(CommandSpec.flag(REOPEN, "open again what another version of the file has closed"));
             options.add(CommandSpec.flag(OVERWRITE, "also undo the decisions that the file does not know"));
         }
         this.spec = spec.reporting().with(options.toArray(Option[]::new));
@@ -124,7 +126,8 @@ public final class PolicyChangeCommand implements Command {
                 : CallerEnvironment.variable(invocation.environment().variables(), "SSH_CONNECTION", ANCESTORS_MAX);
         PolicyRequest request = new PolicyRequest(action,
                 action == PolicyRequest.Action.APPLY ? file(invocation) : invocation.peers(), null,
-                connection == null ? null : PolicyRequest.Session.parse(connection), invocation.has(OVERWRITE));
+                connection == null ? null : PolicyRequest.Session.parse(connection),
+                PolicyRequest.undoing(invocation.has(OVERWRITE), invocation.has(REOPEN)));
         PolicyChangeReport report = ask(invocation, request);
         boolean isNothing = report.added().isEmpty() && report.removed().isEmpty();
         List<String> withheld = report.effects().withheld();
@@ -224,9 +227,10 @@ public final class PolicyChangeCommand implements Command {
         }
         if (report.effects().ambiguous()) {
             throw CommandException
-                    .failed("nothing has changed, because the file opens what another one has closed. If it is "
-                            + "meant to, add --" + OVERWRITE);
+                    .failed("nothing has changed, because the file opens what another version of it has closed. If it "
+                            + "is the newest version, add --" + REOPEN);
         }
+
         if (report.lockOut() != null) {
             throw CommandException.failed("nothing has changed, because that would end the ssh connection in which you "
                     + "type. Keep it with `meshd allow " + report.lockOut() + "`, or add --" + LOCK_OUT);

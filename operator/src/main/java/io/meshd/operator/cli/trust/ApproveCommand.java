@@ -125,6 +125,9 @@ public final class ApproveCommand implements Command {
             isAdministrator = decisions.change(files, changed, present, !isRemoval);
         }
         Delivery delivery = isAdministrator && !offered.isEmpty() ? decisions.await() : null;
+        if (!isRemoval) {
+            new PolicyNotes(invocation).tellFailedTests();
+        }
         if (asJson) {
             invocation.json(
                     new Approved(name, offered.stream().map(Prefix::toString).toList(), isAdministrator, delivery));

@@ -22,6 +22,9 @@ import io.meshd.operator.cli.common.Texts;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.DecideReport;
+import io.meshd.operator.control.DecideRequest;
+import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.NotRunningException;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.protocol.Warning;
@@ -98,6 +101,9 @@ public final class ClaimCommand implements Command {
         String result = "this host claims " + text(claims.all(claimed));
         if (claimed.equals(claims.claimed()) && gateway.equals(config.gateway())) {
             invocation.line(result);
+            if (!given.isEmpty() && !invocation.has(REMOVE)) {
+                claimAgain(invocation);
+            }
         } else {
             ServiceCommand.configure(invocation, edit(config, claimed, gateway), result);
         }
@@ -109,6 +115,7 @@ public final class ClaimCommand implements Command {
         if (!behind.isEmpty()) {
             tellOthers(invocation, config.node().name(), behind);
             warnOfObstacles(invocation);
+            new PolicyNotes(invocation).tellFailedTests();
         }
         return ExitStatus.DONE;
     }
@@ -169,6 +176,18 @@ public final class ClaimCommand implements Command {
     }
 
     /** Prints the commands for other members, which must grant what this host claims. */
+    /** A restored configuration may have a network that the mesh has withdrawn. */
+    private static void claimAgain(Invocation invocation) throws CommandException, IOException {
+        try {
+            if (invocation.daemon().ask(DecideRequest.of(DecideRequest.Action.CLAIM, (String) null), DecideReport.class)
+                    .everywhere()) {
+                Delivery _ = new MeshDecisions(invocation).await();
+            }
+        } catch (NotRunningException | ControlException _) {
+            // No daemon of this version runs. The next one warns.
+        }
+    }
+
     private static void tellOthers(Invocation invocation, String name, List<Prefix> behind)
             throws CommandException, IOException {
         AdministratorsReport administrators = AdminCommand.administrators(invocation);

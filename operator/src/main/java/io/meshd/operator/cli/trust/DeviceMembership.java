@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** What a command knows and decides about the devices that are members of the mesh. */
@@ -220,6 +221,10 @@ final class DeviceMembership {
             invocation.note(device.name() + " is a member of the mesh"
                     + (device.groups().isEmpty() ? ", in no group" : ", in " + Texts.list(device.groups()))
                     + (device.expires() == null ? "" : ", until " + device.expires()));
+            for (Prefix prefix : prefixes(device)) {
+                Optional.ofNullable(new PolicyNotes(invocation).statements(prefix.toString()))
+                        .ifPresent(rules -> invocation.note("its address " + prefix + " has " + rules));
+            }
         }
         Delivery _ = new MeshDecisions(invocation).await();
     }

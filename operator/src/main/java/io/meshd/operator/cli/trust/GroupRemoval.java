@@ -89,17 +89,18 @@ final class GroupRemoval {
         }
     }
 
-    /** Only its author can cancel an invitation for one host. Each administrator can take the group from it. */
+    /** Only its author can cancel an invitation for one host. Each administrator can take its groups and rules. */
     private static void endInvitation(Invocation invocation, String group, PolicyReport.Member invited)
             throws CommandException, ControlException, IOException {
-        PolicyRequest request = new PolicyRequest(PolicyRequest.Action.GROUP_REMOVE,
-                List.of(group, String.valueOf(invited.key())), null, null);
+        PolicyRequest request = new PolicyRequest(PolicyRequest.Action.FORGET, List.of(String.valueOf(invited.key())),
+                null, null);
         PolicyChangeReport _ = invocation.daemon().ask(
                 request.confirming(invocation.daemon().ask(request, PolicyChangeReport.class)),
                 PolicyChangeReport.class);
         if (invited.expires() != null && invited.expires().isAfter(invocation.environment().clock().instant())) {
             invocation.warn("another administrator has invited " + invited.name() + ", which is out of " + group
-                    + " now, but can still join: run `meshd invite cancel " + invited.name() + "` there");
+                    + " now, but can still join: run `meshd invite cancel "
+                    + invited.name().replaceFirst("^invitation-", "") + "` there");
         }
     }
 }

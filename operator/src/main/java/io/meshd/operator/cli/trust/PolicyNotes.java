@@ -8,7 +8,6 @@ import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.PolicyRequest;
 import io.meshd.operator.control.policy.PolicyReport;
 import io.meshd.operator.control.policy.SubjectReport;
-import io.meshd.trust.policy.Parties;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -52,7 +51,7 @@ public final class PolicyNotes {
 
     /** Says which rules will open a network that is about to become a part of the mesh. */
     public void tellWhoReaches(List<Prefix> networks) throws CommandException {
-        for (Prefix network : networks.stream().filter(Parties::isNetwork).toList()) {
+        for (Prefix network : networks) {
             SubjectReport report = about(network.toString());
             if (report != null && report.closed()) {
                 invocation.note(report.reachedBy().isEmpty()
@@ -60,6 +59,14 @@ public final class PolicyNotes {
                         : "these rules of the policy open " + network + " or a part of it: "
                                 + quoted(report.reachedBy()));
             }
+        }
+    }
+
+    /** Warns of the tests that fail, as they can once a rule for a network reaches the hosts in it. */
+    public void tellFailedTests() throws CommandException {
+        PolicyReport report = ask(PolicyRequest.SHOW, PolicyReport.class);
+        if (report != null) {
+            report.failedTests().forEach(invocation::warn);
         }
     }
 

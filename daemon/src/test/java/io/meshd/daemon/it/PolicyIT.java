@@ -1,0 +1,235 @@
+package io.meshd.daemon.it;
+
+import static io.meshd.daemon.it.LabOffice.awaitOpen;
+import static io.meshd.daemon.it.LabOffice.scan;
+import static io.meshd.daemon.it.LabOffice.type;
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.NetworkImpairment;
+import io.meshd.daemon.lab.PortScan;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What administrators do to a policy over time. */
+@NeedsLab
+class PolicyIT {
+    @AutoClose
+    private final LabOffice office = new LabOffice();
+    private final MeshdHost hq = office.hq;
+
+    private String shown(String name) {
+        return office.file(name, type(hq, "policy show").out());
+    }
+
+    @Test
+    @Tag("story")
+    void oldFilesUndoNothingAndTheRulesOutliveAMachine() {
+        MeshdHost bob = office.member("bob", "--group", "staff");
+        String open = shown("open.toml");
+        type(hq, "allow staff hq tcp/443 --yes");
+        type(hq, "group add servers");
+        type(hq, "allow hq servers tcp/22");
+        assertThat(scan(bob, hq)).containsOnly("tcp/443");
+        String old = shown("policy.toml");
+
+        type(hq, "group remove staff bob");
+        MeshdHost nas = office.member("nas", "--group", "servers");
+        assertThat(type(hq, "policy apply " + old).err()).contains("staff bob", "servers nas", "--overwrite");
+        type(hq, "policy apply " + open);
+        assertThat(scan(bob, hq)).isEmpty();
+        assertThat(scan(hq, nas)).containsOnly("tcp/22");
+
+        MeshdHost next = office.machine("next");
+        type(next, "join " + office.invite("--replace nas --yes"));
+        assertThat(scan(hq, next)).containsOnly("tcp/22");
+        assertThat(scan(hq, nas)).isEmpty();
+
+        assertThat(type(hq, "policy apply --overwrite " + old).out()).contains("bob gains tcp/443 on hq");
+        assertThat(scan(bob, hq)).containsOnly("tcp/443");
+    }
+
+    @Test
+    void twoAdministratorsCloseAPortEachAndATheftOpensNone() {
+        MeshdHost nas = office.member("nas");
+        MeshdHost bob = office.member("bob", "--group", "staff");
+        String recovery = office.addAdministrator(nas, "nas");
+        type(hq, "allow staff nas all --yes");
+
+        nas.host().impairment().cut(NetworkImpairment.Way.BOTH);
+        type(hq, "disallow staff nas tcp/22");
+        type(nas, "disallow staff nas tcp/443");
+        type(nas, "allow bob nas tcp/22");
+        nas.host().impairment().end();
+        LabOffice.awaitSameLog(hq, nas);
+        awaitOpen(bob, nas, "tcp/631", "udp/443");
+        assertThat(type(nas, "status").out()).contains("overruled", "allow bob nas tcp/22");
+
+        type(hq, "peer add phone --group staff");
+        String leaked = hq.json("invite", "--uses", "5").get("id").asText();
+        LabOffice.awaitSameLog(hq, nas);
+        Instant since = LabOffice.theft();
+        type(hq, "invite cancel " + leaked);
+        type(hq, "group remove staff bob");
+        type(hq, "untrust phone");
+        type(hq, "down");
+        assertThat(LabOffice.endTheft(nas, "hq", since, recovery).err()).contains("staff bob", "phone", "--reopen");
+        assertThat(scan(bob, nas)).isEmpty();
+        assertThat(type(nas, "policy show").out()).doesNotContain("bob", "phone");
+        assertThat(nas.json("invite", "list").findValuesAsText("state")).containsExactly("cancelled");
+    }
+
+    @Test
+    void removalsSayWhatEndsAndASecondInvitationKeepsItsRules() {
+        office.member("nas");
+        type(hq, "policy apply --yes " + office.file("a.toml", """
+                groups.staff = ["hq"]
+                names.wiki = "nas"
+                allow = [{ from = "staff", to = "wiki", ports = "tcp/443" }]
+                test = [{ from = "staff", to = "nas", deny = "tcp/22" }]
+                """));
+        assertThat(type(hq, "untrust nas").err()).contains("wiki", "test");
+        assertThat(hq.json("policy", "apply", shown("b.toml")).get("removed")).isEmpty();
+        type(hq, "disallow staff wiki tcp/443");
+
+        assertThat(type(hq, "invite --name carl --expires 7d").err()).contains("access: no end");
+        type(hq, "allow carl hq tcp/22");
+        MeshdHost carl = office.member("carl", "--for", "7d", "--group", "contractor");
+        assertThat(scan(carl, hq)).containsOnly("tcp/22");
+        assertThat(hq.json("invite", "list").findValuesAsText("state")).doesNotContain("open");
+
+        type(hq, "trust carl --add --expires 2s");
+        awaitOpen(carl, hq);
+        assertThat(hq.meshd("why", "hq", "tcp/22", "--from", "carl").out()).contains("expired")
+                .doesNotContain("allowed by");
+        await(LabOffice.LIMIT, () -> assertThat(type(carl, "status").out()).contains("has expired at"));
+
+        type(hq, "peer add tablet --group contractor");
+        office.invite("--group contractor");
+        office.invite("--replace carl --for 1d --yes");
+        assertThat(type(hq, "policy show").out()).contains("contractor = [\"carl\", \"tablet\"]");
+        assertThat(type(hq, "untrust --group contractor").err()).contains("carl", "tablet", "cancelled");
+        assertThat(type(hq, "policy show").out()).doesNotContain("carl", "tablet");
+    }
+
+    @Test
+    void aStaleCopyOfTheFileOpensNothingAndAGuestTokenGivesNoFormerRules() {
+        MeshdHost carl = office.member("carl");
+        type(hq, "allow carl hq tcp/22,tcp/443 --yes");
+        String text = type(hq, "policy show").out();
+        type(hq, "policy apply " + office.file("a.toml", text.replace("\"tcp/22\", ", "")));
+        String stale = office.file("b.toml", text + "[[allow]]\nfrom = \"hq\"\nto = \"carl\"\nports = \"icmp\"");
+
+        assertThat(hq.meshd("policy", "apply", stale, "--yes").status()).isOne();
+        assertThat(scan(carl, hq)).containsOnly("tcp/443");
+        type(hq, "policy apply --reopen " + stale);
+        assertThat(scan(carl, hq)).containsOnly("tcp/22", "tcp/443");
+
+        type(hq, "trust carl --add --expires 2s");
+        awaitOpen(carl, hq);
+        String token = office.invite("--uses 5 --group guests");
+        type(hq, "allow guests hq tcp/631");
+        type(carl, "join " + token);
+        assertThat(scan(carl, hq)).containsOnly("tcp/631");
+    }
+
+    @Test
+    void aRemovedDeviceAndAWithdrawnNetworkDoNotReturnByOldFiles() {
+        MeshdHost anna = office.member("anna", "--group", "staff");
+        office.inLan("192.168.50.30");
+        type(hq, "claim 192.168.50.0/24");
+        type(hq, "peer add phone --group staff");
+        type(hq, "allow staff 192.168.50.30 tcp/631 --yes");
+        String old = shown("policy.toml");
+        LabMesh.shell(hq, "tar -cf backup.tar meshd.toml authorized_keys state || [ $? = 1 ]");
+
+        type(hq, "untrust phone");
+        assertThat(type(hq, "policy apply " + old).err()).contains("phone was removed");
+        type(hq, "peer add phone");
+        type(hq, "policy apply " + old);
+        assertThat(type(hq, "policy show").out()).doesNotContain("phone");
+
+        type(hq, "claim --remove 192.168.50.0/24");
+        await(LabOffice.LIMIT, () -> assertThat(PortScan.open(anna.host(), "192.168.50.30")).isEmpty());
+        type(hq, "down");
+        LabMesh.shell(hq, "rm -r authorized_keys state; tar -xpf backup.tar");
+        hq.up();
+        await(LabOffice.LIMIT, () -> assertThat(type(hq, "status").out()).contains("a later decision has withdrawn"));
+        type(hq, "claim 192.168.60.0/24");
+        LabOffice.awaitSameLog(hq, anna);
+        assertThat(PortScan.open(anna.host(), "192.168.50.30")).isEmpty();
+        type(hq, "claim 192.168.50.0/24");
+        await(LabOffice.LIMIT, () -> assertThat(PortScan.open(anna.host(), "192.168.50.30")).containsOnly("tcp/631"));
+    }
+
+    @Test
+    void aFileMeansTheHostThatHadANameWhenItWasWritten() {
+        office.member("anna", "--group", "staff");
+        office.member("carl");
+        type(hq, "allow anna hq tcp/22 --yes");
+        String text = type(hq, "policy show").out();
+        type(hq, "rename anna former");
+        type(hq, "rename carl anna");
+
+        assertThat(type(hq, "policy apply " + office.file("policy.toml", text)).err()).contains("is former now");
+        assertThat(type(hq, "policy show").out()).contains("former").doesNotContain("anna");
+
+        type(hq, "policy apply " + office.file("policy.toml", text.replace("[\"anna\"]", "[\"former\"]")));
+        type(hq, "policy apply " + office.file("policy.toml", text.replace("[\"anna\"]", "[]")));
+        assertThat(type(hq, "policy show").out()).contains("from = \"anna\"").doesNotContain("former");
+    }
+
+    @Test
+    void testsAndMessagesKnowNetworksAndTheInternet() {
+        MeshdHost anna = office.member("anna", "--group", "staff");
+        office.inLan("192.168.50.30");
+        type(hq, "claim 192.168.50.0/24 0.0.0.0/0");
+        type(hq, "allow staff 192.168.50.30 tcp/631 --yes");
+        String policy = type(hq, "policy show").out() + "[[test]]\nfrom = \"staff\"\n";
+
+        assertThat(
+                hq.meshd("policy", "apply", office.file("a.toml", policy + "to = \"192.168.50.0/24\"\ndeny = \"all\""))
+                        .err())
+                .contains("anna reaches 192.168.50.30 on tcp/631");
+        type(hq, "policy apply " + office.file("a.toml", policy + "to = \"hq\"\ndeny = \"tcp/22\""));
+        assertThat(hq.meshd("allow", "staff", "192.168.50.0/24", "all").err())
+                .contains("anna reaches hq at 192.168.50.2");
+
+        type(hq, "claim --remove 192.168.50.0/24");
+        type(hq, "allow staff 192.168.50.0/24 all");
+        assertThat(type(hq, "claim 192.168.50.0/24").err()).contains("anna reaches hq at 192.168.50.2");
+        await(LabOffice.LIMIT, () -> assertThat(type(hq, "status").out()).contains("anna reaches hq at 192.168.50.2"));
+
+        assertThat(type(anna, "exit hq").err()).contains("meshd allow anna internet all");
+        assertThat(type(anna, "status").out()).contains("meshd allow anna internet all");
+    }
+
+    @Test
+    void commandsAtTheSameTimeAllTakeEffect() {
+        MeshdHost user = office.machine("user");
+        type(user, "join --userspace " + office.invite("--name user"));
+
+        together(user, "expose", "808%d", "expose");
+        together(hq, "claim", "192.168.6%d.0/24", "config show");
+        together(hq, "service deny", "tcp/70%d7", "service list");
+        together(hq, "name add", "n%1$d 192.168.60.1%1$d", "policy show");
+    }
+
+    private static void together(MeshdHost host, String command, String pattern, String listing) {
+        List<String> arguments = IntStream.range(0, 4).mapToObj(pattern::formatted).toList();
+        arguments.stream()
+                .map(words -> CompletableFuture.runAsync(() -> host.host().run(Duration.ofMinutes(2), "sh", "-c",
+                        host.line() + " " + command + " " + words).orThrow(), Thread::startVirtualThread))
+                .toList()
+                .forEach(CompletableFuture::join);
+        assertThat(type(host, listing).out())
+                .contains(arguments.stream().map(words -> words.replaceFirst(".* ", "")).toList());
+    }
+}
