@@ -3,7 +3,6 @@ package io.meshd.trust;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
-import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.replay.LoggedMesh;
@@ -250,7 +249,7 @@ final class Edits {
                 ? List.of()
                 : own.prefixes().stream()
                         .filter(prefix -> !host.admitted().prefixes().contains(prefix) && !prefix.isDefaultRoute()
-                                && !Devices.isAccepted(logged.replay().ranges(), prefix))
+                                && !logged.replay().isInRanges(prefix))
                         .filter(prefix -> logged.replay().about(own.key()).stream()
                                 .anyMatch(entry -> switch (entry.change()) {
                                     case Change.Grant grant -> grant.prefixes().contains(prefix);

@@ -73,14 +73,20 @@ class PolicyIT {
         assertThat(type(nas, "status").out()).contains("overruled", "allow bob nas tcp/22");
 
         type(hq, "peer add phone --group staff");
+        type(bob, "claim 192.168.70.0/24");
+        await(LabOffice.LIMIT, () -> assertThat(type(hq, "status").out()).contains("192.168.70.0/24"));
+        type(hq, "approve bob");
         String leaked = hq.json("invite", "--uses", "5").get("id").asText();
         LabOffice.awaitSameLog(hq, nas);
         Instant since = LabOffice.theft();
         type(hq, "invite cancel " + leaked);
+        type(hq, "approve bob --remove");
         type(hq, "group remove staff bob");
         type(hq, "untrust phone");
         type(hq, "down");
-        assertThat(LabOffice.endTheft(nas, "hq", since, recovery).err()).contains("staff bob", "phone", "--reopen");
+        assertThat(LabOffice.endTheft(nas, "hq", since, recovery).err()).contains("staff bob", "phone",
+                "approve bob 192.168.70.0/24", "--reopen");
+        assertThat(type(nas, "trust list --json").out()).doesNotContain("192.168.70.0/24");
         assertThat(scan(bob, nas)).isEmpty();
         assertThat(type(nas, "policy show").out()).doesNotContain("bob", "phone");
         assertThat(nas.json("invite", "list").findValuesAsText("state")).containsExactly("cancelled");

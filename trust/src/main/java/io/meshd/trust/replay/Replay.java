@@ -10,6 +10,7 @@ import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.log.SignedLog;
+import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -487,7 +488,7 @@ public final class Replay {
         return ordered;
     }
 
-    public OverlayAddresses ranges() {
+    OverlayAddresses ranges() {
         return ranges;
     }
 
@@ -589,5 +590,10 @@ public final class Replay {
                 : invitations.get(guest);
         return host != null && (!host.isIn() || host.admitted().isExpired(now) || !host.key().equals(key))
                 && (invitation == null || !knowsAll(invitation, about(key)));
+    }
+
+    /** Whether a prefix has addresses of the mesh itself, and so is no network behind a host. */
+    public boolean isInRanges(Prefix prefix) {
+        return Stream.of(ranges.v4(), ranges.v6()).anyMatch(range -> range != null && Parties.contains(range, prefix));
     }
 }

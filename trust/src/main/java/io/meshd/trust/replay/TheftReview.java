@@ -1,7 +1,9 @@
 package io.meshd.trust.replay;
 
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.Facts;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.policy.AccessChange;
@@ -49,6 +51,8 @@ public final class TheftReview {
     private final Policy voided;
     private final Policy unguarded;
     private final Policy wanted;
+    /** The networks that it has withdrawn, and that stay so. */
+    private final Map<Roster.Host, List<Prefix>> withdrawn = new LinkedHashMap<>();
     private final PublicKey stolen;
     private final Instant now;
 
@@ -70,6 +74,20 @@ public final class TheftReview {
         this.wanted = choice.reopens
                 ? unguarded
                 : closedAs(replay.without(isVoid.and(entry -> !(entry.change() instanceof Change.Amend))).policy());
+        if (!choice.reopens) {
+            result.roster().hosts().stream()
+                    .filter(host -> host.isIn() && !host.key().equals(stolen) && !hosts.contains(host.key()))
+                    .forEach(this::noteWithdrawn);
+        }
+    }
+
+    private void noteWithdrawn(Roster.Host host) {
+        Roster.Host present = replay.roster().host(host.key());
+        List<Prefix> networks = host.admitted().prefixes().stream().filter(prefix -> present != null && present.isIn()
+                && !present.admitted().prefixes().contains(prefix) && !replay.isInRanges(prefix)).toList();
+        if (!networks.isEmpty()) {
+            withdrawn.put(host, networks);
+        }
     }
 
     private void choose(Choice choice) throws DecisionRefused {
@@ -175,6 +193,12 @@ public final class TheftReview {
                 mesh.decide(again, now);
             }
         }
+        for (Map.Entry<Roster.Host, List<Prefix>> one : withdrawn.entrySet()) {
+            Facts facts = one.getKey().admitted();
+            mesh.decide(new Change.Grant(one.getKey().key(),
+                    facts.prefixes().stream().filter(prefix -> !one.getValue().contains(prefix)).toList(),
+                    facts.relay()), now);
+        }
         mesh.amend(voided.minus(wanted).stream()
                 .filter(one -> !(one instanceof Statement.Device device) || wanted.device(device.key()) == null)
                 .toList(),
@@ -199,9 +223,14 @@ public final class TheftReview {
     /** In words, what would return if nothing stayed closed. */
     public List<String> stillClosed(String domain) {
         PolicyWords words = new PolicyWords(unguarded, parties(result, unguarded), domain);
-        return Stream.concat(wanted.isClosed() && !unguarded.isClosed() ? Stream.of("default allow") : Stream.empty(),
-                unguarded.minus(wanted).stream().filter(one -> one.keys().noneMatch(stolen::equals)
-                        || one instanceof Statement.Device).map(words::text))
+        Stream<String> networks = withdrawn.entrySet().stream()
+                .flatMap(one -> one.getValue().stream().map(prefix -> "approve " + one.getKey().name() + " " + prefix));
+        return Stream
+                .concat(Stream.concat(
+                        wanted.isClosed() && !unguarded.isClosed() ? Stream.of("default allow") : Stream.empty(),
+                        networks),
+                        unguarded.minus(wanted).stream().filter(one -> one.keys().noneMatch(stolen::equals)
+                                || one instanceof Statement.Device).map(words::text))
                 .toList();
     }
 }

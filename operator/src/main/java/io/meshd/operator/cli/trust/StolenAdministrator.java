@@ -120,7 +120,7 @@ final class StolenAdministrator {
         }
         if (!report.stillClosed().isEmpty()) {
             invocation.note(
-                    name + " has removed this from the policy since then: " + PolicyNotes.quoted(report.stillClosed())
+                    name + " has taken this back since then: " + PolicyNotes.quoted(report.stillClosed())
                             + ". You may have done that yourself, so it stays closed without --" + REOPEN);
             if (Prompt.isPossible(invocation)
                     && Prompt.confirms(invocation, "Was that the thief, so that all of it shall return?")) {
