@@ -6,8 +6,10 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . build/needs.sh
-# ReleasedMeshd.Version has the same list. All of them use the libraries of the last one.
+# ReleasedMeshd.Version has the same list.
 commits=(be90367 00e76e0 3a20039 3826871c)
+# All of them use the libraries of this one.
+libraries=3a20039
 folder=$PWD/.build/released
 dist=daemon/target/dist
 
@@ -19,7 +21,7 @@ fail() {
 # Maven only collects the libraries. Its compiler, with a JVM for each module and the linter, would take minutes.
 collect_libraries() (
     mkdir "$work/maven"
-    git archive "${commits[-1]}" -- pom.xml '*/pom.xml' .mvn | tar -x -C "$work/maven"
+    git archive "$libraries" -- pom.xml '*/pom.xml' .mvn | tar -x -C "$work/maven"
     cd "$work/maven"
     # The compiler needs the annotations, too.
     sed -i '/<scope>provided</d' pom.xml

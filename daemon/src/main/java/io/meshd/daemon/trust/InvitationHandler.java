@@ -59,6 +59,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -358,6 +359,13 @@ public final class InvitationHandler {
                 && target.length() >= Invited.ID_CHARACTERS - 2).toList();
         if (meant.isEmpty()) {
             meant = invitations.all().stream().filter(one -> one.name().equals(target) && one.isOpen(now)).toList();
+            if (meant.size() > 1) {
+                List<InvitationsReport.Entry> all = new ArrayList<>();
+                for (Invited one : meant) {
+                    all.addAll(cancel(one.guest().peerId()).invitations());
+                }
+                return new InvitationsReport(all);
+            }
         }
         if (meant.size() != 1) {
             throw new ControlException(ControlException.Code.NOT_FOUND, (meant.isEmpty()

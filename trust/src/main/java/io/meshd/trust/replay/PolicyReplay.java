@@ -11,9 +11,11 @@ import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.Statement;
+import io.meshd.trust.policy.Subject;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -185,9 +187,23 @@ public final class PolicyReplay {
         return removedDevices;
     }
 
-    /** The parts of decisions that have lost against concurrent ones, and that nobody has repeated. */
+    /** The parts of decisions that have lost against concurrent ones, and about which nobody has decided anew. */
     public Stream<PolicyMerge.Loss> losses() {
-        return losses.stream().filter(this::lasts);
+        Map<Object, LogEntry> lastChange = new HashMap<>();
+        for (PolicyStep step : losses.isEmpty() ? List.<PolicyStep>of() : steps) {
+            Stream.concat(step.ended().stream(), Stream.concat(step.added().stream(), step.removed().stream())
+                    .filter(one -> !(one instanceof Statement.Closed)).map(PolicyReplay::topic))
+                    .forEach(topic -> lastChange.put(topic, step.entry()));
+        }
+        return losses.stream().filter(this::lasts)
+                .filter(loss -> Stream.concat(Stream.of(topic(loss.statement())), loss.statement().keys())
+                        .map(lastChange::get)
+                        .noneMatch(later -> later != null && later.knows(loss.entry()) && loss.causes().stream()
+                                .allMatch(cause -> !later.equals(cause) && later.knows(cause))));
+    }
+
+    private static Object topic(Statement statement) {
+        return statement instanceof Statement.Name name ? new Subject.Name(name.name()) : statement.slot();
     }
 
     private boolean lasts(PolicyMerge.Loss loss) {
@@ -205,7 +221,7 @@ public final class PolicyReplay {
     }
 
     /** The decisions that hosts of version 0.2.0 need for the same policy; none if they have it. */
-    List<Change.Amend> restatement() {
+    public List<Change.Amend> restatement() {
         if (restatement == null) {
             restatement = earlier.restatement(merged);
         }
