@@ -18,7 +18,6 @@ import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.control.policy.AccessReport;
 import io.meshd.operator.control.policy.PolicyReport;
 import io.meshd.operator.demo.SystemCommands;
-import io.meshd.protocol.Event;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
@@ -61,7 +60,7 @@ final class TypedOfficeHosts implements OfficeHosts {
     }
 
     @Override
-    public void play(Event event, String machine) {
+    public void play(Occurrence event, String machine) {
         MeshdHost host = hosts.get(machine);
         switch (event) {
             case INVITE -> tokens.put(machine, office.invite("--name " + machine));
@@ -107,7 +106,7 @@ final class TypedOfficeHosts implements OfficeHosts {
             case RESTORE, RESTART -> {
                 LabOffice.type(host, "down");
                 LabMesh.shell(host,
-                        event == Event.RESTORE ? "rm -r authorized_keys state; tar -xpf backup.tar" : "true");
+                        event == Occurrence.RESTORE ? "rm -r authorized_keys state; tar -xpf backup.tar" : "true");
                 host.up();
             }
             // A disk of its own needs a mount namespace, as in FullDiskIT.

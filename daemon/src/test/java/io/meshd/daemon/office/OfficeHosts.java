@@ -12,7 +12,7 @@ import java.util.Set;
 /** The machines of an {@link OfficeStory}: simulated ones, or real daemons. Only hq runs at first. */
 public interface OfficeHosts {
     /** Something that happens to a machine, or is typed about it. */
-    enum Event {
+    enum Occurrence {
         INVITE,
         /** {@code invite --replace}. */
         REPLACE,
@@ -40,7 +40,7 @@ public interface OfficeHosts {
         END_THEFT
     }
 
-    void play(Event event, String machine) throws DecisionRefused;
+    void play(Occurrence event, String machine) throws DecisionRefused;
 
     void untrust(String administrator, String member) throws DecisionRefused;
 

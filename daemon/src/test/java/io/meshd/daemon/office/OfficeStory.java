@@ -81,12 +81,12 @@ public final class OfficeStory {
     private void begin() throws DecisionRefused {
         office.members.add(HQ);
         for (String host : List.of(DESK, "nas", "anna")) {
-            happen(OfficeHosts.Event.INVITE, host);
-            happen(OfficeHosts.Event.JOIN, host);
+            happen(OfficeHosts.Occurrence.INVITE, host);
+            happen(OfficeHosts.Occurrence.JOIN, host);
             office.members.add(host);
         }
-        happen(OfficeHosts.Event.MAKE_ADMINISTRATOR, DESK);
-        happen(OfficeHosts.Event.INVITE_FLEET, HQ);
+        happen(OfficeHosts.Occurrence.MAKE_ADMINISTRATOR, DESK);
+        happen(OfficeHosts.Occurrence.INVITE_FLEET, HQ);
         claim();
         for (String group : OfficeModel.GROUPS) {
             type(HQ, PolicyRequest.Action.GROUP_ADD, List.of(group));
@@ -110,7 +110,7 @@ public final class OfficeStory {
         return apart != null && administrator.equals(DESK) ? apart : office;
     }
 
-    private void happen(OfficeHosts.Event event, String machine) throws DecisionRefused {
+    private void happen(OfficeHosts.Occurrence event, String machine) throws DecisionRefused {
         transcript.add(event + " " + machine);
         hosts.play(event, machine);
     }
@@ -296,13 +296,13 @@ public final class OfficeStory {
         if (!office.members.contains(DESK)) {
             return false;
         }
-        happen(OfficeHosts.Event.CUT_OFF, DESK);
+        happen(OfficeHosts.Occurrence.CUT_OFF, DESK);
         apart = office.copy();
         return true;
     }
 
     private boolean meet() throws DecisionRefused {
-        happen(OfficeHosts.Event.RECONNECT, DESK);
+        happen(OfficeHosts.Occurrence.RECONNECT, DESK);
         hosts.settle();
         Map<String, Set<Clause>> added = new TreeMap<>();
         for (String at : List.of(HQ, DESK)) {
@@ -334,13 +334,13 @@ public final class OfficeStory {
         if (!office.members.contains(DESK)) {
             return false;
         }
-        happen(OfficeHosts.Event.STEAL, DESK);
+        happen(OfficeHosts.Occurrence.STEAL, DESK);
         beforeTheft = office.copy();
         return true;
     }
 
     private boolean endTheft() throws DecisionRefused {
-        happen(OfficeHosts.Event.END_THEFT, DESK);
+        happen(OfficeHosts.Occurrence.END_THEFT, DESK);
         removed.put(DESK, office.copy());
         Outcome outcome = Outcome.ofTheft(office, beforeTheft);
         beforeTheft = null;
@@ -376,7 +376,7 @@ public final class OfficeStory {
             return false;
         }
         boolean isJob = member.equals(OfficeModel.JOB);
-        happen(isJob ? OfficeHosts.Event.JOIN_FLEET : OfficeHosts.Event.ADD_DEVICE, member);
+        happen(isJob ? OfficeHosts.Occurrence.JOIN_FLEET : OfficeHosts.Occurrence.ADD_DEVICE, member);
         office.edit(transcript.size(), HQ,
                 OfficeModel.union(office.clauses, Set.of(Clause.member(isJob ? "ci" : "staff", member))), Set.of());
         return true;
@@ -390,15 +390,15 @@ public final class OfficeStory {
         backups.remove(host);
         if (office.invited.contains(host)) {
             boolean joins = random.nextInt(3) > 0 && office.invited.remove(host);
-            happen(joins ? OfficeHosts.Event.JOIN : OfficeHosts.Event.INVITE, host);
+            happen(joins ? OfficeHosts.Occurrence.JOIN : OfficeHosts.Occurrence.INVITE, host);
         } else if (office.members.contains(host) || (removed.get(host) != null && random.nextBoolean())) {
-            happen(OfficeHosts.Event.REPLACE, host);
-            happen(OfficeHosts.Event.JOIN, host);
+            happen(OfficeHosts.Occurrence.REPLACE, host);
+            happen(OfficeHosts.Occurrence.JOIN, host);
             if (office.members.add(host)) {
                 inherit(host, removed.get(host));
             }
         } else {
-            happen(OfficeHosts.Event.INVITE, host);
+            happen(OfficeHosts.Occurrence.INVITE, host);
             office.members.add(host);
             office.invited.add(host);
         }
@@ -427,13 +427,13 @@ public final class OfficeStory {
             return false;
         }
         boolean extendsIt = office.expired.remove(host) || !office.expired.add(host);
-        happen(extendsIt ? OfficeHosts.Event.EXTEND : OfficeHosts.Event.EXPIRE, host);
+        happen(extendsIt ? OfficeHosts.Occurrence.EXTEND : OfficeHosts.Occurrence.EXPIRE, host);
         return true;
     }
 
     private boolean claim() throws DecisionRefused {
         office.hasLan = !office.hasLan;
-        happen(office.hasLan ? OfficeHosts.Event.CLAIM_LAN : OfficeHosts.Event.UNCLAIM_LAN, HQ);
+        happen(office.hasLan ? OfficeHosts.Occurrence.CLAIM_LAN : OfficeHosts.Occurrence.UNCLAIM_LAN, HQ);
         return true;
     }
 
@@ -441,7 +441,7 @@ public final class OfficeStory {
         if (!office.places().contains(host)) {
             return false;
         }
-        happen(backups.add(host) ? OfficeHosts.Event.BACK_UP : OfficeHosts.Event.RESTORE, host);
+        happen(backups.add(host) ? OfficeHosts.Occurrence.BACK_UP : OfficeHosts.Occurrence.RESTORE, host);
         return true;
     }
 
@@ -450,10 +450,10 @@ public final class OfficeStory {
         if (!office.places().contains(host) || office.expired.contains(host)) {
             return false;
         }
-        happen(OfficeHosts.Event.FILL_DISK, host);
+        happen(OfficeHosts.Occurrence.FILL_DISK, host);
         boolean _ = disallow(HQ);
         hosts.settle();
-        happen(OfficeHosts.Event.RESTART, host);
+        happen(OfficeHosts.Occurrence.RESTART, host);
         OfficeComparison.compare(office, hosts, office.places(), Set.of());
         return true;
     }

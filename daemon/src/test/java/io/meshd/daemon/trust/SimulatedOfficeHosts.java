@@ -25,7 +25,6 @@ import io.meshd.operator.control.PolicyChangeReport;
 import io.meshd.operator.control.PolicyRequest;
 import io.meshd.operator.control.policy.AccessReport;
 import io.meshd.operator.control.policy.PolicyReport;
-import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.invitation.RecoveryLine;
@@ -115,13 +114,13 @@ final class SimulatedOfficeHosts implements OfficeHosts {
     }
 
     @Override
-    public void play(Event event, String machine) throws DecisionRefused {
+    public void play(Occurrence event, String machine) throws DecisionRefused {
         Instant later = machines.now().plus(Duration.ofDays(300));
         switch (event) {
             case INVITE, REPLACE -> type(HQ, (keeper, local) -> {
                 HostCommands hosts = new HostCommands(keeper, local);
-                boolean replaces = event == Event.REPLACE && fault != Fault.FORGETS_INTENT;
-                boolean _ = event == Event.REPLACE && !replaces && hosts.remove(key(machine));
+                boolean replaces = event == Occurrence.REPLACE && fault != Fault.FORGETS_INTENT;
+                boolean _ = event == Occurrence.REPLACE && !replaces && hosts.remove(key(machine));
                 guests.put(machine, newKey());
                 hosts.invite(new Change.Invite(guests.get(machine), machine, later), false, List.of(),
                         replaces ? hosts.replaceable(machine) : null);
@@ -147,15 +146,16 @@ final class SimulatedOfficeHosts implements OfficeHosts {
             case EXPIRE,
                     EXTEND ->
                 type(HQ, (keeper, local) -> new HostCommands(keeper, local).change(new Facts(key(machine),
-                        machine, List.of(), false, event == Event.EXPIRE ? local.now().plusSeconds(2) : null).entry(),
+                        machine, List.of(), false, event == Occurrence.EXPIRE ? local.now().plusSeconds(2) : null)
+                        .entry(),
                         false));
             case CLAIM_LAN, UNCLAIM_LAN -> machines.configure(HQ, Stream.concat(
                     OverlayAddresses.DEFAULT.of(key(HQ)).stream().map(Prefix::host),
-                    event == Event.CLAIM_LAN
+                    event == Occurrence.CLAIM_LAN
                             ? Stream.of(DEVICES, Prefix.parse(OfficeModel.LAN).orThrow())
                             : Stream.of(DEVICES))
                     .toList());
-            case CUT_OFF, RECONNECT -> machines.cut(machine, event == Event.CUT_OFF);
+            case CUT_OFF, RECONNECT -> machines.cut(machine, event == Occurrence.CUT_OFF);
             case BACK_UP -> machines.backUp(machine);
             case RESTORE -> machines.restore(machine);
             case FILL_DISK -> machines.fillDisk(machine, true);

@@ -175,7 +175,6 @@ public final class ClaimCommand implements Command {
         return Texts.list(prefixes.stream().map(Prefix::toString).toList());
     }
 
-    /** Prints the commands for other members, which must grant what this host claims. */
     /** A restored configuration may have a network that the mesh has withdrawn. */
     private static void claimAgain(Invocation invocation) throws CommandException, IOException {
         try {
@@ -188,6 +187,7 @@ public final class ClaimCommand implements Command {
         }
     }
 
+    /** Prints the commands for other members, which must grant what this host claims. */
     private static void tellOthers(Invocation invocation, String name, List<Prefix> behind)
             throws CommandException, IOException {
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
