@@ -412,6 +412,11 @@ public final class MeshNode {
         act(nowNanos, () -> outbox.connect(peer, null));
     }
 
+    /** Whether a peer has said that it has the same decisions. One that ends this node's key can say no more than that. */
+    public boolean hasReceivedDecisions(PublicKey peer) {
+        return logs.isEqual(peer);
+    }
+
     /** Takes how many decisions of each log this host enforces and has saved. */
     public void settledLogs(long nowNanos, Map<Long, Integer> counts) {
         act(nowNanos, () -> logs.settled(counts, outbox));

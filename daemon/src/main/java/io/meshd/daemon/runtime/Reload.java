@@ -166,7 +166,9 @@ final class Reload {
      */
     static void settle(RunningDaemon made) throws ControlException, InterruptedException {
         made.trust().settle();
-        made.trust().awaitApplied(PATIENCE_MILLIS);
+        if (!made.trust().awaitApplied(PATIENCE_MILLIS)) {
+            throw late();
+        }
         try {
             boolean _ = made.thread().change((node, now) -> true, PATIENCE_MILLIS);
         } catch (TimeoutException _) {

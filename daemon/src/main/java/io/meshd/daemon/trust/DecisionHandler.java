@@ -238,7 +238,7 @@ public final class DecisionHandler {
 
     /** Waits a moment for the members, and says who has this host's decisions. */
     Delivery delivery() throws ControlException, InterruptedException {
-        trust.awaitApplied(NODE_MILLIS);
+        boolean _ = trust.awaitApplied(NODE_MILLIS);
         Map<PublicKey, String> members = new LinkedHashMap<>();
         List<String> earlier = new ArrayList<>();
         trust.ask((keeper, local) -> {

@@ -257,7 +257,7 @@ public final class KeyRenewalHandler {
                     || (peer.lastHeardNanos() != null && now - peer.lastHeardNanos() < RECENT_NANOS);
             boolean canLearn = peer.record() == null
                     || (peer.record().capabilities() & Capability.DECISIONS) != 0;
-            boolean knows = node.isRenewalKnown(key, self) || (isInLog && node.hasDecisions(key));
+            boolean knows = node.isRenewalKnown(key, self) || (isInLog && node.hasReceivedDecisions(key));
             isHeard |= peer.state() == MemberState.ALIVE && canLearn;
             isComplete &= knows || !isThere || !canLearn;
             (knows ? told : isThere && !canLearn ? earlier : away).add(peer.grant().name());

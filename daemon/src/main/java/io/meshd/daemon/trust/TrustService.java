@@ -233,11 +233,11 @@ public final class TrustService implements Part {
         return addresses;
     }
 
-    /** Waits until the node enforces what the keeper has computed, or this time is over. The caller must hold no lock. */
-    public void awaitApplied(long patienceMillis) throws InterruptedException {
+    /** Waits until the node enforces what the keeper has computed; false if that takes longer. The caller must hold no lock. */
+    public boolean awaitApplied(long patienceMillis) throws InterruptedException {
         CountDownLatch applied = new CountDownLatch(1);
         outside.receiver.afterwards(() -> inbox.change((_, _) -> applied.countDown()));
-        boolean _ = applied.await(patienceMillis, TimeUnit.MILLISECONDS);
+        return applied.await(patienceMillis, TimeUnit.MILLISECONDS);
     }
 
     public void invitations(List<Invited> all) {
