@@ -412,7 +412,7 @@ public final class MeshNode {
         act(nowNanos, () -> outbox.connect(peer, null));
     }
 
-    /** Whether a peer has said that it has the same decisions. One that ends this node's key can say no more than that. */
+    /** Whether a peer has said that it has the same decisions. Only administrators also hear when it enforces them. */
     public boolean hasReceivedDecisions(PublicKey peer) {
         return logs.isEqual(peer);
     }

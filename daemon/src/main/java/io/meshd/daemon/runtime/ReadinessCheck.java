@@ -87,7 +87,7 @@ final class ReadinessCheck {
             }
             isAnswered |= view.hasSession();
             // A host of 0.1.0 has no decisions to compare.
-            isConfirmed |= view.hasSession() && (node.hasDecisions(key)
+            isConfirmed |= view.hasSession() && (node.hasReceivedDecisions(key)
                     || (view.record() != null && (view.record().capabilities() & Capability.LOG) == 0));
             boolean isGone = view.state() == MemberState.LEFT || view.state() == MemberState.DEAD;
             boolean isRouted = routed.contains(view.grant().tunnelKey());

@@ -127,11 +127,12 @@ public final class KeyRenewalHandler {
         }
         keys.add(renewal, trust.isAdministrator(renewal.next()));
         LOG.log(System.Logger.Level.INFO, "{0} has a new key", log.name(former));
-        tell(renewal);
+        // As a change, so that it precedes the one that ends the session with the former key.
+        inbox.change((node, moment) -> node.addRenewals(moment, List.of(renewal)));
         now.setup().store().renewed();
     }
 
-    /** Answers the peer that has told this, and tells others. The session with the former key must not end before. */
+    /** Answers the peer that has told this, and tells others. */
     private void tell(KeyRenewal renewal) {
         boolean _ = inbox.offer((node, moment) -> node.addRenewals(moment, List.of(renewal)));
     }

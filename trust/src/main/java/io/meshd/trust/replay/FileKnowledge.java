@@ -57,24 +57,22 @@ public final class FileKnowledge {
                 .forEach(entry -> noteVoid(replay, entry));
     }
 
-    /** The file has what a thief has added, and does not know the vote that has made it void. */
+    /** The file has what a thief has changed, and does not know the vote that has made it void. */
     private void noteVoid(Replay replay, LogEntry entry) {
         if (entry.change() instanceof Change.Amend amend && amend.form() != Change.Amend.Form.RESTATED) {
-            replay.entries().reversed().stream()
-                    .filter(FileKnowledge::isTheft).limit(1)
+            replay.entries().reversed().stream().filter(FileKnowledge::isTheft).limit(1)
                     .filter(vote -> !isInRevision(vote))
-                    .forEach(vote -> amend.added().stream()
-                            .map(one -> one.withKeys(key -> replay.policy().successors().holder(key, entry)))
-                            .forEach(one -> voided.computeIfAbsent(one.slot(), _ -> new ArrayList<>())
-                                    .add(new LastChange(vote, one, true))));
+                    .forEach(vote -> Stream.of(true, false)
+                            .forEach(isRemoval -> (isRemoval ? amend.added() : amend.removed()).stream()
+                                    .map(one -> one.withKeys(key -> replay.policy().successors().holder(key, entry)))
+                                    .forEach(one -> voided.computeIfAbsent(one.slot(), _ -> new ArrayList<>())
+                                            .add(new LastChange(vote, one, isRemoval)))));
         }
     }
 
-    /** The parts of a statement that the file has from void decisions, each with the vote. */
-    Stream<LastChange> voided(Statement statement) {
-        return voided.getOrDefault(statement.slot(), List.of()).stream()
-                .filter(one -> one.statement.ports().intersects(statement.ports())).map(one -> new LastChange(one.entry,
-                        statement.withPorts(statement.ports().and(one.statement.ports())), true));
+    /** What a vote against a thief has changed in the slot of a statement, if the file does not know it. */
+    List<LastChange> voided(Statement statement) {
+        return voided.getOrDefault(statement.slot(), List.of());
     }
 
     /** The IDs of the last decisions that a file of the present policy has seen. */

@@ -126,8 +126,6 @@ public final class FileMerge {
     private void checkAddition(Statement statement) {
         withhold(statement, false, statement.givesAccess() ? mayOpen : file::mayClose);
         if (statement.givesAccess()) {
-            file.voided(statement)
-                    .forEach(change -> withheld.add(new Withheld(change.statement(), false, change.entry())));
             Stream.concat(statement.keys().flatMap(this::admission).filter(this::hasTakenName),
                     statement.keys().flatMap(this::asNamesake))
                     .filter(entry -> !file.isAdopted(entry))
@@ -136,7 +134,8 @@ public final class FileMerge {
     }
 
     private void withhold(Statement statement, boolean isRemoval, Predicate<LogEntry> isKnown) {
-        for (FileKnowledge.LastChange change : file.of(statement)) {
+        for (FileKnowledge.LastChange change : Stream
+                .concat(file.of(statement).stream(), file.voided(statement).stream()).toList()) {
             Ports ports = statement.ports().and(change.statement().ports());
             if (change.isRemoval() != isRemoval && !ports.isEmpty() && !isKnown.test(change.entry())) {
                 withheld.add(new Withheld(statement.withPorts(ports), isRemoval, change.entry()));
