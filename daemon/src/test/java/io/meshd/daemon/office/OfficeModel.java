@@ -69,7 +69,7 @@ public final class OfficeModel {
                 .anyMatch(range -> Ports.parse(range).orThrow().containsAll(Ports.parse(port).orThrow()))).toList();
     }
 
-    /** Makes these the clauses, and notes what that closes. */
+    /** Makes these the clauses, and notes what that closes. What goes with a member, such as a thief, is not closed. */
     void edit(int number, String author, Set<Clause> after, Set<String> ended) {
         Set<Access> before = access(clauses).keySet();
         Set<Clause> left = after.stream().filter(one -> ended.stream().noneMatch(one::names))

@@ -286,8 +286,7 @@ public final class OfficeStory {
     private void adopt(String at, Outcome outcome, Set<String> ended) throws DecisionRefused {
         Set<Clause> shown = Clause.shown(hosts.show(at));
         outcome.check(of(at), shown);
-        of(at).edit(transcript.size(), at, shown, Set.of());
-        of(at).edit(-transcript.size(), at, shown, ended);
+        of(at).edit(transcript.size(), at, shown, ended);
     }
 
     // Partitions and thefts.
