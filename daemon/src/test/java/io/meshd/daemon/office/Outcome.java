@@ -43,7 +43,9 @@ record Outcome(Set<Clause> sure, Set<Clause> possible, Set<OfficeModel.Access> c
     }
 
     /** The clauses that could give access which the removals among some edits have taken or prevented. */
-    private static Set<Clause> contested(OfficeModel knowing, List<OfficeModel.Edit> edits, Set<Clause> further) {
+    private static Set<Clause> contested(OfficeModel other, List<OfficeModel.Edit> edits, Set<Clause> further) {
+        OfficeModel knowing = other.copy();
+        knowing.members.addAll(all(edits, OfficeModel.Edit::ended));
         Set<Clause> ever = OfficeModel.union(knowing.clauses, all(edits, OfficeModel.Edit::removed));
         Set<OfficeModel.Access> taken = OfficeModel.union(all(edits, OfficeModel.Edit::closed),
                 OfficeModel.minus(knowing.access(ever).keySet(), knowing.access(knowing.clauses).keySet()));

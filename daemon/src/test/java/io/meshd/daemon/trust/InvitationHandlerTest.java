@@ -346,7 +346,7 @@ final class InvitationHandlerTest {
         Identity renewed = someone();
         assertThat(bring(invitationHandler, named, renewed, "gamma")).isEqualTo(
                 new Frame.JoinRefused(JoinRefusal.CONFLICT, "the name beta is already used there"));
-        assertThat(log.warnings()).singleElement().asString().contains("run `meshd untrust beta`");
+        assertThat(log.warnings()).singleElement().asString().contains("run `meshd invite --replace beta`");
         Files.delete(file);
         assertThat(bring(invitationHandler(), named, renewed, "gamma"))
                 .isEqualTo(welcome("beta", false));

@@ -162,9 +162,4 @@ public final class Policy {
         return statements.toString();
     }
 
-    /** Whether a statement gives a target to a name that has only others here. */
-    public boolean hasMoved(Statement statement) {
-        return statement instanceof Statement.Name name && !statements().contains(name)
-                && !names().getOrDefault(name.name(), List.of()).isEmpty();
-    }
 }

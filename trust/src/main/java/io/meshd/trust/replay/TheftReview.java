@@ -15,6 +15,7 @@ import io.meshd.trust.policy.PolicyWords;
 import io.meshd.trust.policy.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -143,8 +144,14 @@ public final class TheftReview {
                 limits.add(device.until(other.expires()));
             }
         }
-        Policy common = unguarded.without(unguarded.minus(present));
-        Policy left = unguarded.with(limits).without(one -> one.keys().anyMatch(gone::contains) || common.hasMoved(one)
+        // A name that was moved after a void move has only its last targets.
+        Map<String, List<Statement>> lastMove = new HashMap<>();
+        result.policy().steps().forEach(step -> step.added().stream().filter(Statement.Name.class::isInstance)
+                .forEach(one -> lastMove.put(((Statement.Name) one).name(), step.added())));
+        Predicate<Statement> hasMoved = one -> one instanceof Statement.Name name
+                && !present.statements().contains(name)
+                && !lastMove.getOrDefault(name.name(), List.of()).contains(name);
+        Policy left = unguarded.with(limits).without(one -> one.keys().anyMatch(gone::contains) || hasMoved.test(one)
                 || (one instanceof Statement.Device device && gone.contains(device.key())));
         List<Statement> returning = left.minus(present).stream().filter(Statement::givesAccess).toList();
         // What gave no access in a mesh without rules would give it with the next rule.
