@@ -15,25 +15,24 @@ final class ReportJsonTest {
 
     @Test
     void statusHasTheFieldsOfTheContract() throws Exception {
-        assertThat(Json.line(node.status())).isEqualTo(
-                """
-                                {"version":"0.1.0","phase":"running","pid":4711,"name":"alpha","network_id":"home-net",\
-                                "peer_id":"%s","interface":"mesh0","addresses":["10.42.0.1/24"],"domain":"mesh",\
-                                "names_unregistered":false,"listen_port":51821,"userspace":null,"ephemeral":false,\
-                                "public_endpoints":["198.51.100.1:51821"],"nat":{"mapping":"endpoint_independent",\
-                                "port_mapped":true},"home":null,"config_path":"/etc/meshd/meshd.toml","uptime_seconds":93784,\
-                                "peers":{"configured":3,"alive":2,"direct":1,"signaling_then_direct":1,"relay":0,"kernel":0},\
-                                "routes":{"total":2,"installed":1},"seeds":[{"source":"option","address":"203.0.113.9:51821",\
-                                "peer":"beta","state":"connected","last_attempt":"2026-11-21T01:02:03.456Z","last_error":null}],\
-                                "ciphers":[{"name":"chacha20-poly1305","source":"OpenSSL 3.0.17 1 Jul 2025",\
-                                "megabytes_per_second":1400,"openssl":"used"}],"warnings":["trust: gamma.pub is broken"],\
-                                "warning_details":[{"kind":"other","problem":"trust: gamma.pub is broken",\
-                        "advice":null,"subject":null}],\
-                                "network":null,"networks":[],"overview":{"reached":["beta"],\
-                                "not_reached":[{"name":"phone","last_seen":null}],"exit_node":null,\
-                                "offers":[{"peer":"beta","prefixes":["192.168.50.0/24"]}],\
-                                "removed":[{"name":"gamma","peer_id":"%s","at":"2026-11-21T01:02:03.456Z"}],"devices":[]}}"""
-                        .formatted("a".repeat(52), "g".repeat(52)));
+        assertThat(Json.line(node.status())).isEqualTo("""
+                {"version":"0.1.0","phase":"running","pid":4711,"name":"alpha","network_id":"home-net",\
+                "peer_id":"%s","interface":"mesh0","addresses":["10.42.0.1/24"],"domain":"mesh",\
+                "names_unregistered":false,"listen_port":51821,"userspace":null,"ephemeral":false,\
+                "public_endpoints":["198.51.100.1:51821"],"nat":{"mapping":"endpoint_independent",\
+                "port_mapped":true},"home":null,"config_path":"/etc/meshd/meshd.toml","uptime_seconds":93784,\
+                "peers":{"configured":3,"alive":2,"direct":1,"signaling_then_direct":1,"relay":0,"kernel":0},\
+                "routes":{"total":2,"installed":1},"seeds":[{"source":"option","address":"203.0.113.9:51821",\
+                "peer":"beta","state":"connected","last_attempt":"2026-11-21T01:02:03.456Z","last_error":null}],\
+                "ciphers":[{"name":"chacha20-poly1305","source":"OpenSSL 3.0.17 1 Jul 2025",\
+                "megabytes_per_second":1400,"openssl":"used"}],"warnings":["trust: gamma.pub is broken"],\
+                "warning_details":[{"kind":"other","problem":"trust: gamma.pub is broken",\
+                "advice":null,"subject":null}],\
+                "network":null,"networks":[],"overview":{"reached":["beta"],\
+                "not_reached":[{"name":"phone","last_seen":null}],"exit_node":null,\
+                "offers":[{"peer":"beta","prefixes":["192.168.50.0/24"]}],\
+                "removed":[{"name":"gamma","peer_id":"%s","at":"2026-11-21T01:02:03.456Z"}],"devices":[]}}"""
+                .formatted("a".repeat(52), "g".repeat(52)));
     }
 
     @Test
