@@ -35,7 +35,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies changes of trust to the node, whether they come from decisions, trust files, names of devices, a reload, or newcomers.
+ * Applies changes of trust to the node, whether they come from decisions, trust files, names of devices, a reload, or
+ * newcomers.
  *
  * <p>What trust files no longer grant ends at once. All other changes are applied one at a time, and may wait for a
  * reload or for a newcomer that is being saved.

@@ -233,7 +233,7 @@ public final class TrustService implements Part {
         return addresses;
     }
 
-    /** Waits until the node enforces what the keeper has computed; false if that takes longer. The caller must hold no lock. */
+    /** Waits until the node enforces the latest map; false if that takes longer. The caller must hold no lock. */
     public boolean awaitApplied(long patienceMillis) throws InterruptedException {
         CountDownLatch applied = new CountDownLatch(1);
         outside.receiver.afterwards(() -> inbox.change((_, _) -> applied.countDown()));

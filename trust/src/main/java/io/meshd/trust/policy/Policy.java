@@ -30,7 +30,7 @@ public final class Policy {
     private final Map<PublicKey, Set<String>> groupsOf = new HashMap<>();
     private final Map<String, List<Subject>> names = new TreeMap<>();
 
-    /** Joins the rules and the tests that differ only in their ports. Of several statements for a device, the last counts. */
+    /** Joins rules and tests that differ only in their ports. Of several statements for a device, the last counts. */
     public Policy(Collection<? extends Statement> all) {
         for (Statement statement : all) {
             Ports ports = statement.ports().canonical();

@@ -186,7 +186,8 @@ final class JoinedDaemon {
                     ? "no member has answered it: they are off, out of reach, or have removed this host. See `meshd doctor`"
                     : found.decisions()
                             ? "the mesh does not admit it: ask an administrator for a new invitation"
-                            : "it does not have the decisions of its mesh yet: keep an administrator online, and see `meshd status`")
+                            : "it does not have the decisions of its mesh yet: keep an administrator online, and see "
+                                    + "`meshd status`")
                     + ". The daemon runs, and keeps trying");
         }
         if (!found.missing().isEmpty()) {
