@@ -133,7 +133,9 @@ class PolicyIT {
         type(hq, "policy apply " + office.file("a.toml", text.replace("\"tcp/22\", ", "")));
         String stale = office.file("b.toml", text + "[[allow]]\nfrom = \"hq\"\nto = \"carl\"\nports = \"icmp\"");
 
-        assertThat(hq.meshd("policy", "apply", stale, "--yes").status()).isOne();
+        for (String file : List.of(stale, office.file("reverted.toml", text))) {
+            assertThat(hq.meshd("policy", "apply", file, "--yes").status()).isOne();
+        }
         assertThat(scan(carl, hq)).containsOnly("tcp/443");
         type(hq, "policy apply --reopen " + stale);
         assertThat(scan(carl, hq)).containsOnly("tcp/22", "tcp/443");

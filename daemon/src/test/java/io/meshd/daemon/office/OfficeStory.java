@@ -262,7 +262,7 @@ public final class OfficeStory {
         }
         PolicyChangeReport report = type(at, PolicyRequest.Action.APPLY, List.of(name, text));
         assertThat(hosts.show(at).closed()).as("the mesh is closed").isTrue();
-        String revision = edit == 0 ? "" : text.substring(0, text.indexOf('.'));
+        String revision = edit == 0 ? "" : text.substring(0, text.indexOf('('));
         Set<Clause> listed = OfficeModel.union(OfficeModel.minus(file.shown.clauses, dropped), written);
         if (report.effects().ambiguous()) {
             assertThat(edit == 0 || versions.containsKey(revision)).as("the file has other versions").isTrue();

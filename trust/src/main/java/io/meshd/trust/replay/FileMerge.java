@@ -43,7 +43,7 @@ public final class FileMerge {
     private final FileKnowledge file;
     private final Policy present;
     private final Set<String> formerDevices;
-    private final boolean isEdited;
+
     private final Predicate<LogEntry> mayOpen;
     private final List<Withheld> withheld = new ArrayList<>();
     private final Policy policy;
@@ -62,7 +62,7 @@ public final class FileMerge {
         this.present = present;
         this.formerDevices = replay.policy().formerDevices().stream().map(Statement.Device::name)
                 .collect(Collectors.toSet());
-        this.isEdited = revision.isEdited();
+
         this.mayOpen = entry -> file.isInRevision(entry) || (undoing == Undoing.OF_VERSIONS && file.isOfVersion(entry));
         List<Statement> removed = present.minus(wanted);
         List<Statement> added = wanted.minus(present);
@@ -226,7 +226,7 @@ public final class FileMerge {
      * must fail then, because opening it may be its whole purpose.
      */
     public boolean isAmbiguous() {
-        return (isEdited || !file.hasRevision()) && withheld.stream().anyMatch(one -> file.isOfVersion(one.because)
+        return withheld.stream().anyMatch(one -> file.isOfVersion(one.because)
                 && (one.isRemoval ? one.statement instanceof Statement.Closed : one.statement.givesAccess()));
     }
 

@@ -138,11 +138,13 @@ public final class PolicyChangeCommand implements Command {
         }
         report.effects().notes().forEach(invocation::note);
         if (!withheld.isEmpty()) {
-            invocation
-                    .warn("these parts of the file are not applied, because it does not know the later decisions. Take "
-                            + "those over from `meshd policy show`, or undo them with --" + OVERWRITE + ":\n  "
-                            + String.join("\n  ", shortened(withheld)));
+            invocation.warn((report.effects().ambiguous()
+                    ? "the file does not know these later decisions:"
+                    : "these parts of the file are not applied, because it does not know the later decisions. Take "
+                            + "those over from `meshd policy show`, or undo them with --" + OVERWRITE + ":")
+                    + "\n  " + String.join("\n  ", shortened(withheld)));
         }
+
         try {
             requirePossible(report);
             if (!isNothing && !invocation.has(DRY_RUN)) {
