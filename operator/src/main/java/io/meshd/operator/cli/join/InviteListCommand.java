@@ -76,7 +76,7 @@ public final class InviteListCommand implements Command {
                     one.peer() == null
                             ? "-"
                             : one.peer() + ", " + one.usedAt());
-            if (one.trustLine() != null) {
+            if (one.trustLine() != null && lines.indexOf(one.trustLine() + "\n") < 0) {
                 lines.append(one.trustLine()).append('\n');
             }
         }

@@ -405,7 +405,9 @@ final class Joining {
     /** Tells the operator which further prefixes the inviter offers, and how to grant them. */
     private void offered(AuthorizedKey.Member inviter, @Nullable HostPort seed) {
         List<Prefix> left = invitation.inviterPrefixes().stream().distinct()
-                .filter(prefix -> !prefix.isDefaultRoute() && !limits.allows(prefix)).toList();
+                .filter(prefix -> !prefix.isDefaultRoute() && !limits.allows(prefix))
+                // This host is in that network, and would lose it by a grant.
+                .filter(prefix -> !limits.hostNetworks().contains(prefix)).toList();
         if (!left.isEmpty()) {
             invocation.note(
                     inviter.name() + " offers " + text(left) + ". Only you can grant that, because it overlaps the "

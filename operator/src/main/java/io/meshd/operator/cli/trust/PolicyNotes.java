@@ -52,7 +52,7 @@ public final class PolicyNotes {
     /** Says which rules will open a network that is about to become a part of the mesh. */
     public void tellWhoReaches(List<Prefix> networks) throws CommandException {
         for (Prefix network : networks) {
-            SubjectReport report = about(network.toString());
+            SubjectReport report = about(network.isDefaultRoute() ? "internet" : network.toString());
             if (report != null && report.closed()) {
                 invocation.note(report.reachedBy().isEmpty()
                         ? "no rule of the policy lets anybody reach " + network + " yet: see `meshd allow --help`"

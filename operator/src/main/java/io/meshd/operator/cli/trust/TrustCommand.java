@@ -104,10 +104,13 @@ public final class TrustCommand implements Command {
             return ExitStatus.DONE;
         }
         TrustFiles files = TrustFiles.of(invocation);
-        GivenKeys.Given known = invocation.has(ADD)
-                ? trusted(files, texts.getFirst().toLowerCase(Locale.ROOT))
-                : null;
-        GivenKeys.Given given = known == null ? GivenKeys.read(invocation, texts.getFirst()) : known;
+        GivenKeys.Given known = trusted(files, texts.getFirst().toLowerCase(Locale.ROOT));
+        if (known != null && !invocation.has(ADD) && !Files.exists(invocation.path(texts.getFirst()))) {
+            throw CommandException.usage(texts.getFirst() + " has a trust entry already: to change it, add --" + ADD);
+        }
+        GivenKeys.Given given = known == null || !invocation.has(ADD)
+                ? GivenKeys.read(invocation, texts.getFirst())
+                : known;
         AuthorizedKey.Member entry = entry(invocation, given, files);
         List<TrustEntry> before = files.entries();
         RenewedKeys.of(invocation.home()).refuse(entry.key());
@@ -132,7 +135,8 @@ public final class TrustCommand implements Command {
         warnOfIgnoredOptions(invocation, given, entry);
         warnOfLostOptions(invocation, TrustFiles.member(before, entry.key()), entry);
         if (entry.expires() != null && entry.expires().isPast(files.now())) {
-            invocation.warn("this trust has already expired: " + entry.expires());
+            invocation.warn("this trust has already expired: " + entry.expires()
+                    + (invocation.has(EXPIRES) ? "" : ". To extend it, add --expires DATE"));
         }
         if (asJson) {
             invocation.json(document(entry, given.recognised().form(), file));

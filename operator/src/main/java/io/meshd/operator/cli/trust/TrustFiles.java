@@ -12,7 +12,6 @@ import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.StrictModes;
 import io.meshd.identity.AuthorizedKey;
-import io.meshd.identity.Expiry;
 import io.meshd.identity.FileText;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
@@ -223,8 +222,8 @@ public final class TrustFiles {
     }
 
     /**
-     * Adds to an entry everything that its key is already trusted with, under its present name. An expiry in the past
-     * is dropped.
+     * Adds to an entry everything that its key is already trusted with, under its present name. An expiry stays,
+     * also one in the past.
      *
      * @throws CommandException if two prefixes of the peer would have the same addresses on this host
      */
@@ -233,7 +232,7 @@ public final class TrustFiles {
         if (before == null) {
             return keeping(entry);
         }
-        Expiry end = before.expires() == null || before.expires().isPast(now) ? null : before.expires();
+
         List<PrefixMapping> mappings = new ArrayList<>(entry.traffic().mappings());
         before.traffic().mappings().stream()
                 .filter(old -> mappings.stream().noneMatch(mapping -> mapping.there().equals(old.there())))
@@ -250,7 +249,8 @@ public final class TrustFiles {
         }
         return new AuthorizedKey.Member(before.name(), entry.key(), prefixes, traffic,
                 before.relay() || entry.relay(), before.introducer() || entry.introducer(),
-                entry.expires() == null ? end : entry.expires(), entry.seed() == null ? before.seed() : entry.seed(),
+                entry.expires() == null ? before.expires() : entry.expires(),
+                entry.seed() == null ? before.seed() : entry.seed(),
                 before.pskFile(), before.comment());
     }
 

@@ -177,8 +177,11 @@ public final class UntrustCommand implements Command {
                 : mesh.remove(device);
         if (entries.isEmpty() && found.broken().isEmpty() && (decided == null || administrators == null
                 || !(isEphemeral || administrators.includesThisHost()))) {
-            throw CommandException.failed("there is no peer " + text + ": see `meshd trust list`"
-                    + Suggestion.hint(text, files.names()));
+            boolean isInvited = Invitations.asFarAsReadable(invocation.home()).all().stream()
+                    .anyMatch(one -> one.name().equals(text) && one.isOpen(files.now()));
+            throw CommandException.failed(isInvited
+                    ? text + " has not joined yet: run `meshd invite cancel " + text + "`"
+                    : "there is no peer " + text + ": see `meshd trust list`" + Suggestion.hint(text, files.names()));
         }
         List<String> removed = new ArrayList<>();
         IOException forgotten;
