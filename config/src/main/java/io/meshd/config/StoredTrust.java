@@ -194,6 +194,24 @@ public final class StoredTrust implements TrustDisk {
         }
     }
 
+    @Override
+    public boolean hadRules() {
+        return Files.exists(home.hasRules());
+    }
+
+    @Override
+    public void rememberRules(boolean hasRules) throws IOException {
+        try {
+            if (hasRules) {
+                AtomicFile.writeWithoutReserve(home.hasRules(), new byte[0], Access.SECRET);
+            } else {
+                AtomicFile.delete(home.hasRules());
+            }
+        } catch (IOException e) {
+            throw new IOException(FileException.line(e), e);
+        }
+    }
+
     /** Deletes the decisions of a host that leaves its mesh. {@code self} is its key, or null if that goes too. */
     public static void forget(Home home, @Nullable PublicKey self) throws IOException {
         String text = self == null ? null : StateFileReader.text(home.decisions(), MEMORY_BYTES_MAX);
@@ -201,6 +219,7 @@ public final class StoredTrust implements TrustDisk {
         new SecureRandom().nextBytes(salt);
         String left = text == null || self == null ? "" : TrustMemory.afterLeaving(text, self, PublicKey.of(salt));
         AtomicFile.delete(home.state().resolve(UNSAVED));
+        AtomicFile.delete(home.hasRules());
         if (left.isEmpty()) {
             AtomicFile.delete(home.decisions());
         } else {

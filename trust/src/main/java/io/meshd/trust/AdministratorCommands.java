@@ -6,8 +6,12 @@ import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
+import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Parties;
+import io.meshd.trust.policy.PolicyWords;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.PolicyReplay;
 import io.meshd.trust.replay.Roster;
 import io.meshd.trust.replay.TheftReview;
 import java.time.Instant;
@@ -99,7 +103,10 @@ public final class AdministratorCommands {
     }
 
     /** Votes to make an administrator an ordinary host. If this host has called it stolen, that is what is voted for. */
-    public void end(PublicKey key) throws DecisionRefused {
+    public void end(PublicKey named) throws DecisionRefused {
+        // A host may have changed its key while it was made an administrator.
+        PublicKey key = administrators().stream().filter(one -> local.renewals().present(one).equals(named)).findFirst()
+                .orElse(named);
         if (!administrators().contains(key)) {
             withdraw(proposal -> key.equals(proposal.add()));
         } else if (local.isUntrusted(key) && !keeper.memory.missing.contains(key)) {
@@ -149,6 +156,19 @@ public final class AdministratorCommands {
         return since != null && mesh instanceof LoggedMesh logged
                 ? new TheftReview(logged, key, since, choice, local.now())
                 : null;
+    }
+
+    /** In words, the statements that {@link #endStolen} ends without a time. */
+    public List<String> addedOnlyBy(PublicKey stolen) {
+        if (!(mesh instanceof LoggedMesh logged)) {
+            return List.of();
+        }
+        PolicyReplay policy = logged.replay().policy();
+        MeshPolicy whole = policy.whole(local.now());
+        PolicyWords words = new PolicyWords(whole.policy(), new Parties(whole.members(), List.of()),
+                local.host().domain());
+        return policy.addedOnlyBy(stolen).stream().filter(one -> !whole.policy().ports(one).isEmpty()).map(words::text)
+                .toList();
     }
 
     private void requireAnother() throws DecisionRefused {

@@ -63,7 +63,7 @@ final class FileOutput {
         this.ranges = local.host().ranges();
         for (Mesh mesh : meshes.all()) {
             Anchor anchor = meshes.anchor(mesh, local);
-            mesh.roster().hostsFor(local.host().key()).stream().limit(HOSTS_MAX)
+            mesh.roster().hostsFor(meshes.ownKey(mesh)).stream().limit(HOSTS_MAX)
                     .forEach(host -> want(mesh, anchor, host));
         }
         held.keySet().removeIf(wanted::containsKey);

@@ -318,6 +318,15 @@ public final class HostCommands {
     }
 
     /**
+     * Whether an invitation says for how long a member stays, also one that has expired: it has the name of that member,
+     * and undoes no later decision.
+     */
+    public boolean setsEnd(PublicKey guest, PublicKey key) {
+        return !meshes.isAdministrator(key) && !local.isUntrusted(key)
+                && logs().stream().anyMatch(log -> log.isForHost(guest, key));
+    }
+
+    /**
      * Admits a host that has used an invitation.
      *
      * @param entry how {@link Admission} has judged it
@@ -332,7 +341,8 @@ public final class HostCommands {
         // The admission tells which host the policy means by the guest.
         boolean isInPolicy = mesh instanceof LoggedMesh logged && logged.replay().policy().isAboutInvitation(guest);
         if (mesh != null && (host == null || !host.isIn() || host.forInvited() || !host.key().equals(key) || !isTrusted
-                || isInPolicy)) {
+                || isInPolicy
+                || (setsEnd(guest, key) && !Objects.equals(host.admitted().expires(), Facts.of(entry).expires())))) {
             List<PublicKey> spare = mesh instanceof LoggedMesh logged
                     ? logged.replay().policy().unusedInvitations(entry.name())
                     : List.of();

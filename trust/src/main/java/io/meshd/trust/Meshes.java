@@ -5,6 +5,7 @@ import io.meshd.trust.earlier.EarlierVersions;
 import io.meshd.trust.log.Founders;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
+import io.meshd.trust.replay.PolicyReplay;
 import io.meshd.trust.replay.Roster;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,19 +27,26 @@ import org.jspecify.annotations.Nullable;
  * to another log. Until a peer has a log, the adapter for earlier versions stands in.
  */
 public final class Meshes {
+    static final String LOST_RULES = "this host has lost the decisions of its mesh, which has rules. So it accepts no "
+            + "connections until a member sends the decisions. If there is no other host, restore a backup, or begin "
+            + "a mesh without rules by `meshd leave`";
     private final PublicKey self;
     private final TrustMemory memory;
     private final EarlierVersions earlier;
+    private final TrustDisk disk;
     /** What peers have said about their logs in this run; null for those that have none. */
     private final Map<PublicKey, @Nullable Founders> claims = new HashMap<>();
     private List<Mesh> followed = List.of();
     private Set<LoggedMesh> exchanged = Set.of();
     private Set<Founders> lost = Set.of();
+    /** The present key of this host, and its former ones. */
+    private List<PublicKey> ownKeys = List.of();
 
-    Meshes(PublicKey self, TrustMemory memory, EarlierVersions earlier) {
+    Meshes(PublicKey self, TrustMemory memory, EarlierVersions earlier, TrustDisk disk) {
         this.self = self;
         this.memory = memory;
         this.earlier = earlier;
+        this.disk = disk;
     }
 
     void claimed(PublicKey peer, @Nullable Founders founders) {
@@ -57,6 +65,8 @@ public final class Meshes {
      */
     void follow(LocalTrust local, boolean isNew) {
         claims.keySet().removeIf(peer -> local.file(peer) == null);
+        ownKeys = Stream.concat(Stream.of(self), local.renewals().renewals().keySet().stream()
+                .filter(former -> local.renewals().present(former).equals(self))).toList();
         Set<PublicKey> marked = new LinkedHashSet<>();
         Set<Founders> needed = new HashSet<>();
         local.members().forEach((key, file) -> {
@@ -179,8 +189,22 @@ public final class Meshes {
         return lost;
     }
 
-    /** Refuses a command for the mesh until a lost log is back. This host's own log can go on without it. */
+    /** The logs of which this host has never had all decisions. The oldest alone may allow what later ones have closed. */
+    Set<LoggedMesh> awaited() {
+        return exchanged.stream().filter(mesh -> !mesh.roster().isComplete() && !mesh.wasWhole
+                && (!mesh.equals(own()) || mesh.isFirstFetch())).collect(Collectors.toSet());
+    }
+
+    /** Whether the mesh had rules, and this host lacks the decisions that made them: they are deleted, or cut off. */
+    boolean hasLostRules() {
+        return disk.hadRules() && memory.policies().noneMatch(PolicyReplay::wasClosed);
+    }
+
+    /** Refuses a command for the mesh until a lost log is back. This host's own log can go on without it and its rules. */
     void requireLogs() throws DecisionRefused {
+        if (hasLostRules()) {
+            throw new DecisionRefused(LOST_RULES);
+        }
         if (lost.stream().anyMatch(log -> !log.equals(own().log().founders()))) {
             throw new DecisionRefused("this host has lost the decisions of its mesh: try again when a member is "
                     + "connected, which sends them");
@@ -216,11 +240,16 @@ public final class Meshes {
         return deciding().stream().findFirst().orElse(null);
     }
 
+    /** The key by which a mesh knows this host. Its administrators may not have heard of the present one. */
+    PublicKey ownKey(Mesh mesh) {
+        return ownKeys.stream().filter(key -> mesh.roster().host(key) != null).findFirst().orElse(self);
+    }
+
     /** A mesh of other administrators into which this host was invited, or null. */
     @Nullable
     Mesh joined() {
         return followed.stream().filter(mesh -> {
-            Roster.Host host = mesh.roster().host(self);
+            Roster.Host host = mesh.roster().host(ownKey(mesh));
             return !mesh.roster().administrators().contains(self) && host != null && !host.forInvited();
         }).findFirst().orElse(null);
     }

@@ -23,7 +23,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -44,11 +46,14 @@ public final class PolicyCommands {
     /** The policy that applies on this host. */
     public MeshPolicy present() {
         LoggedMesh mesh = ruling();
-        Set<Founders> awaited = meshes.exchanged().stream().filter(this::isAwaited).map(one -> one.log().founders())
+        Set<Founders> awaited = meshes.awaited().stream().map(one -> one.log().founders())
                 .collect(Collectors.toSet());
-        MeshPolicy decided = mesh == null ? MeshPolicy.NONE : here(mesh, mesh.replay().policy().at(local.now()));
-        boolean hasRules = mesh != null && decided.policy().isClosed() && !isAwaited(mesh);
-        boolean isAwaited = !awaited.isEmpty() && !hasRules;
+        MeshPolicy decided = mesh == null
+                ? MeshPolicy.NONE
+                : here(mesh, renewed(mesh, mesh.replay().policy().at(local.now())));
+        boolean hasRules = mesh != null && decided.policy().isClosed() && !awaited.contains(mesh.log().founders());
+        boolean isLost = meshes.hasLostRules();
+        boolean isAwaited = isLost || (!awaited.isEmpty() && !hasRules);
         if (!isAwaited && (mesh == null || !decided.policy().isClosed())) {
             return decided;
         }
@@ -59,11 +64,13 @@ public final class PolicyCommands {
         for (TrustFile file : local.listing().files()) {
             if (file.entry().key() instanceof AuthorizedKey.Stock device) {
                 PublicKey key = Statement.Device.keyOf(device.tunnelKey());
-                if (isAwaited || !(members.contains(key) || decided.removedDevices().contains(key))) {
+                if (isAwaited ? !isLost : !(members.contains(key) || decided.removedDevices().contains(key))) {
                     exempt.add(device.tunnelKey());
                 }
             } else if (isAwaited
-                    ? !isOf(awaited, file) || local.host().isEarlier(file.host().key())
+                    ? isLost
+                            ? file.origin() == null && !file.host().introducer()
+                            : !isOf(awaited, file) || local.host().isEarlier(file.host().key())
                     : mesh != null && !members.contains(file.host().key()) && isStranger(mesh, file)) {
                 exempt.add(file.host().key().tunnelKey());
             }
@@ -74,11 +81,35 @@ public final class PolicyCommands {
     /** The policy as commands show and change it; see {@link PolicyReplay#whole}. */
     public MeshPolicy whole() {
         LoggedMesh mesh = ruling();
-        return mesh == null ? MeshPolicy.NONE : here(mesh, mesh.replay().policy().whole(local.now()));
+        if (mesh == null) {
+            return MeshPolicy.NONE;
+        }
+        MeshPolicy decided = mesh.replay().policy().whole(local.now());
+        // An administrator signs only keys that the log has.
+        return here(mesh, isAdministrator() ? decided : renewed(mesh, decided));
+    }
+
+    /** A host keeps its rules with a new key of which no administrator has heard yet. */
+    private MeshPolicy renewed(LoggedMesh mesh, MeshPolicy decided) {
+        UnaryOperator<PublicKey> present = key -> {
+            PublicKey next = local.renewals().present(key);
+            return mesh.roster().host(key) != null && mesh.roster().host(next) == null ? next : key;
+        };
+        return local.renewals().renewals().keySet().stream().allMatch(key -> present.apply(key).equals(key))
+                ? decided
+                : decided.withKeys(present);
     }
 
     private MeshPolicy here(LoggedMesh mesh, MeshPolicy decided) {
         return decided.ending(lapsedDevices(mesh)).with(mesh.equals(meshes.home()) ? ephemeral.parties() : List.of());
+    }
+
+    /** The groups that the host of each open invitation will have, by its guest. */
+    public Function<PublicKey, List<String>> invitedGroups() {
+        LoggedMesh mesh = ruling();
+        Policy policy = present().policy();
+        return guest -> List.copyOf(policy.groupsOf(
+                Party.of(Party.Kind.INVITED, "", mesh == null ? guest : mesh.replay().policy().invited(guest), null)));
     }
 
     /** The hosts and devices that were removed, last one first. */
@@ -111,10 +142,13 @@ public final class PolicyCommands {
                 .orElse(meshes.home() instanceof LoggedMesh ? all.getFirst() : null);
     }
 
-    /** The oldest decisions alone may allow what later ones have closed. */
-    private boolean isAwaited(LoggedMesh mesh) {
-        boolean isBeingFetched = !mesh.roster().isComplete() && !mesh.wasWhole;
-        return isBeingFetched && (!mesh.equals(meshes.own()) || mesh.isFirstFetch());
+    /** Refuses to tell the policy of a host that does not know it. */
+    public void requireKnown() throws DecisionRefused {
+        if (present().isAwaited()) {
+            throw new DecisionRefused(meshes.hasLostRules()
+                    ? Meshes.LOST_RULES
+                    : "this host does not have the decisions of its mesh yet: see `meshd status`");
+        }
     }
 
     private static boolean isOf(Set<Founders> logs, TrustFile file) {

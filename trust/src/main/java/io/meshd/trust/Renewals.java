@@ -75,7 +75,9 @@ final class Renewals {
                 && host.keys().contains(statement.next());
         boolean isRemoved = host.state() == Roster.State.REMOVED && meshes.home() instanceof LoggedMesh;
         boolean isTrustedOtherwise = meshes.is(present, Roster.State.IN) || local.file(present) != null;
-        return isBackWithFormerKey || (isRemoved && !isTrustedOtherwise);
+        boolean isInVain = meshes.exchanged().stream()
+                .anyMatch(mesh -> mesh.replay().authority().hasRenewedInVain(statement.former()));
+        return isBackWithFormerKey || isInVain || (isRemoved && !isTrustedOtherwise);
     }
 
     /** Whether a file here has a key that the host has given up. */

@@ -50,6 +50,11 @@ public interface TrustDisk {
     /** Writes them, even if the disk is full. */
     void rememberUnsaved(String text) throws IOException;
 
+    /** Whether the mesh had rules. This is stored apart, so that it is known if the memory is lost. */
+    boolean hadRules();
+
+    void rememberRules(boolean hasRules) throws IOException;
+
     /** The keys that the operator has untrusted on this host. */
     Set<PublicKey> untrusted() throws IOException;
 

@@ -71,7 +71,7 @@ public final class TrustKeeper {
         this.disk = disk;
         this.memory = new TrustMemory(identity, text, disk.unsaved());
         this.earlier = new EarlierVersions(identity, disk, text);
-        this.meshes = new Meshes(identity.publicKey(), memory, earlier);
+        this.meshes = new Meshes(identity.publicKey(), memory, earlier, disk);
         this.edits = new Edits(memory, meshes);
         this.ephemeral = new EphemeralHosts(identity);
     }
@@ -90,9 +90,9 @@ public final class TrustKeeper {
         return earlier;
     }
 
-    /** Whether any log that this host has stored has rules. Needs no trust files. */
+    /** Whether any log that this host has stored or lost has rules. Needs no trust files. */
     public boolean hasRules() {
-        return memory.logs().stream().anyMatch(log -> log.replay().policy().statements().isClosed());
+        return disk.hadRules() || memory.logs().stream().anyMatch(log -> log.replay().policy().statements().isClosed());
     }
 
     /** The meshes as of the last {@link #settle} or {@link #look}. */
@@ -112,6 +112,10 @@ public final class TrustKeeper {
         }
         edits.look(local);
         meshes.follow(local, memory.isNew);
+        if (memory.upgraded == null && disk.hadRules() && memory.policies().findAny().isPresent()) {
+            // Version 0.2.0 has run meanwhile, and may have left that mesh.
+            disk.rememberRules(false);
+        }
         if (memory.upgraded == null) {
             memory.upgraded = now;
             memory.corrected = new PolicyWarnings(this, local).corrections();
@@ -155,6 +159,10 @@ public final class TrustKeeper {
     void save() {
         try {
             memory.save(disk, earlier.text());
+            boolean hasRules = meshes.hasLostRules() || memory.policies().anyMatch(one -> one.statements().isClosed());
+            if (hasRules != disk.hadRules()) {
+                disk.rememberRules(hasRules);
+            }
         } catch (IOException e) {
             unsaved = Objects.requireNonNullElse(unsaved, "cannot save the decisions, trying again: " + e.getMessage());
         }
@@ -218,8 +226,9 @@ public final class TrustKeeper {
             }
             local = look(host, now);
         }
-        forgetOwnRemovals(local);
-        boolean hasEndedVotes = forgetOwnVotes(local);
+        // What a host has decided since it was untrusted here counts at the next look.
+        boolean hasForgotten = forgetOwnRemovals(local);
+        hasForgotten |= forgetOwnVotes(local);
         EarlierVersions.Offer offer = earlier.offer(meshes, local);
         String newName = newName(host);
         save();
@@ -233,10 +242,10 @@ public final class TrustKeeper {
         State state = new State(
                 new TrustMap(output.admitted(), ephemeral.entries(), output.held(), deviceBlocks(), policy.present(),
                         policy.isAdministrator()),
-                shared(), meshes.exchanged().stream().collect(Collectors.toMap(mesh -> mesh.log().id(),
+                shared(local), meshes.exchanged().stream().collect(Collectors.toMap(mesh -> mesh.log().id(),
                         mesh -> Math.min(mesh.replay().entries().size(), memory.stored(mesh)), Math::min)),
                 newName, warnings, news,
-                problem != null || unsaved != null || hasEndedVotes || memory.missing.isWaiting(), offer,
+                problem != null || unsaved != null || hasForgotten || memory.missing.isWaiting(), offer,
                 fleets.served());
         news.clear();
         return state;
@@ -261,40 +270,40 @@ public final class TrustKeeper {
         return output.write();
     }
 
-    /** An administrator's removal is in the log, where another one can admit the host again, also for this host. */
-    private void forgetOwnRemovals(LocalTrust local) {
-        if (meshes.home() instanceof LoggedMesh home && meshes.deciding().contains(home)) {
-            local.untrusted().stream().filter(key -> home.roster().is(key, Roster.State.REMOVED)
-                    && Objects.requireNonNull(home.roster().host(key)).by().equals(identity.publicKey())
-                    && local.file(key) == null && !meshes.is(key, Roster.State.IN)).forEach(edits::trust);
-            saveForgotten(local.now());
-        }
+    /**
+     * An administrator's removal is in the log, where another one can admit the host again, also for this host. Returns
+     * whether that ends a local word.
+     */
+    private boolean forgetOwnRemovals(LocalTrust local) {
+        return meshes.home() instanceof LoggedMesh home && meshes.deciding().contains(home)
+                && forget(local.untrusted().stream().filter(key -> home.roster().is(key, Roster.State.REMOVED)
+                        && Objects.requireNonNull(home.roster().host(key)).by().equals(identity.publicKey())
+                        && local.file(key) == null && !meshes.is(key, Roster.State.IN)).toList(), local.now());
     }
 
-    /** The same for a vote against a thief that another administrator has seconded. Returns whether there was one. */
+    /** The same for a vote against a thief that another administrator has seconded. */
     private boolean forgetOwnVotes(LocalTrust local) {
-        List<PublicKey> keys = meshes.exchanged().stream().flatMap(LoggedMesh::votedOut).toList();
-        if (!keys.isEmpty()) {
-            keys.forEach(edits::trust);
-            saveForgotten(local.now());
-        }
-        return !keys.isEmpty();
+        return forget(meshes.exchanged().stream().flatMap(LoggedMesh::votedOut).toList(), local.now());
     }
 
-    private void saveForgotten(Instant now) {
+    private boolean forget(List<PublicKey> untrusted, Instant now) {
+        untrusted.forEach(edits::trust);
         if (!edits.again.isEmpty()) {
             save();
             if (unsaved == null) {
                 saveEdits(now);
             }
         }
+        return !untrusted.isEmpty();
     }
 
-    private List<LogExchange.Shared> shared() {
+    /** A member gets the log also under a new key that the log does not have. */
+    private List<LogExchange.Shared> shared(LocalTrust local) {
         Mesh first = meshes.inviting();
         return meshes.exchanged().stream().map(mesh -> new LogExchange.Shared(mesh.log(),
                 Stream.concat(mesh.roster().hosts().stream().filter(host -> host.state() != Roster.State.REMOVED)
-                        .map(Roster.Host::key), mesh.equals(meshes.home()) ? ephemeral.keys() : Stream.empty())
+                        .flatMap(host -> Stream.of(host.key(), local.renewals().present(host.key()))),
+                        mesh.equals(meshes.home()) ? ephemeral.keys() : Stream.empty())
                         .collect(Collectors.toSet()),
                 mesh.equals(first))).toList();
     }

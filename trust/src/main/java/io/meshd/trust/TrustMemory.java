@@ -13,6 +13,7 @@ import io.meshd.trust.log.SignedDecision;
 import io.meshd.trust.log.SignedLog;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.PolicyReplay;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -197,6 +199,12 @@ public final class TrustMemory {
 
     Collection<LoggedMesh> logs() {
         return logs.values();
+    }
+
+    /** Those of the logs that are not being fetched for the first time. */
+    Stream<PolicyReplay> policies() {
+        return logs.values().stream().filter(log -> log.wasWhole || log.roster().isComplete())
+                .map(log -> log.replay().policy());
     }
 
     void keep(PublicKey key, TrustFile file) {

@@ -37,7 +37,9 @@ final class TrustWarnings {
     }
 
     List<Warning> all() {
-        if (!meshes.lost().isEmpty()) {
+        if (meshes.hasLostRules()) {
+            warn(Meshes.LOST_RULES);
+        } else if (!meshes.lost().isEmpty()) {
             warn(
                     "this host has lost the decisions of its mesh. It keeps its peers, and gets the decisions from "
                             + "the first member that connects. Until then, `meshd untrust` applies only here");
@@ -113,7 +115,11 @@ final class TrustWarnings {
                 .toList(), "this host does not trust %s, but the others follow it as administrator: see `meshd admin`");
         List<PublicKey> earlier = roster.hosts().stream().filter(Roster.Host::isIn).map(Roster.Host::key)
                 .filter(local.host()::isEarlier).toList();
-        if (mesh instanceof LoggedMesh) {
+        if (mesh instanceof LoggedMesh logged) {
+            add(roster.administrators().stream().filter(key -> logged.replay().authority().hasRenewedInVain(key)
+                    || local.renewals().isFormer(key)).toList(),
+                    "the new key of the administrator %s does not count, because of another decision at the same time. "
+                            + "To accept it, run `meshd admin remove NAME --recovery`, and then `meshd admin add NAME`");
             add(decides ? earlier : List.of(), "an earlier version of meshd runs on %s. It follows removals and expiry "
                     + "only while an administrator runs, and may obey a stolen one: upgrade it");
         } else {

@@ -147,6 +147,11 @@ public record Home(@Nullable Path directory, @Nullable String network, Path conf
         return state.resolve("decisions");
     }
 
+    /** Exists while the mesh has rules, so that a host without its {@link #decisions} stays closed. */
+    public Path hasRules() {
+        return state.resolve("has_rules");
+    }
+
     /** The file with the new keys of hosts. */
     public Path renewedKeys() {
         return state.resolve("renewed_keys");

@@ -224,15 +224,17 @@ public final class DecisionHandler {
     /** Says what the removal of a stolen administrator would do to the policy. */
     public TheftReport review(DecideRequest request) throws ControlException {
         return trust.ask((keeper, local) -> {
-            TheftReview review = new AdministratorCommands(keeper, local, null)
-                    .review(find(keeper, local, String.valueOf(request.host())), request.since(),
-                            choice(keeper, local, request));
+            PublicKey stolen = find(keeper, local, String.valueOf(request.host()));
+            AdministratorCommands commands = new AdministratorCommands(keeper, local, null);
+            TheftReview review = commands.review(stolen, request.since(), choice(keeper, local, request));
             return review == null
-                    ? new TheftReport(List.of(), List.of())
+                    ? new TheftReport(List.of(), List.of(), commands.addedOnlyBy(stolen).stream()
+                            .limit(PolicyView.LINES_MAX).toList())
                     : new TheftReport(
                             review.access().stream().sorted(Comparator.comparing(AccessChange::isGain).reversed())
                                     .limit(PolicyView.LINES_MAX).map(PolicyChanges::access).toList(),
-                            review.stillClosed(local.host().domain()).stream().limit(PolicyView.LINES_MAX).toList());
+                            review.stillClosed(local.host().domain()).stream().limit(PolicyView.LINES_MAX).toList(),
+                            List.of());
         });
     }
 

@@ -47,7 +47,6 @@ import io.meshd.trust.earlier.Decisions;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.Founders;
 import io.meshd.trust.log.LogEntry;
-import io.meshd.trust.policy.Policy;
 import io.meshd.trust.replay.Fleet;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Replay;
@@ -68,6 +67,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -321,10 +321,10 @@ public final class InvitationHandler {
     public synchronized InvitationsReport invitations() throws ControlException {
         return trust.ask((keeper, local) -> {
             followLog(new HostCommands(keeper, local));
-            Policy policy = new PolicyCommands(keeper, local).present().policy();
+            Function<PublicKey, List<String>> groups = new PolicyCommands(keeper, local).invitedGroups();
             return new InvitationsReport(Stream.concat(
                     invitations.all().stream()
-                            .map(one -> InvitationsReport.Entry.of(one, policy,
+                            .map(one -> InvitationsReport.Entry.of(one, groups.apply(one.guest()),
                                     key -> keeper.meshes().is(key, Roster.State.REMOVED), local.now())),
                     new FleetHandler(keeper, local).entries().stream())
                     .sorted(Comparator.comparing(InvitationsReport.Entry::created)).toList());
@@ -354,7 +354,11 @@ public final class InvitationHandler {
 
     /** Cancels an invitation for one host. */
     public synchronized InvitationsReport cancel(String target) throws ControlException {
-        Instant now = clock.instant();
+        // After a restore, only the log knows that the invitation was used.
+        Instant now = trust.ask((keeper, local) -> {
+            followLog(new HostCommands(keeper, local));
+            return clock.instant();
+        });
         List<Invited> meant = invitations.all().stream().filter(one -> one.guest().peerId().startsWith(target)
                 && target.length() >= Invited.ID_CHARACTERS - 2).toList();
         if (meant.isEmpty()) {
@@ -539,7 +543,11 @@ public final class InvitationHandler {
                 : invited.prefixes();
         Admission.Wanted newcomer = new Admission.Wanted(join.newcomer(), wanted, naming, prefixes, invited.relay(),
                 false, place);
-        return switch (admission.judge(newcomer, invited.created())) {
+        Expiry end = invited.trustSeconds() == 0
+                ? null
+                : Expiry.at(local.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(invited.trustSeconds()));
+        boolean setsEnd = invited.use() == null && hosts.setsEnd(invited.guest(), join.newcomer());
+        return switch (admission.judge(newcomer, setsEnd ? Instant.MAX : invited.created())) {
             case Admission.Ended _ -> refused(JoinRefusal.REVOKED, "");
             case Admission.Contradicts(String kinds, String message) -> {
                 warn(invited, "the new host " + join.name() + " (" + join.newcomer().fingerprint()
@@ -552,13 +560,21 @@ public final class InvitationHandler {
                         + NodeRecord.PREFIXES_MAX + " prefixes here, which is too many");
                 yield refused(JoinRefusal.CONFLICT, "it has too many prefixes there");
             }
-            case Admission.Known(AuthorizedKey.Member known, var _) ->
-                welcome(hosts, invited, place == null ? known : known.at(place));
+            // Its groups would outlast the time that the operator has chosen.
+            case Admission.Known(AuthorizedKey.Member known, var _) when end != null && !setsEnd
+                    && invited.use() == null -> {
+                warn(invited, known.name() + " is trusted already, so the --for of the invitation " + invited.id()
+                        + " cannot apply: run `meshd invite --name " + known.name() + " --for TIME`");
+                yield refused(JoinRefusal.CONFLICT, "this host is trusted already, so its --for cannot apply");
+            }
+            case Admission.Known(AuthorizedKey.Member known, var _) -> {
+                AuthorizedKey.Member entry = setsEnd ? known.until(end) : known;
+
+                yield welcome(hosts, invited, place == null ? entry : entry.at(place));
+            }
             case Admission.Fits(AuthorizedKey.Member entry) -> {
-                Frame welcome = welcome(hosts, invited, invited.trustSeconds() == 0
-                        ? entry
-                        : entry.until(Expiry.at(
-                                local.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(invited.trustSeconds()))));
+                Frame welcome = welcome(hosts, invited, entry.until(end));
+
                 LOG.log(System.Logger.Level.INFO, "{0} joined with the invitation {1}; hosts that do not follow this"
                         + " one as administrator need: {2}", entry.name(), invited.id(),
                         TrustLine.of(entry.key(), entry.name(), entry.prefixes(), entry.relay()));

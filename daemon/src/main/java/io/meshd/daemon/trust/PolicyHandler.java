@@ -24,8 +24,13 @@ public final class PolicyHandler {
     public Object answer(PolicyRequest request) throws ControlException, InterruptedException {
         List<String> words = request.words();
         return switch (request.action()) {
-            case SHOW -> trust.ask((keeper, local) -> trust.policy(local).report(new PolicyCommands(keeper, local)));
-            case WHY -> trust.ask((_, local) -> {
+            case SHOW -> trust.ask((keeper, local) -> {
+                PolicyCommands commands = new PolicyCommands(keeper, local);
+                commands.requireKnown();
+                return trust.policy(local).report(commands);
+            });
+            case WHY -> trust.ask((keeper, local) -> {
+                new PolicyCommands(keeper, local).requireKnown();
                 PolicyView view = trust.policy(local);
                 return view.why(view.policy, words.get(0), words.get(1), words.get(2));
             });

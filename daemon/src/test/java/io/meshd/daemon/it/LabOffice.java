@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Hosts in the lab that listen on the ports of {@link PortScan}. hq is the first administrator. */
 final class LabOffice implements AutoCloseable {
@@ -73,9 +74,9 @@ final class LabOffice implements AutoCloseable {
         return time;
     }
 
-    static SystemCommands.Result endTheft(MeshdHost at, String stolen, Instant since, String recovery) {
+    static SystemCommands.Result endTheft(MeshdHost at, String stolen, @Nullable Instant since, String recovery) {
         return at.host().run("sh", "-c", "echo " + recovery + " | "
-                + at.line("untrust", stolen, "--since", since.toString(), "--recovery")).orThrow();
+                + at.line("untrust", stolen, "--recovery") + (since == null ? "" : " --since " + since)).orThrow();
     }
 
     /** Connects a machine with this address to hq, which is 192.168.50.2 there. */

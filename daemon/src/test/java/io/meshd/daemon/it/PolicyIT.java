@@ -6,9 +6,13 @@ import static io.meshd.daemon.it.LabOffice.type;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.config.files.Home;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NetworkImpairment;
 import io.meshd.daemon.lab.PortScan;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -90,6 +94,91 @@ class PolicyIT {
         assertThat(scan(bob, nas)).isEmpty();
         assertThat(type(nas, "policy show").out()).doesNotContain("bob", "phone");
         assertThat(nas.json("invite", "list").findValuesAsText("state")).containsExactly("cancelled");
+    }
+
+    @Test
+    void aTheftWithoutATimeListsWhatEndsAndBringsNoOverruledRuleBack() {
+        MeshdHost nas = office.member("nas");
+        String recovery = office.addAdministrator(nas, "nas");
+        MeshdHost bob = office.machine("bob");
+        type(bob, "join " + type(nas, "invite --name bob --group staff").out().strip());
+        type(hq, "allow staff nas tcp/22,tcp/443 --yes");
+        nas.host().impairment().cut(NetworkImpairment.Way.BOTH);
+        type(hq, "disallow staff nas tcp/22");
+        type(nas, "allow staff all tcp/22,tcp/631");
+        nas.host().impairment().end();
+        LabOffice.awaitSameLog(hq, nas);
+
+        assertThat(LabOffice.endTheft(nas, "hq", null, recovery).err()).contains("allow staff nas tcp/443");
+        awaitOpen(bob, nas, "tcp/631");
+    }
+
+    @Test
+    void aHostKeepsItsRulesWithANewKeyWhileNoAdministratorRuns() {
+        MeshdHost nas = office.member("nas");
+        MeshdHost bob = office.member("bob", "--group", "staff");
+        type(hq, "allow staff nas tcp/22 --yes");
+        type(hq, "allow nas bob tcp/443");
+        type(hq, "down");
+
+        type(bob, "identity renew");
+
+        awaitOpen(bob, nas, "tcp/22");
+        awaitOpen(nas, bob, "tcp/443");
+        assertThat(type(bob, "why nas tcp/22").out()).contains("allowed");
+    }
+
+    @Test
+    void anAdministratorWithoutItsDecisionsOpensNothing() throws IOException {
+        MeshdHost nas = office.member("nas");
+        type(hq, "allow nas hq tcp/22 --yes");
+        type(nas, "down");
+        type(hq, "down");
+        Path decisions = Home.at(hq.host().home()).decisions();
+        String whole = Files.readString(decisions);
+
+        for (String left : List.of(whole.substring(0, whole.lastIndexOf("entry")), "")) {
+            Files.writeString(decisions, left);
+            hq.up();
+            for (String command : List.of("policy show", "invite", "why hq tcp/22 --from nas")) {
+                assertThat(hq.meshd(command.split(" ")).err())
+                        .contains("lost the decisions of its mesh, which has rules");
+            }
+            type(hq, "down");
+        }
+        hq.up();
+        nas.up();
+        awaitOpen(nas, hq, "tcp/22");
+        assertThat(type(hq, "status").out()).doesNotContain("lost");
+    }
+
+    @Test
+    void anInvitationForAMemberSetsItsTimeUnlessThatWasDecidedLater() {
+        MeshdHost carl = office.member("carl");
+        type(carl, "join " + office.invite("--name carl --for 7d"));
+        assertThat(type(hq, "trust list --json").out()).containsPattern("\"expires\" : \"2");
+        String endless = office.invite("--name carl");
+        type(hq, "trust carl --add --expires 2d");
+        type(carl, "join " + endless);
+        assertThat(type(hq, "trust list --json").out()).containsPattern("\"expires\" : \"2");
+        assertThat(carl.meshd("join", office.invite("--for 1h --group root")).err()).contains("--for cannot apply");
+
+        type(hq, "trust carl --add --expires 3s");
+        String extension = office.invite("--name carl");
+        awaitOpen(carl, hq);
+        assertThat(type(hq, "trust carl --add --metric 5").err()).contains("has already expired");
+
+        type(carl, "join " + extension);
+        assertThat(type(hq, "trust list --json").out()).doesNotContainPattern("\"expires\" : \"2");
+    }
+
+    @Test
+    void theRemovalOfAGroupCancelsEachInvitationForItsNames() {
+        office.invite("--name carl --group contractors");
+        office.invite("--name carl");
+
+        assertThat(type(hq, "untrust --group contractors --yes").err()).doesNotContain("another administrator");
+        assertThat(hq.json("invite", "list").findValuesAsText("state")).containsExactly("cancelled", "cancelled");
     }
 
     @Test

@@ -112,8 +112,8 @@ final class TypedOfficeHosts implements OfficeHosts {
             // A disk of its own needs a mount namespace, as in FullDiskIT.
             case FILL_DISK -> {}
             case STEAL -> theft = LabOffice.theft();
-            case END_THEFT -> {
-                LabOffice.endTheft(hq, machine, theft, recovery);
+            case END_THEFT, END_UNDATED_THEFT -> {
+                LabOffice.endTheft(hq, machine, event == Occurrence.END_THEFT ? theft : null, recovery);
                 isTogether = false;
             }
         }

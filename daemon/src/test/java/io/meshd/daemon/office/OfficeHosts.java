@@ -37,7 +37,9 @@ public interface OfficeHosts {
         RESTART,
         STEAL,
         /** {@code untrust --since} the theft. */
-        END_THEFT
+        END_THEFT,
+        /** {@code untrust} without a time. */
+        END_UNDATED_THEFT
     }
 
     void play(Occurrence event, String machine) throws DecisionRefused;

@@ -339,9 +339,10 @@ public final class OfficeStory {
     }
 
     private boolean endTheft() throws DecisionRefused {
-        happen(OfficeHosts.Occurrence.END_THEFT, DESK);
+        boolean isDated = random.nextInt(3) > 0;
+        happen(isDated ? OfficeHosts.Occurrence.END_THEFT : OfficeHosts.Occurrence.END_UNDATED_THEFT, DESK);
         removed.put(DESK, office.copy());
-        Outcome outcome = Outcome.ofTheft(office, beforeTheft);
+        Outcome outcome = isDated ? Outcome.ofTheft(office, beforeTheft) : Outcome.ofUndatedTheft(office);
         beforeTheft = null;
         adopt(HQ, outcome, Set.of(DESK));
         return true;

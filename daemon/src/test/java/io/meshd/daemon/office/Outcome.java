@@ -97,6 +97,15 @@ record Outcome(Set<Clause> sure, Set<Clause> possible, Set<OfficeModel.Access> c
         return new Outcome(sure, possible, closed);
     }
 
+    /** All that the second administrator has ever added is void, and nothing returns. */
+    static Outcome ofUndatedTheft(OfficeModel present) {
+        Set<Clause> possible = present.clauses.stream().filter(one -> !one.names(OfficeModel.DESK))
+                .collect(Collectors.toSet());
+        return new Outcome(OfficeModel.minus(possible, all(
+                present.edits.stream().filter(edit -> edit.author().equals(OfficeModel.DESK)).toList(),
+                OfficeModel.Edit::added)), possible, Set.of());
+    }
+
     private static <T> Set<T> all(List<OfficeModel.Edit> edits, Function<OfficeModel.Edit, Set<T>> part) {
         return edits.stream().map(part).flatMap(Set::stream).collect(Collectors.toSet());
     }

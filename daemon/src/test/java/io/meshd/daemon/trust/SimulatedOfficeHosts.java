@@ -167,6 +167,8 @@ final class SimulatedOfficeHosts implements OfficeHosts {
                 machines.settle();
                 theft = machines.now().minusMillis(1);
             }
+            case END_UNDATED_THEFT -> type(HQ, (keeper, local) -> new AdministratorCommands(keeper, local, recovery)
+                    .endStolen(key(machine), null, TheftReview.Choice.NONE));
             case END_THEFT -> type(HQ, (keeper, local) -> new AdministratorCommands(keeper, local, recovery)
                     .endStolen(key(machine), theft,
                             new TheftReview.Choice(List.of(), List.of(), fault == Fault.REOPENS)));

@@ -3,8 +3,6 @@ package io.meshd.operator.control;
 import io.meshd.config.Invited;
 import io.meshd.identity.PublicKey;
 import io.meshd.trust.TrustLine;
-import io.meshd.trust.policy.Party;
-import io.meshd.trust.policy.Policy;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -20,7 +18,7 @@ public record InvitationsReport(List<Entry> invitations) {
     /** Describes invitations, with their states at the given time. */
     public static InvitationsReport of(List<Invited> invitations, Instant now) {
         return new InvitationsReport(
-                invitations.stream().map(one -> Entry.of(one, Policy.NONE, _ -> false, now)).toList());
+                invitations.stream().map(one -> Entry.of(one, List.of(), _ -> false, now)).toList());
     }
 
     /**
@@ -56,8 +54,8 @@ public record InvitationsReport(List<Entry> invitations) {
             return uses == null || uses > 1 || ephemeral;
         }
 
-        /** Describes an invitation for one host. While it is open, the policy has its groups. */
-        public static Entry of(Invited one, Policy policy, Predicate<PublicKey> isRemoved, Instant now) {
+        /** Describes an invitation for one host. It has groups only while it is open. */
+        public static Entry of(Invited one, List<String> groups, Predicate<PublicKey> isRemoved, Instant now) {
             Invited.Use use = one.use();
             return new Entry(one.id(), one.state(now), one.name().isEmpty() ? null : one.name(),
                     Arguments.texts(one.prefixes()), one.relay(), one.created().truncatedTo(ChronoUnit.SECONDS),
@@ -68,7 +66,7 @@ public record InvitationsReport(List<Entry> invitations) {
                             : TrustLine.of(use.key(), use.name(), one.prefixes(), one.relay()),
                     1,
                     use == null ? 0 : 1, use == null ? List.of() : List.of(use.name()),
-                    List.copyOf(policy.groupsOf(Party.of(Party.Kind.INVITED, one.name(), one.guest(), null))), false,
+                    one.isOpen(now) ? groups : List.of(), false,
                     one.trustSeconds());
         }
     }

@@ -7,5 +7,6 @@ import java.util.List;
  *
  * @param access      who gains and who loses which access
  * @param stillClosed the statements that it has removed, and that do not return
+ * @param voided      without the time of the theft: the statements that end, because it has added them
  */
-public record TheftReport(List<PolicyChangeReport.Access> access, List<String> stillClosed) {}
+public record TheftReport(List<PolicyChangeReport.Access> access, List<String> stillClosed, List<String> voided) {}

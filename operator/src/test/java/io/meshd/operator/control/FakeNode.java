@@ -197,7 +197,7 @@ public final class FakeNode implements NodeControl {
             case ControlRequest.Simple simple -> answer(simple);
             case AdministratorRequest administrator -> administrators(administrator);
             case DecideRequest review when review.action() == DecideRequest.Action.REVIEW ->
-                new TheftReport(List.of(), List.of());
+                new TheftReport(List.of(), List.of(), List.of());
             case DecideRequest decide -> decide(decide);
             case DeviceRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no devices");
             case PolicyRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no policy");

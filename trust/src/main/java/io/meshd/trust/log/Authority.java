@@ -277,6 +277,11 @@ public final class Authority {
         return wasAdministrator(key) || renewedInVain.containsKey(key);
     }
 
+    /** Whether an administrator has changed to a key that does not count, because its recovery line was replaced. */
+    public boolean hasRenewedInVain(PublicKey key) {
+        return administrators.contains(key) && renewedInVain.containsValue(key);
+    }
+
     /** Whether an office of this key has ended, although it may have another one now. */
     public boolean hasEnded(PublicKey key) {
         return ended.contains(key);

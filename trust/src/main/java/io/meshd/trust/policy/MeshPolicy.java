@@ -5,7 +5,9 @@ import io.meshd.identity.TunnelKey;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -41,6 +43,13 @@ public record MeshPolicy(Policy policy, List<Party> members, Set<PublicKey> remo
         devices.stream().filter(key -> members.stream().noneMatch(member -> key.equals(member.key())))
                 .forEach(removed::add);
         return new MeshPolicy(policy, members, removed, exempt, isAwaited);
+    }
+
+    /** The same with other keys for some hosts. */
+    public MeshPolicy withKeys(UnaryOperator<PublicKey> keys) {
+        return new MeshPolicy(new Policy(policy.statements().stream().map(one -> one.withKeys(keys)).toList()),
+                members.stream().map(one -> one.withKey(keys.apply(Objects.requireNonNull(one.key())))).toList(),
+                removedDevices, exempt, isAwaited);
     }
 
     /** The same with further members. */

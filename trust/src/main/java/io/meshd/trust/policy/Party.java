@@ -64,6 +64,10 @@ public record Party(Kind kind, String name, @Nullable PublicKey key, List<Prefix
         return new Party(kind, name, key, own, behind, others, groups, expires);
     }
 
+    Party withKey(PublicKey other) {
+        return new Party(kind, name, other, addresses, networks, others, groups, expires);
+    }
+
     public Party named(String other) {
         return new Party(kind, other, key, addresses, networks, others, groups, expires);
     }

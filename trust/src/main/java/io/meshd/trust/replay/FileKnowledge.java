@@ -90,7 +90,7 @@ public final class FileKnowledge {
         return heads.reversed().stream().limit(SignedDecision.PARENTS_MAX).map(entry -> entry.decision().id()).toList();
     }
 
-    private static boolean isTheft(LogEntry entry) {
+    static boolean isTheft(LogEntry entry) {
         return entry.change() instanceof Change.Vote vote && vote.proposal().isTheft();
     }
 

@@ -4,6 +4,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.trust.TakenNames;
 import io.meshd.trust.TrustText;
+import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.policy.MeshPolicy;
@@ -52,9 +53,14 @@ public final class PolicyReplay {
         this.replay = replay;
         this.successors = new Successors(replay, amendments);
         this.earlier = new EarlierPolicy(replay);
+        List<PolicyMerge.Loss> lostBefore = lossesBeforeTheft(replay);
+        Map<LogEntry, List<Statement>> lost = lostBefore.stream().collect(Collectors
+                .groupingBy(PolicyMerge.Loss::entry,
+                        Collectors.mapping(PolicyMerge.Loss::statement, Collectors.toList())));
         for (Amendment amendment : amendments) {
             if (amendment.form() != Change.Amend.Form.RESTATED) {
-                steps.add(PolicyStep.of(amendment, replay, successors, earlier));
+                steps.add(PolicyStep.of(amendment, replay, successors, earlier)
+                        .without(lost.getOrDefault(amendment.entry(), List.of())));
                 noteDevices(amendment);
             }
             earlier.apply(amendment);
@@ -65,10 +71,38 @@ public final class PolicyReplay {
         steps.sort(Comparator.comparing(PolicyStep::entry, LogEntry.ORDER));
         PolicyMerge merge = new PolicyMerge(steps, this::known);
         this.merged = merge.policy();
-        this.losses = merge.losses().stream().filter(loss -> !(loss.statement() instanceof Statement.Group)).toList();
+        this.losses = Stream.concat(lostBefore.stream(), merge.losses().stream())
+                .filter(loss -> !(loss.statement() instanceof Statement.Group)).toList();
         losses.stream().filter(this::lasts).forEach(loss -> overruled.add(loss.entry()));
         removedDevices.removeIf(key -> merged.device(key) != null);
         this.policy = withUniqueNames(merged);
+    }
+
+    /**
+     * What had lost while the additions of a stolen administrator still counted. Without these, a decision that took
+     * them back seems to have closed nothing, and its rivals would return.
+     */
+    private static List<PolicyMerge.Loss> lossesBeforeTheft(Replay replay) {
+        if (replay.entries().stream().noneMatch(entry -> replay.standing(entry) == Authority.Standing.UNCONFIRMED)) {
+            return List.of();
+        }
+        List<LogEntry> votes = replay.entries().stream()
+                .filter(entry -> FileKnowledge.isTheft(entry) && replay.authority().hasWon(entry)).toList();
+        return replay
+                .judgedBy(
+                        (_, present) -> present == Authority.Standing.UNCONFIRMED ? Authority.Standing.COUNTS : present)
+                .policy().losses.stream().filter(loss -> !votes.stream().allMatch(loss.entry()::knows)
+                        && !(loss.statement() instanceof Statement.Device))
+                .toList();
+    }
+
+    /** The statements that end if an administrator is removed as stolen, and nobody says since when. */
+    public List<Statement> addedOnlyBy(PublicKey stolen) {
+        return policy.minus(replay.judgedBy((entry, present) -> present == Authority.Standing.COUNTS
+                && (entry.author().equals(stolen) || replay.authority().isFormerKey(entry.author(), stolen))
+                        ? Authority.Standing.UNCONFIRMED
+                        : present)
+                .policy().statements());
     }
 
     /** Notes the keys of devices that are removed, or have a successor. */
@@ -139,6 +173,11 @@ public final class PolicyReplay {
         return policy;
     }
 
+    /** Whether the mesh has ever had rules. */
+    public boolean wasClosed() {
+        return steps.stream().anyMatch(PolicyStep::closesMesh);
+    }
+
     List<PolicyStep> steps() {
         return steps;
     }
@@ -153,6 +192,11 @@ public final class PolicyReplay {
                 .filter(entry -> entry.change() instanceof Change.Invite invite && !name.isEmpty()
                         && invite.name().equals(name) && replay.hasInvitation(successors.holder(invite.guest(), entry)))
                 .map(entry -> ((Change.Invite) entry.change()).guest()).toList();
+    }
+
+    /** The key by which the policy means the host of an invitation. Those for one name share it. */
+    public PublicKey invited(PublicKey guest) {
+        return replay.hasInvitation(guest) ? successors.holder(guest, replay.ordered().getLast()) : guest;
     }
 
     /** Whether statements wait for the host that uses this invitation. */

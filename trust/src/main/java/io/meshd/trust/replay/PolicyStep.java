@@ -72,6 +72,18 @@ record PolicyStep(LogEntry entry, List<Statement> removed, List<Statement> added
                 limiting);
     }
 
+    /** The same without parts that have lost. {@link #CLOSED} stands for the opening of the mesh. */
+    PolicyStep without(List<Statement> lost) {
+        if (lost.isEmpty()) {
+            return this;
+        }
+        boolean staysClosed = opensMesh() && lost.contains(CLOSED);
+        return new PolicyStep(entry,
+                removed.stream().filter(one -> !staysClosed || !(one.equals(CLOSED) || one instanceof Statement.Allow))
+                        .toList(),
+                List.copyOf(new Policy(added).without(lost).statements()), ended, limiting);
+    }
+
     boolean opensMesh() {
         return removed.contains(CLOSED);
     }

@@ -61,6 +61,11 @@ public final class Replay {
         final List<LogEntry> entries = new ArrayList<>();
     }
 
+    /** Changes what a decision is worth, to see what the log would say then. */
+    interface Judge {
+        Authority.Standing standing(LogEntry entry, Authority.Standing present);
+    }
+
     private record Found(Roster.Host host, LogEntry named, LogEntry granted) {}
 
     private final Authority authority;
@@ -68,7 +73,7 @@ public final class Replay {
     private final List<LogEntry> ordered;
     private final Map<PublicKey, Integer> distrusted;
     private final OverlayAddresses ranges;
-    private final Predicate<LogEntry> isVoid;
+    private final Judge judge;
     private final Map<PublicKey, History> histories = new HashMap<>();
     private final Map<PublicKey, LogEntry> invitations = new LinkedHashMap<>();
     private final Set<PublicKey> cancelled = new HashSet<>();
@@ -91,7 +96,7 @@ public final class Replay {
      * @param ranges     from which hosts derive their addresses
      */
     public Replay(SignedLog log, Map<PublicKey, Integer> distrusted, OverlayAddresses ranges) {
-        this(Content.of(log), distrusted, ranges, _ -> false);
+        this(Content.of(log), distrusted, ranges, (_, present) -> present);
     }
 
     /** A log at one moment. */
@@ -104,13 +109,13 @@ public final class Replay {
     }
 
     private Replay(Content log, Map<PublicKey, Integer> distrusted, OverlayAddresses ranges,
-            Predicate<LogEntry> isVoid) {
+            Judge judge) {
         this.authority = log.authority;
         this.entries = log.entries;
         this.isPartial = log.isPartial;
         this.distrusted = Map.copyOf(distrusted);
         this.ranges = ranges;
-        this.isVoid = isVoid;
+        this.judge = judge;
         this.standings = entries.stream().map(this::judge).toArray(Authority.Standing[]::new);
         this.ordered = entries.stream().sorted(LogEntry.ORDER).toList();
         ordered.forEach(this::link);
@@ -133,7 +138,12 @@ public final class Replay {
 
     /** The same log as it would be if some decisions became void. */
     Replay without(Predicate<LogEntry> some) {
-        return new Replay(new Content(authority, entries, isPartial), distrusted, ranges, some);
+        return judgedBy((entry, present) -> some.test(entry) ? Authority.Standing.VOID : present);
+    }
+
+    Replay judgedBy(Judge other) {
+        return new Replay(new Content(authority, entries, isPartial), distrusted, ranges,
+                (entry, present) -> other.standing(entry, judge.standing(entry, present)));
     }
 
     private void noteLapsed(Fleet fleet) {
@@ -160,9 +170,9 @@ public final class Replay {
     }
 
     private Authority.Standing judge(LogEntry entry) {
-        return isVoid.test(entry) || entry.index() >= distrusted.getOrDefault(entry.author(), Integer.MAX_VALUE)
+        return judge.standing(entry, entry.index() >= distrusted.getOrDefault(entry.author(), Integer.MAX_VALUE)
                 ? Authority.Standing.VOID
-                : authority.standing(entry);
+                : authority.standing(entry));
     }
 
     /** The host that a decision changes, or null. */
@@ -590,6 +600,14 @@ public final class Replay {
                 : invitations.get(guest);
         return host != null && (!host.isIn() || host.admitted().isExpired(now) || !host.key().equals(key))
                 && (invitation == null || !knowsAll(invitation, about(key)));
+    }
+
+    /** Whether an invitation has the name of the host with this key, and knew all decisions about it. */
+    public boolean isForHost(PublicKey guest, PublicKey key) {
+        LogEntry invitation = invitations.get(guest);
+        Roster.Host host = roster.host(key);
+        return invitation != null && host != null && ((Change.Invite) invitation.change()).name().equals(host.name())
+                && knowsAll(invitation, about(key));
     }
 
     /** Whether a prefix has addresses of the mesh itself, and so is no network behind a host. */

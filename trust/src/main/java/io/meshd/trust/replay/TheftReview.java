@@ -173,6 +173,10 @@ public final class TheftReview {
                     Statement.Device device = devices.device(key);
                     all.put(key, device != null && device.isExpired(now) ? member.ended() : member);
                 });
+        Map<String, PublicKey> byName = new HashMap<>();
+        all.replaceAll((key, member) -> byName.putIfAbsent(member.name(), key) == null
+                ? member
+                : member.named("the other " + member.name()));
         all.computeIfPresent(stolen, (_, member) -> member.ended());
         Policy known = replay.policy().statements().with(unguarded.statements());
         return replay.policy().parties(all.entrySet().stream()

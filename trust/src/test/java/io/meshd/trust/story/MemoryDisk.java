@@ -44,6 +44,7 @@ public final class MemoryDisk implements TrustDisk {
     List<Prefix> addresses = List.of();
     String memory = "";
     String unsaved = "";
+    boolean hadRules;
     /** Whether only the room that the daemon has reserved is left. */
     boolean isFull;
     KeySuccession renewals = KeySuccession.NONE;
@@ -78,6 +79,7 @@ public final class MemoryDisk implements TrustDisk {
         copy.addresses = addresses;
         copy.memory = memory;
         copy.unsaved = unsaved;
+        copy.hadRules = hadRules;
         copy.renewals = renewals;
         copy.earlierTrusted = earlierTrusted;
         copy.earlierRecovery = earlierRecovery;
@@ -162,6 +164,17 @@ public final class MemoryDisk implements TrustDisk {
     public void rememberUnsaved(String text) {
         beforeWrite();
         unsaved = text;
+    }
+
+    @Override
+    public boolean hadRules() {
+        return hadRules;
+    }
+
+    @Override
+    public void rememberRules(boolean hasRules) {
+        beforeWrite();
+        hadRules = hasRules;
     }
 
     @Override

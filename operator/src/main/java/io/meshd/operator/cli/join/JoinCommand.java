@@ -241,8 +241,9 @@ public final class JoinCommand implements Command {
             case FOREIGN -> "it is not for this host";
             case CONFLICT -> "it conflicts with the trust there: see the log of " + invitation.inviterName();
             case ALTERED -> "it was changed on the way: try again";
-            case REVOKED -> "this host was untrusted there: `meshd trust` on " + invitation.inviterName()
-                    + ", or a newer invitation, admits it again";
+            case REVOKED ->
+                "this host was untrusted there, or has expired: `meshd trust` on " + invitation.inviterName()
+                        + ", or a newer invitation, admits it again";
             case FAILED -> "it could not be saved: see the log of " + invitation.inviterName();
         };
     }

@@ -137,7 +137,7 @@ final class Leaving {
 
     /** Whether there is anything to remove. */
     boolean isNeeded() {
-        return !trustFiles.isEmpty() || Files.exists(mark) || !configured().isEmpty()
+        return !trustFiles.isEmpty() || Files.exists(mark) || Files.exists(home.hasRules()) || !configured().isEmpty()
                 || (home.network() != null && Files.exists(home.config()))
                 || (forgetsKey && Files.exists(config.node().identityPath()));
     }

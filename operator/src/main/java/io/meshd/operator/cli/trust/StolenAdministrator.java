@@ -52,6 +52,8 @@ final class StolenAdministrator {
         }
         if (name != null && since != null) {
             review(invocation, name, since, keep);
+        }
+        if (name != null) {
             reopens = tellAccess(invocation, name,
                     new DecideRequest(DecideRequest.Action.REVIEW, host, null, since, keep, reopens, null));
         }
@@ -116,7 +118,16 @@ final class StolenAdministrator {
         try {
             report = invocation.daemon().ask(request, TheftReport.class);
         } catch (ControlException e) {
+            if (request.since() == null) {
+                // A daemon of an earlier version cannot tell.
+                return false;
+            }
             throw CommandException.failed("nothing was changed: " + e.getMessage());
+        }
+        if (report.voided() != null && !report.voided().isEmpty()) {
+            invocation.warn("without --" + SINCE + ", all that " + name + " has added to the policy ends with it: "
+                    + PolicyNotes.quoted(report.voided())
+                    + ". To restore it, run `meshd policy apply FILE --overwrite`");
         }
         if (!report.stillClosed().isEmpty()) {
             invocation.note(
