@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -103,5 +104,10 @@ final class FaultyHosts implements StoryHosts {
     @Override
     public Map<Integer, Trusted> trusted(int host) {
         return hosts.trusted(host);
+    }
+
+    @Override
+    public Optional<Knowledge> knowledge(int host) {
+        return hosts.knowledge(host);
     }
 }

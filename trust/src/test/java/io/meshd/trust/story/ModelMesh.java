@@ -87,6 +87,13 @@ final class ModelMesh {
                 .filter(one -> one.step.kind() == kind && one.step.number() == step.number() && byOffice(one) != OUT);
     }
 
+    /** A thief's cancellation stays if a voter who names the time of the theft has seen it. */
+    boolean isCancelled(Step step) {
+        return known.stream().filter(one -> one.act == Act.CANCEL && one.step.number() == step.number())
+                .anyMatch(one -> byOffice(one) != OUT || known.stream().anyMatch(vote -> vote.act == Act.THEFT
+                        && vote.subject == one.author && vote.step.has(Step.SINCE) && vote.saw.get(one.id)));
+    }
+
     Standing invitation(Step step) {
         return ofFleet(Kind.INVITE_MANY, step).map(this::byOffice).findAny().orElse(OUT);
     }
@@ -154,7 +161,12 @@ final class ModelMesh {
     boolean hasRule(int host, int statement, boolean must) {
         List<Decided> removals = about(host)
                 .filter(one -> one.act == Act.DISALLOW ? one.step.number() == statement : must && one.act == Act.REMOVE)
-                .toList();
+                .collect(Collectors.toCollection(ArrayList::new));
+        // A vote against a thief keeps closed what that one has closed. The stories of offices test which access that is.
+        known.stream().filter(vote -> must && vote.act == Act.THEFT && vote.step.has(Step.SINCE) && known.stream()
+                .anyMatch(one -> one.act == Act.DISALLOW && one.author == vote.subject && vote.saw.get(one.id)
+                        && !vote.early.get(one.id)))
+                .forEach(removals::add);
         return standing(host) == IN && about(host)
                 .filter(one -> one.act == Act.ALLOW && one.step.number() == statement && knewRemovals(one))
                 .anyMatch(rule -> removals.stream().allMatch(removal -> rule.saw.get(removal.id)));

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +57,20 @@ class RandomStoriesTest {
 
         assertThat(shrunk.steps()).hasSizeLessThanOrEqualTo(SHRUNK_STEPS_MAX).anyMatch(rule.cause);
         assertThat(shrunk.play(new SimulatedHosts(shrunk))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("long")
+    void hostsThatBreakARuleAlsoFailWithoutTheModel(FaultyHosts.Rule rule) {
+        assertThat(LongStream.range(-SEARCHED_MAX, 0)
+                .mapToObj(seed -> StoryGenerator.story(seed, 6, Set.of(Step.Kind.OPEN_END)))
+                .filter(story -> story.steps().stream().anyMatch(rule.cause))
+                .map(story -> new Story(story.seed(), story.size(), Stream
+                        .concat(Stream.of(new Step(Step.Kind.OPEN_END, 0, 0, 0)), story.steps().stream()).toList()))
+                .anyMatch(story -> story.play(new FaultyHosts(story, rule)).isPresent()
+                        && story.play(new SimulatedHosts(story)).isEmpty()))
+                .isTrue();
     }
 
     @Test

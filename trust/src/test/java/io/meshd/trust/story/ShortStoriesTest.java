@@ -16,18 +16,24 @@ class ShortStoriesTest {
     private static final int DELTA = 3;
     private static final int SIZE = 4;
 
-    private final OpenCases cases = new OpenCases(SIZE);
+    private final ModelScope scope = new ModelScope(SIZE);
     private final List<Step> steps = new ArrayList<>();
 
     private void step(int host, Kind kind, int subject, int number) {
         Step step = new Step(kind, host, subject, number);
-        assertThat(cases.allows(step)).as("the outcome of %s is certain", step).isTrue();
-        cases.play(step);
+        assertThat(scope.predicts(step)).as("the outcome of %s is certain", step).isTrue();
+        scope.play(step);
         steps.add(step);
     }
 
     private void step(int host, Kind kind, int subject) {
         step(host, kind, subject, 0);
+    }
+
+    /** A step that only the rules judge. */
+    private void open(int host, Kind kind, int subject, int number) {
+        steps.add(new Step(Kind.OPEN_END, 0, 0, 0));
+        steps.add(new Step(kind, host, subject, number));
     }
 
     private void admit(int inviter, int... guests) {
@@ -45,9 +51,46 @@ class ShortStoriesTest {
         step(ALPHA, Kind.PARTITION, ALPHA);
     }
 
-    private void assertHostsAgreeWithTheModel() {
+    private SimulatedHosts assertHostsAgreeWithTheModel() {
         Story story = new Story(0, SIZE, steps);
-        assertThat(story.play(new SimulatedHosts(story))).isEmpty();
+        SimulatedHosts hosts = new SimulatedHosts(story);
+        assertThat(story.play(hosts)).isEmpty();
+        return hosts;
+    }
+
+    @Test
+    void aNewKeyByAReplacedRecoveryLineCountsOnlyAfterTheOffice() {
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        cutOff(BETA);
+        step(BETA, Kind.NEW_RECOVERY, ALPHA, RECOVERY);
+        open(ALPHA, Kind.RENEW, ALPHA, RECOVERY);
+        open(ALPHA, Kind.PARTITION, ALPHA, 0);
+        SimulatedHosts hosts = assertHostsAgreeWithTheModel();
+        assertThat(hosts.trusted(GAMMA).get(ALPHA).key()).isZero();
+        assertThat(hosts.network.hosts.get(BETA).daemon.state.warnings()).singleElement().asString()
+                .contains("the new key of the administrator alpha does not count");
+
+        open(BETA, Kind.ADMIN_REMOVE, ALPHA, RECOVERY);
+        open(BETA, Kind.ADMIN_ADD, ALPHA, 0);
+        hosts = assertHostsAgreeWithTheModel();
+        assertThat(List.of(hosts.trusted(BETA).get(ALPHA).key(), hosts.trusted(GAMMA).get(ALPHA).key()))
+                .containsOnly(1);
+        assertThat(hosts.knowledge(ALPHA).orElseThrow().administrators()).containsOnly(ALPHA, BETA);
+    }
+
+    @Test
+    void aHostThatRenewsItsKeyWhileItIsPromotedStillGetsDecisions() {
+        admit(ALPHA, BETA, GAMMA);
+        cutOff(ALPHA);
+        open(ALPHA, Kind.ADMIN_ADD, BETA, 0);
+        open(BETA, Kind.RENEW, BETA, 0);
+        open(ALPHA, Kind.PARTITION, ALPHA, 0);
+        assertThat(assertHostsAgreeWithTheModel().network.hosts.get(BETA).daemon.state.warnings()).asString()
+                .contains("the new key of the administrator beta does not count");
+
+        open(ALPHA, Kind.ADMIN_REMOVE, BETA, RECOVERY);
+        assertThat(assertHostsAgreeWithTheModel().trusted(ALPHA).get(BETA).key()).isOne();
     }
 
     @Test

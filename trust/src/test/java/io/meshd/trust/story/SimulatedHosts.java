@@ -20,6 +20,7 @@ import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.TrustText;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.Founders;
+import io.meshd.trust.log.LogExchange;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Roster;
 import io.meshd.trust.replay.TheftReview;
@@ -36,6 +37,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Plays a story on simulated hosts, with the calls that the daemon makes for each command. */
@@ -77,6 +79,29 @@ public final class SimulatedHosts implements StoryHosts {
     }
 
     @Override
+    public Optional<Knowledge> knowledge(int host) {
+        StoryMachine machine = network.hosts.get(host);
+        if (machine.daemon == null) {
+            return Optional.empty();
+        }
+        Mesh home = machine.daemon.keeper.meshes().home();
+        return Optional.of(new Knowledge(machine.keys.indexOf(machine.key()),
+                machine.daemon.state.logs().stream().map(LogExchange.Shared::log)
+                        .flatMap(log -> log.entries().stream()
+                                .map(entry -> new Decision(log.id(), entry.decision().id(), owner(entry.author()))))
+                        .collect(Collectors.toSet()),
+                home == null
+                        ? Set.of()
+                        : home.roster().administrators().stream().map(this::owner).collect(Collectors.toSet())));
+    }
+
+    /** -1 for the key of a renewal that is not finished. */
+    private int owner(PublicKey key) {
+        return network.hosts.stream().filter(host -> host.keys.contains(key)).mapToInt(host -> host.number).findAny()
+                .orElse(-1);
+    }
+
+    @Override
     public void settle(BooleanSupplier isAsExpected) {
         network.runUntilQuiet();
         network.pass(Duration.ofSeconds(1));
@@ -110,7 +135,9 @@ public final class SimulatedHosts implements StoryHosts {
         switch (step.kind()) {
             case LEAVE -> {
                 host.disk = host.disk.emptied();
-                host.start();
+                if (host.runs) {
+                    host.start();
+                }
             }
             case DELETE_FILE -> {
                 return deleteFile(host, key(host, step.subject()));
@@ -163,10 +190,27 @@ public final class SimulatedHosts implements StoryHosts {
     }
 
     private Answer deleteFile(StoryMachine host, PublicKey key) {
-        host.disk.deleteFilesOf(key);
-        host.daemon.logChanged();
+        if (file(host, key) == null) {
+            return Answer.REFUSED;
+        }
+        host.disk.files.remove(file(host, key).entry().source());
+        if (host.daemon != null) {
+            host.daemon.logChanged();
+        }
         network.pass(Duration.ofSeconds(7));
         return Answer.NONE;
+    }
+
+    /** Null if there is none. */
+    private static TrustFile file(StoryMachine host, PublicKey key) {
+        return host.disk.list().files().stream()
+                .filter(file -> file.member() != null && file.member().key().equals(key))
+                .findFirst().orElse(null);
+    }
+
+    private static boolean isTaken(Step step, StoryMachine host, TrustFile present) {
+        return (step.kind() == Step.Kind.RENAME || step.kind() == Step.Kind.RENAME_TO_TAKEN)
+                && host.disk.files.containsKey(step.newName()) && !present.entry().source().equals(step.newName());
     }
 
     /** The key that the name of a subject means on a host. */
@@ -196,8 +240,16 @@ public final class SimulatedHosts implements StoryHosts {
         PublicKey key = key(host, step.subject());
         StoryMachine guest = network.hosts.get(step.subject());
         if (host.earlier == null) {
-            host.disk.untrust(List.of(), List.of(key), host.now());
-            host.disk.deleteFilesOf(key);
+            TrustFile present = file(host, key);
+            if (present == null || isTaken(step, host, present)) {
+                return Answer.REFUSED;
+            }
+            if (step.kind() == Step.Kind.UNTRUST) {
+                host.disk.untrust(List.of(), List.of(key), host.now());
+                host.disk.deleteFilesOf(key);
+            } else {
+                host.disk.write(present.with(changed(step, present.member())), present);
+            }
             return Answer.NONE;
         }
         switch (step.kind()) {
@@ -231,6 +283,9 @@ public final class SimulatedHosts implements StoryHosts {
             }
             case CANCEL -> {
                 PublicKey guest = invitations.get(List.of(host.number, step.subject()));
+                if (commands.logs().stream().anyMatch(log -> log.use(guest) != null)) {
+                    return Answer.REFUSED;
+                }
                 commands.cancel(guest);
                 host.disk.beforeWrite();
                 host.disk.invitations.remove(guest);
@@ -254,10 +309,13 @@ public final class SimulatedHosts implements StoryHosts {
             }
             case CONFIRM -> {
                 AdministratorCommands _ = administrator(step, host, local);
-                return answer(commands.admit(key, null).isDecided());
+                Roster.Host held = keeper.meshes().home().roster().host(key);
+                return held == null || held.state() == Roster.State.REMOVED
+                        ? Answer.REFUSED
+                        : answer(commands.admit(key, null).isDecided());
             }
             case RENAME, RENAME_TO_TAKEN, APPROVE, SEED, EXPIRE -> {
-                if (step.kind() == Step.Kind.RENAME_TO_TAKEN && host.disk.files.containsKey(step.newName())) {
+                if (local.file(key) == null || isTaken(step, host, local.file(key))) {
                     return Answer.REFUSED;
                 }
                 TrustFile file = local.file(key).with(changed(step, local.entry(key)));
@@ -303,7 +361,8 @@ public final class SimulatedHosts implements StoryHosts {
     }
 
     private RecoveryLine typedLine(Step step, StoryMachine host) {
-        return step.has(Step.RECOVERY) ? recoveryLines.get(host.daemon.keeper.meshes().home().recovery()) : null;
+        Mesh home = host.daemon.keeper.meshes().home();
+        return step.has(Step.RECOVERY) && home != null ? recoveryLines.get(home.recovery()) : null;
     }
 
     private static boolean isAdministrator(StoryMachine host, PublicKey key) {
@@ -330,7 +389,7 @@ public final class SimulatedHosts implements StoryHosts {
                     Stream.concat(entry.prefixes().stream(), Stream.of(prefix(step.subject()))).distinct()
                             .toList());
             case SEED -> entry.at(new HostPort("192.0.2.1", 1 + step.subject()));
-            default -> new AuthorizedKey.Member(step.kind() == Step.Kind.RENAME ? step.newName() : entry.name(),
+            default -> new AuthorizedKey.Member(step.kind() == Step.Kind.EXPIRE ? entry.name() : step.newName(),
                     entry.key(), entry.prefixes(), entry.relay(), entry.introducer(),
                     step.kind() == Step.Kind.EXPIRE ? expiry(step.number()) : entry.expires(), entry.seed(), null,
                     entry.comment());
@@ -353,6 +412,9 @@ public final class SimulatedHosts implements StoryHosts {
             host.disk.invitations.remove(invitation);
             return Answer.REFUSED;
         }
+        if (present == null && host.disk.files.containsKey(Step.NAMES.get(guest.number))) {
+            return Answer.REFUSED;
+        }
         Founders founders = commands.join(invitation,
                 present != null ? present : entry(guest.number, guest.key(), years));
         host.daemon.settle();
@@ -365,13 +427,13 @@ public final class SimulatedHosts implements StoryHosts {
     /** What the newcomer writes. */
     static void welcome(StoryMachine host, StoryMachine guest, Founders founders) {
         host.disk.invited.add(guest.key());
-        TrustFile present = guest.disk.list().files().stream()
-                .filter(file -> file.member() != null && file.member().key().equals(host.key()))
-                .findFirst().orElse(null);
+        TrustFile present = file(guest, host.key());
         // A host that returns may still have a file with the inviter's former key.
-        String name = present == null && guest.disk.files.containsKey(host.disk.name)
-                ? host.disk.name + "-new"
-                : host.disk.name;
+        String name = present != null
+                ? present.entry().source()
+                : guest.disk.files.containsKey(host.disk.name)
+                        ? host.disk.name + "-" + host.keys.size()
+                        : host.disk.name;
         AuthorizedKey.Member inviter = new AuthorizedKey.Member(name, host.key(), List.of(), false, true, null, null,
                 null, name);
         if (guest.earlier != null) {
@@ -381,6 +443,10 @@ public final class SimulatedHosts implements StoryHosts {
         }
         guest.disk.write(new TrustFile(new TrustEntry(inviter, ""), FileOrigin.of(host.key(), name, inviter), founders),
                 present);
+        guest.disk.untrusted.remove(host.key());
+        if (guest.disk.renewals.isFormer(host.key())) {
+            guest.disk.renewals = guest.disk.renewals.refusing(List.of(host.key()));
+        }
         guest.daemon.logChanged();
     }
 

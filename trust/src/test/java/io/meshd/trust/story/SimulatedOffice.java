@@ -62,7 +62,8 @@ final class SimulatedOffice {
         commands.requireAdministrator();
         Policy before = commands.present().policy();
         PublicKey key = commands.present().members().stream().map(Party::key)
-                .filter(network.hosts.get(step.subject()).keys::contains).findFirst().orElseThrow();
+                .filter(network.hosts.get(step.subject()).keys::contains).findFirst()
+                .orElseThrow(() -> new DecisionRefused("no such host"));
         boolean adds = step.kind() == Step.Kind.ALLOW;
         switch (statement(step.number(), step.subject(), key)) {
             case Statement.Device device when adds -> new DeviceCommands(keeper, local).put(device, List.of(), null);

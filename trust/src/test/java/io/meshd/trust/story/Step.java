@@ -87,7 +87,7 @@ public record Step(Kind kind, int host, int subject, int number) {
         /** A host that has no files gets the version with that number: 1 exchanges lists, 2 decisions. */
         INSTALL_EARLIER,
         UPGRADE,
-        /** The rules may leave the outcome of the further steps open: see {@link OpenEnd}. */
+        /** From here on, any step may come that {@link OpenCases} allows, and only {@link RuleCheck} judges. */
         OPEN_END
     }
 

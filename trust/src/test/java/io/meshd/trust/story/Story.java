@@ -3,6 +3,7 @@ package io.meshd.trust.story;
 import io.meshd.trust.story.Step.Answer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -31,7 +32,8 @@ public record Story(long seed, int size, List<Step> steps) {
         }
     }
 
-    /** Plays the steps that have a certain outcome, and compares the hosts with the model after each. */
+    /** Plays the steps that are possible, and judges the hosts after each. */
+
     public Optional<Failure> play(StoryHosts hosts) {
         List<Step> played = new ArrayList<>();
         Optional<String> difference;
@@ -44,35 +46,40 @@ public record Story(long seed, int size, List<Step> steps) {
     }
 
     private Optional<String> play(StoryHosts hosts, List<Step> played) {
-        OpenCases cases = new OpenCases(size);
-        OpenEnd end = null;
+        ModelScope scope = new ModelScope(size);
+        StoryRecord record = new StoryRecord(size, hosts);
+        boolean isOpen = false;
         for (Step step : steps) {
-            if (end == null ? !cases.allows(step) : !end.allows(step)) {
-                continue;
-            }
-            played.add(step);
-            if (end != null) {
-                end.play(step);
-            } else if (step.kind() == Step.Kind.OPEN_END) {
-                end = new OpenEnd(cases, hosts);
-            } else {
-                Optional<String> difference = play(step, cases, hosts);
-                if (difference.isPresent()) {
-                    return difference;
+            if (!isOpen && step.kind() == Step.Kind.OPEN_END) {
+                isOpen = true;
+                played.add(step);
+            } else if (isOpen ? new OpenCases(record).allows(step) : scope.predicts(step)) {
+                played.add(step);
+                Optional<String> fault = isOpen ? judge(step, record, hosts) : compare(step, scope, record, hosts);
+                if (fault.isPresent()) {
+                    return fault;
                 }
             }
         }
-        return end == null ? Optional.empty() : end.difference();
+        return Optional.empty();
     }
 
-    private static Optional<String> play(Step step, OpenCases cases, StoryHosts hosts) {
-        Answer expected = cases.play(step);
-        Answer answer = hosts.play(step);
+    private static Optional<String> compare(Step step, ModelScope scope, StoryRecord record, StoryHosts hosts) {
+        Answer expected = scope.play(step);
+        Answer answer = record.play(step).answer();
         if (answer != expected && answer != Answer.INTERRUPTED) {
             return Optional.of("the command answers " + answer + " instead of " + expected);
         }
-        hosts.settle(() -> new TrustComparison(cases, hosts).difference().isEmpty());
-        return new TrustComparison(cases, hosts).difference();
+        hosts.settle(() -> new TrustComparison(scope, hosts).difference().isEmpty());
+        return new TrustComparison(scope, hosts).difference();
+    }
+
+    private static Optional<String> judge(Step step, StoryRecord record, StoryHosts hosts) {
+        Map<Integer, StoryHosts.Trusted> before = hosts.trusted(step.host());
+        StoryRecord.Event event = record.play(step);
+        Optional<String> fault = new RuleCheck(record, hosts).ofCommand(event, before);
+        hosts.settle(() -> true);
+        return fault.or(new RuleCheck(record, hosts)::ofHosts);
     }
 
     /** Leaves out steps of a failed story for as long as it still fails on new hosts. */

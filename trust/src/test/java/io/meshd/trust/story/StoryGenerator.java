@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Tells a random story of 3 to 12 hosts. It asks the model which steps have a certain outcome. A negative seed tells of
- * an office, which has fleets, groups and devices, and no earlier versions.
+ * Tells a random story of 3 to 12 hosts. It asks the model which steps have a certain outcome, and ends with any steps.
+ * A negative seed tells of an office, which has fleets, groups and devices, and no earlier versions.
  */
 public final class StoryGenerator {
     private static final int HOSTS_MIN = 3;
@@ -28,10 +28,7 @@ public final class StoryGenerator {
     private static final List<Kind> OF_FLEETS = List.of(Kind.INVITE_MANY, Kind.INVITE_MANY, Kind.JOIN_MANY,
             Kind.JOIN_MANY, Kind.JOIN_MANY, Kind.JOIN_MANY, Kind.JOIN_MANY, Kind.CANCEL_MANY, Kind.REMOVE_MANY,
             Kind.REMOVE_MANY);
-    private static final int OPEN_STEPS = 10;
-    private static final List<Kind> OPEN_KINDS = List.of(Kind.ADMIN_ADD, Kind.ADMIN_ADD, Kind.ADMIN_REMOVE,
-            Kind.ADMIN_REMOVE, Kind.UNTRUST, Kind.UNTRUST, Kind.RENEW, Kind.WITHDRAW, Kind.RENAME, Kind.APPROVE,
-            Kind.PARTITION, Kind.KILL, Kind.RESTORE);
+    private static final int OPEN_STEPS = 25;
 
     private final SplittableRandom random;
     /** For the rules, so that a story is the same without them. */
@@ -39,9 +36,10 @@ public final class StoryGenerator {
     private final Set<Kind> leftOut;
     private final int size;
     private final boolean isOffice;
-    private final OpenCases cases;
+    private final ModelScope scope;
     private final StoryModel model;
     private final List<Step> steps = new ArrayList<>();
+    private boolean isOpen;
 
     private StoryGenerator(long seed, int hostsMax, Set<Kind> leftOut) {
         this.random = new SplittableRandom(seed);
@@ -50,8 +48,8 @@ public final class StoryGenerator {
         this.isOffice = seed < 0;
         // Steps meet each other more often in a small mesh.
         this.size = random.nextInt(HOSTS_MIN, (random.nextInt(3) == 0 ? hostsMax : Math.min(hostsMax, 6)) + 1);
-        this.cases = new OpenCases(size);
-        this.model = cases.model;
+        this.scope = new ModelScope(size);
+        this.model = scope.model;
     }
 
     public static Story story(long seed) {
@@ -79,7 +77,7 @@ public final class StoryGenerator {
             add(Kind.INVITE, inviter, host, 0);
             add(Kind.JOIN, inviter, host, 0);
             if (random.nextInt(3) == 0 || (isOffice && host == 1)) {
-                add(Kind.ADMIN_ADD, inviter, host, cases.whole().administrators.size() > 1 ? Step.RECOVERY : 0);
+                add(Kind.ADMIN_ADD, inviter, host, scope.whole().administrators.size() > 1 ? Step.RECOVERY : 0);
             }
         }
         if (hasEarlier && random.nextBoolean()) {
@@ -96,39 +94,30 @@ public final class StoryGenerator {
             lottery.addAll(OF_FLEETS);
             propose(Kind.INVITE_MANY);
         }
-        int length = steps.size() + random.nextInt(STEPS_MIN, STEPS_MAX);
+        tell(lottery, random.nextInt(STEPS_MIN, STEPS_MAX));
+        if (leftOut.contains(Kind.OPEN_END) || random.nextBoolean()) {
+            reunite();
+        }
+        if (!leftOut.contains(Kind.OPEN_END)) {
+            steps.add(new Step(Kind.OPEN_END, 0, 0, 0));
+            isOpen = true;
+            tell(lottery, OPEN_STEPS);
+            reunite();
+        }
+    }
+
+    private void tell(List<Kind> lottery, int more) {
+        int length = steps.size() + more;
         for (int tries = 0; steps.size() < length && tries < TRIES_MAX; tries++) {
             propose(pick(lottery));
         }
+    }
+
+    private void reunite() {
         add(Kind.PARTITION, 0, 0, 0);
         for (Kind kind : List.of(Kind.START, Kind.UPGRADE)) {
             IntStream.range(0, size).forEach(host -> add(kind, host, host, 0));
         }
-        if (cases.whole().administrators.size() > 1 && add(Kind.OPEN_END, 0, 0, 0)) {
-            steps.add(new Step(Kind.PARTITION, 0, 0, (1 << administrator()) | (1 << random.nextInt(size))));
-            IntStream.range(0, OPEN_STEPS).mapToObj(_ -> openStep()).filter(step -> !leftOut.contains(step.kind()))
-                    .forEach(steps::add);
-        }
-    }
-
-    /** A step for {@link OpenEnd}, which leaves out those that cannot be typed. */
-    private Step openStep() {
-        Kind kind = pick(OPEN_KINDS);
-        int host = random.nextInt(5) == 0 ? random.nextInt(size) : administrator();
-        int subject = kind != Kind.ADMIN_ADD && random.nextBoolean() ? administrator() : random.nextInt(size);
-        List<Step> backups = steps.stream().filter(step -> step.kind() == Kind.BACKUP).toList();
-        if (kind == Kind.RESTORE && !backups.isEmpty()) {
-            Step backup = pick(backups);
-            return new Step(kind, backup.host(), backup.host(), backup.number());
-        }
-        return switch (kind) {
-            case PARTITION -> new Step(kind, 0, 0, random.nextInt(1 << size));
-            case KILL -> new Step(kind, host, host, random.nextInt(4));
-            case RENEW, WITHDRAW, RESTORE -> new Step(kind, host, host, kind == Kind.RENEW ? Step.RECOVERY : 0);
-            case RENAME -> new Step(kind, host, subject, steps.size());
-            case ADMIN_ADD -> new Step(kind, host, subject, random.nextInt(4) == 0 ? 0 : Step.RECOVERY);
-            default -> new Step(kind, host, subject, kind == Kind.APPROVE ? 1 : Step.RECOVERY);
-        };
     }
 
     private <T> T pick(Collection<T> some) {
@@ -136,7 +125,7 @@ public final class StoryGenerator {
     }
 
     private int administrator() {
-        return pick(cases.whole().administrators);
+        return pick(scope.whole().administrators);
     }
 
     private void propose(Kind kind) {
@@ -164,7 +153,8 @@ public final class StoryGenerator {
             }
             case UNTRUST -> untrust(host, subject, recovery);
             case TRUST, CONFIRM -> IntStream.range(0, size).map(one -> (subject + one) % size)
-                    .filter(one -> cases.allows(new Step(kind, host, one, 0))).findFirst().ifPresent(one -> {
+                    .filter(one -> (isOpen && random.nextBoolean()) || scope.predicts(new Step(kind, host, one, 0)))
+                    .findFirst().ifPresent(one -> {
                         if (add(kind, host, one, 0)) {
                             mayKill(any);
                         }
@@ -177,7 +167,7 @@ public final class StoryGenerator {
                 vote(kind, host, kind == Kind.ADMIN_ADD ? subject : administrator(), recovery);
             case NEW_RECOVERY -> add(kind, host, 0, recovery);
             case RENEW -> {
-                if (random.nextInt(3) == 0 && cases.allows(new Step(kind, host, host, recovery))) {
+                if (random.nextInt(3) == 0 && scope.predicts(new Step(kind, host, host, recovery))) {
                     add(Kind.KILL, host, host, random.nextInt(4));
                 }
                 add(kind, host, host, recovery);
@@ -220,8 +210,9 @@ public final class StoryGenerator {
             add(kind, host, host, fleet);
         }
         int answering = kind == Kind.JOIN_MANY ? host : administrator();
-        List<Integer> newcomers = cases.hosts()
-                .filter(one -> cases.allows(new Step(Kind.JOIN_MANY, answering, one, fleet))).boxed().toList();
+        List<Integer> newcomers = scope.hosts()
+                .filter(one -> isOpen || scope.predicts(new Step(Kind.JOIN_MANY, answering, one, fleet))).boxed()
+                .toList();
         if (!newcomers.isEmpty()) {
             mayKill(answering);
             add(Kind.JOIN_MANY, answering, pick(newcomers), fleet);
@@ -244,8 +235,8 @@ public final class StoryGenerator {
             propose(Kind.JOIN_MANY);
         }
         int since = random.nextInt(4) == 0 ? 0 : Step.SINCE;
-        for (int owner : List.copyOf(cases.whole().administrators)) {
-            if (cases.whole().administrators.contains(thief)) {
+        for (int owner : List.copyOf(scope.whole().administrators)) {
+            if (scope.whole().administrators.contains(thief)) {
                 add(Kind.UNTRUST, owner, thief, since | recovery);
             }
         }
@@ -260,14 +251,14 @@ public final class StoryGenerator {
 
     private void untrust(int host, int subject, int recovery) {
         int target = model.thief >= 0 && random.nextInt(3) == 0 ? model.thief : subject;
-        if (cases.whole().administrators.contains(target) && cases.whole().administrators.contains(host)) {
+        if (scope.whole().administrators.contains(target) && scope.whole().administrators.contains(host)) {
             vote(Kind.UNTRUST, host, target,
                     recovery | (target == model.thief && random.nextInt(3) > 0 ? Step.SINCE : 0)
                             | (random.nextInt(4) == 0 ? Step.KEEP << random.nextInt(size) : 0));
             if (random.nextBoolean()) {
                 propose(Kind.CONFIRM);
             }
-        } else if (!cases.whole().administrators.contains(target) || random.nextInt(3) == 0) {
+        } else if (!scope.whole().administrators.contains(target) || random.nextInt(3) == 0) {
             mayKill(host);
             add(Kind.UNTRUST, host, target, 0);
         }
@@ -275,7 +266,7 @@ public final class StoryGenerator {
 
     /** Often seconds a vote that waits. */
     private void vote(Kind kind, int host, int subject, int number) {
-        List<Decided> pending = cases.whole().pending;
+        List<Decided> pending = scope.whole().pending;
         Decided first = pending.isEmpty() || random.nextBoolean() ? null : pick(pending);
         if (first == null) {
             add(kind, host, subject, number);
@@ -290,9 +281,13 @@ public final class StoryGenerator {
 
     private boolean add(Kind kind, int host, int subject, int number) {
         Step step = new Step(kind, host, subject, number);
-        boolean isAdded = !leftOut.contains(kind) && cases.allows(step);
+        boolean isPredicted = !leftOut.contains(kind) && scope.predicts(step);
+        // After its end the model only guesses who is what, so that most steps still make sense.
+        boolean isAdded = isPredicted || (isOpen && !leftOut.contains(kind));
+        if (isPredicted) {
+            scope.play(step);
+        }
         if (isAdded) {
-            cases.play(step);
             steps.add(step);
             mayChangeRule(step);
         }
@@ -305,7 +300,7 @@ public final class StoryGenerator {
             int host = ruleRandom.nextBoolean() ? before.host() : ruleRandom.nextInt(size);
             int subject = ruleRandom.nextBoolean() ? before.subject() : ruleRandom.nextInt(size);
             int statement = isOffice ? ruleRandom.nextInt(Step.STATEMENTS.size()) : 0;
-            if (!add(Kind.DISALLOW, host, subject, statement)) {
+            if ((isOpen && ruleRandom.nextBoolean()) || !add(Kind.DISALLOW, host, subject, statement)) {
                 add(Kind.ALLOW, host, subject, statement);
             }
         }

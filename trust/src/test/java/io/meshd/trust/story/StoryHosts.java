@@ -15,6 +15,18 @@ public interface StoryHosts {
      */
     record Trusted(int key, String name, boolean isApproved) {}
 
+    /** A signed decision, by whichever key of its author. */
+    record Decision(long log, String id, int author) {}
+
+    /**
+     * What a daemon knows.
+     *
+     * @param key            how often its host had renewed its key when it got the present one
+     * @param decisions      of all logs that it follows
+     * @param administrators of its mesh
+     */
+    record Knowledge(int key, Set<Decision> decisions, Set<Integer> administrators) {}
+
     /** Types a command or lets something happen. */
     Step.Answer play(Step step);
 
@@ -30,6 +42,11 @@ public interface StoryHosts {
 
     /** The hosts about which a running host has one of the {@link Step#STATEMENTS}; empty if that is not observed. */
     default Optional<Set<Integer>> ruled(int host, int statement) {
+        return Optional.empty();
+    }
+
+    /** Empty if the host is stopped or has an earlier version, or if that is not observed. */
+    default Optional<Knowledge> knowledge(int host) {
         return Optional.empty();
     }
 }

@@ -61,7 +61,7 @@ final class StoryModel {
         return decide(step, Act.ADMIT, Stream.of(Fact.values()).collect(Collectors.toMap(fact -> fact, values)));
     }
 
-    /** Follows a step that {@link OpenCases} allows, and returns what it must answer. */
+    /** Follows a step that {@link ModelScope} allows, and returns what it must answer. */
     Answer play(Step step) {
         ModelHost at = hosts[step.host()];
         ModelMesh mesh = mesh(at.sure);
@@ -133,8 +133,7 @@ final class StoryModel {
     boolean admitsToFleet(Step step, ModelMesh mesh) {
         Decided invited = invited(step, mesh);
         return mesh.invitation(step) == IN && mesh.knewRemovals(invited) && mesh.users(step).count() < step.uses()
-                && Stream.of(Kind.CANCEL_MANY, Kind.REMOVE_MANY).flatMap(kind -> mesh.ofFleet(kind, step)).findAny()
-                        .isEmpty()
+                && !mesh.isCancelled(step)
                 && mesh(invited.saw()).administrators.contains(step.host())
                 && mesh(invited.saw()).key(step.host()) == hosts[step.host()].key;
     }
@@ -242,7 +241,9 @@ final class StoryModel {
     }
 
     private BitSet heardFrom(Decided vote, ModelHost at) {
-        return at.maybe.stream().filter(id -> at.sure.get(id) || hosts[vote.subject()].sure.get(id))
+        return at.maybe.stream()
+                .filter(id -> at.sure.get(id) || (hosts[vote.subject()].sure.get(id) && id != vote.id()
+                        && !decided.get(id).saw().get(vote.id())))
                 .collect(BitSet::new, BitSet::set, BitSet::or);
     }
 

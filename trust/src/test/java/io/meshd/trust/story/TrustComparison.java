@@ -14,21 +14,21 @@ import java.util.stream.Stream;
 
 /** Compares whom the running hosts trust at one moment with the model, and with each other. */
 final class TrustComparison {
-    private final OpenCases cases;
+    private final ModelScope scope;
     private final StoryModel model;
     private final StoryHosts hosts;
     private final Map<Integer, Map<Integer, Trusted>> seen = new TreeMap<>();
 
-    TrustComparison(OpenCases cases, StoryHosts hosts) {
-        this.cases = cases;
-        this.model = cases.model;
+    TrustComparison(ModelScope scope, StoryHosts hosts) {
+        this.scope = scope;
+        this.model = scope.model;
         this.hosts = hosts;
-        cases.hosts().filter(host -> !model.stopped.get(host) && !cases.isMisinformed(host))
+        scope.hosts().filter(host -> !model.stopped.get(host) && !scope.isMisinformed(host))
                 .forEach(host -> seen.put(host, hosts.trusted(host)));
     }
 
     Optional<String> difference() {
-        return seen.keySet().stream().flatMap(host -> cases.hosts().filter(peer -> peer != host).boxed()
+        return seen.keySet().stream().flatMap(host -> scope.hosts().filter(peer -> peer != host).boxed()
                 .flatMap(peer -> fromModel(host, peer).or(() -> fromOthers(host, peer)).stream()
                         .map(what -> Step.NAMES.get(host) + " has " + describe(host, peer) + ", but " + what)))
                 .findFirst().or(() -> seen.keySet().stream().flatMap(this::ofRules).findFirst());
@@ -39,14 +39,17 @@ final class TrustComparison {
     }
 
     private Stream<String> ofRules(int host, int statement) {
-        if (cases.isGuest(host) || model.earlier.get(host) || isCutOff(host)) {
+        if (scope.isGuest(host) || model.earlier.get(host) || isCutOff(host)) {
             return Stream.empty();
         }
         List<ModelMesh> views = model.views(host);
-        return hosts.ruled(host, statement).stream().flatMap(ruled -> cases.hosts()
+        return hosts.ruled(host, statement).stream().flatMap(ruled -> scope.hosts()
                 .filter(peer -> ruled.contains(peer)
                         ? views.stream().noneMatch(mesh -> mesh.hasRule(peer, statement, false))
-                        : views.stream().allMatch(mesh -> mesh.hasRule(peer, statement, true)))
+                        : views.stream().allMatch(mesh -> mesh.hasRule(peer, statement, true)
+                                // A device ends with the time of its host.
+                                && (statement != Step.DEVICE || mesh.values(peer, Fact.EXPIRY).stream()
+                                        .allMatch(year -> year == 0 || year > model.clocks[host]))))
                 .mapToObj(peer -> Step.NAMES.get(host) + (ruled.contains(peer) ? " has" : " lacks") + " the "
                         + Step.STATEMENTS.get(statement) + " of " + Step.NAMES.get(peer)));
     }
@@ -69,16 +72,16 @@ final class TrustComparison {
     private Optional<String> fromModel(int host, int peer) {
         ModelHost at = model.hosts[host];
         Trusted entry = seen.get(host).get(peer);
-        if (cases.isGuest(host)) {
+        if (scope.isGuest(host)) {
             return peer == at.inviter
-                    ? unless(entry != null || cases.lastKey(peer) > 0, "that is its inviter")
-                    : unless(entry == null || cases.everOwn.contains(peer), "it is only the guest of a member");
+                    ? unless(entry != null || scope.lastKey(peer) > 0, "that is its inviter")
+                    : unless(entry == null || scope.everOwn.contains(peer), "it is only the guest of a member");
         }
         if (at.own.get(peer)) {
             return unless(entry != null, "its operator trusts that host");
         }
         // An earlier version follows its inviter, by whose clock a host expires.
-        if (model.earlier.get(host) && host != 0 && (!cases.isInStep(host) || model.decided.stream()
+        if (model.earlier.get(host) && host != 0 && (!scope.isInStep(host) || model.decided.stream()
                 .anyMatch(one -> one.subject() == peer
                         && one.facts().getOrDefault(Fact.EXPIRY, Set.of()).stream().anyMatch(year -> year != 0)))) {
             return Optional.empty();
@@ -90,7 +93,7 @@ final class TrustComparison {
             return unless(peer == at.inviter && isCutOff(host), "must not trust it");
         }
         List<ModelMesh> views = model.views(host).stream().distinct().toList();
-        if (views.size() > 1 && views.stream().map(mesh -> OpenCases.summary(mesh, peer)).distinct().count() > 1) {
+        if (views.size() > 1 && views.stream().map(mesh -> ModelScope.summary(mesh, peer)).distinct().count() > 1) {
             return Optional.empty();
         }
         ModelMesh mesh = views.getFirst();
@@ -100,7 +103,7 @@ final class TrustComparison {
                 .or(() -> unless(names.isEmpty() || names.stream().anyMatch(name -> isCalled(entry, peer, name)),
                         "must call it " + names.stream().map(name -> Step.name(peer, name)).toList()))
                 .or(() -> unless(grants.isEmpty() || grants.contains(entry.isApproved() ? 1 : 0)
-                        || (entry.isApproved() && cases.approvedLocally.contains(List.of(host, peer))),
+                        || (entry.isApproved() && scope.approvedLocally.contains(List.of(host, peer))),
                         "the mesh says otherwise about its prefix"));
     }
 
@@ -108,7 +111,7 @@ final class TrustComparison {
     private boolean isCalled(Trusted entry, int peer, int number) {
         String name = Step.name(peer, number);
         return entry.name().equals(name)
-                || (number == Step.SHARED_NAME && cases.sharingName.size() > 1 && entry.name().startsWith(name + "-"));
+                || (number == Step.SHARED_NAME && scope.sharingName.size() > 1 && entry.name().startsWith(name + "-"));
     }
 
     private boolean isCutOff(int host) {
@@ -127,9 +130,9 @@ final class TrustComparison {
     private boolean follows(int host, int other, int peer) {
         ModelHost at = model.hosts[host];
         Trusted entry = seen.get(host).get(other);
-        return !model.earlier.get(host) && !cases.isGuest(host) && at.untrusted.isEmpty() && !at.own.get(other)
+        return !model.earlier.get(host) && !scope.isGuest(host) && at.untrusted.isEmpty() && !at.own.get(other)
                 && !at.own.get(peer) && !at.names.containsKey(peer) && !at.names.containsValue(Step.SHARED_NAME)
-                && !cases.approvedLocally.contains(List.of(host, peer)) && entry != null
+                && !scope.approvedLocally.contains(List.of(host, peer)) && entry != null
                 && entry.key() == model.hosts[other].key;
     }
 }
