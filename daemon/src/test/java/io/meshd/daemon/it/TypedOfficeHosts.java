@@ -76,9 +76,10 @@ final class TypedOfficeHosts implements OfficeHosts {
             }
             case ADD_DEVICE -> {
                 machines.put(machine, office.machine(machine + ++made).host());
-                addresses.put(machine, StockWireGuard.importing(machines.get(machine), LabOffice.type(hq,
-                        "peer add " + machine + " --group staff").out()
-                        .replaceFirst("AllowedIPs = .*", "AllowedIPs = 10.99.0.0/16," + OfficeModel.LAN))
+                // The command must see the LAN of hq, or it gives the device an address from there.
+                addresses.put(machine, StockWireGuard.importing(machines.get(machine),
+                        hq.host().run("sh", "-c", hq.line("peer", "add", machine, "--group", "staff")).orThrow().out()
+                                .replaceFirst("AllowedIPs = .*", "AllowedIPs = 10.99.0.0/16," + OfficeModel.LAN))
                         .getFirst());
             }
             case MAKE_ADMINISTRATOR -> {

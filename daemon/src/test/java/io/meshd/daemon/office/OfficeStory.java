@@ -344,7 +344,11 @@ public final class OfficeStory {
         removed.put(DESK, office.copy());
         Outcome outcome = isDated ? Outcome.ofTheft(office, beforeTheft) : Outcome.ofUndatedTheft(office);
         beforeTheft = null;
+        Set<Clause> before = Set.copyOf(office.clauses);
         adopt(HQ, outcome, Set.of(DESK));
+        // Without a time, an old file is how the owner confirms what is void.
+        office.edits.add(new OfficeModel.Edit(transcript.size(), "",
+                isDated ? Set.of() : OfficeModel.minus(before, office.clauses), Set.of(), Set.of(), Set.of()));
         return true;
     }
 

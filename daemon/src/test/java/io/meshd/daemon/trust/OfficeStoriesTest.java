@@ -57,6 +57,11 @@ class OfficeStoriesTest {
     }
 
     @Test
+    void theOrderInWhichAnAdmissionArrivesDecidesNoConflict() {
+        play(LongStream.of(1965, 2086), SimulatedOfficeHosts.Fault.NONE);
+    }
+
+    @Test
     @Tag("long")
     void theyAgreeInFurtherStories() {
         play(LongStream.range(STORIES, 8 * STORIES).parallel(), SimulatedOfficeHosts.Fault.NONE);

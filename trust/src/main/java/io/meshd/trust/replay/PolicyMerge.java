@@ -127,7 +127,8 @@ public final class PolicyMerge {
                 return _ -> true;
             }
             BitSet known = LogEntry.closure(List.of(step.entry()), firstIndex);
-            return entry -> known.get(entry.index());
+            // Admissions and invitations may have arrived before the first step of the round.
+            return entry -> known.get(entry.index()) || (entry.index() < firstIndex && step.entry().knows(entry));
         }
 
         private void apply(PolicyStep step) {
