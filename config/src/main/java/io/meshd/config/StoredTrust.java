@@ -11,6 +11,7 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
+import io.meshd.identity.TunnelKey;
 import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.KeySuccession;
 import io.meshd.trust.OwnStanding;
@@ -242,6 +243,19 @@ public final class StoredTrust implements TrustDisk {
         } finally {
             identity.destroy();
         }
+    }
+
+    /** See {@link TrustMemory#endingDevices}. */
+    public static Set<TunnelKey> endingDevices(Home home) {
+        String text;
+        try {
+            text = Objects.requireNonNullElse(StateFileReader.text(home.decisions(), MEMORY_BYTES_MAX), "");
+        } catch (IOException _) {
+            // A host must be able to leave with a damaged file.
+            return Set.of();
+        }
+        // Only reading needs no particular key.
+        return new TrustMemory(Identity.generate(new SecureRandom()), text, "").endingDevices();
     }
 
     /** The keys that had a trust entry when a daemon of this home last looked. */

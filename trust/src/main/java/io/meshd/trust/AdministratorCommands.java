@@ -6,6 +6,7 @@ import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
+import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.PolicyWords;
@@ -148,6 +149,10 @@ public final class AdministratorCommands {
             throw new DecisionRefused(
                     "this host cannot remove itself as stolen: run the command on another administrator");
         }
+        if (choice.reopens() && hasCalledStolen(key)) {
+            throw new DecisionRefused("--reopen works only with the first vote against " + name(key)
+                    + ": open what is still closed with `meshd allow`, or `meshd policy apply FILE --overwrite`");
+        }
         for (PublicKey one : choice.hosts()) {
             if (mesh.roster().host(one) == null) {
                 throw new DecisionRefused("nobody has decided anything about " + name(one) + " that could be kept");
@@ -156,6 +161,15 @@ public final class AdministratorCommands {
         return since != null && mesh instanceof LoggedMesh logged
                 ? new TheftReview(logged, key, since, choice, local.now())
                 : null;
+    }
+
+    /** Whether a host was removed as stolen, or this host has voted for that. */
+    private boolean hasCalledStolen(PublicKey key) {
+        List<LogEntry> about = mesh instanceof LoggedMesh logged ? logged.replay().about(key) : List.of();
+        return mesh.roster().is(key, Roster.State.REMOVED)
+                ? about.stream().anyMatch(entry -> entry.change() instanceof Change.Vote)
+                : mesh.pending().stream().anyMatch(one -> one.proposal().isTheft() && key.equals(one.proposal().end())
+                        && one.voters().contains(self));
     }
 
     /** In words, the statements that {@link #endStolen} ends without a time. */

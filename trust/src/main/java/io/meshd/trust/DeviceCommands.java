@@ -177,8 +177,17 @@ public final class DeviceCommands {
     /** Deletes the files of removed devices, and returns whether there were any. Expiry deletes none: clocks err. */
     boolean deleteRemoved(Consumer<String> news) {
         Set<PublicKey> removed = removed();
-        keeper.memory.devices.removeAll(removed);
-        List<TrustFile> files = local.listing().files().stream().filter(file -> isOf(removed, file)).toList();
+        LoggedMesh mesh = policy.ruling();
+        List<Statement.Device> ended = mesh == null || keeper.memory.devices.isEmpty()
+                ? List.of()
+                : mesh.replay().policy().formerDevices().stream()
+                        .filter(device -> keeper.memory.devices.contains(device.key())).toList();
+        List<TrustFile> files = local.listing().files().stream()
+                .filter(file -> isOf(removed, file) || takesPlace(ended, file)).toList();
+        if (files.isEmpty()) {
+            keeper.memory.devices.removeAll(removed);
+            ended.forEach(device -> keeper.memory.devices.remove(device.key()));
+        }
         for (TrustFile file : files) {
             PublicKey key = Statement.Device.keyOf(file.entry().key().tunnelKey());
             keeper.memory.keep(key, file);
@@ -187,6 +196,21 @@ public final class DeviceCommands {
             news.accept(file.entry().key().name() + " is no longer trusted: an administrator removed it");
         }
         return !files.isEmpty();
+    }
+
+    /**
+     * Whether a file is that of a device which has just ended with its host, or has its address with another key. As no
+     * member, it would be outside the policy.
+     */
+    private boolean takesPlace(List<Statement.Device> ended, TrustFile file) {
+        if (!(file.entry().key() instanceof AuthorizedKey.Stock entry)) {
+            return false;
+        }
+        PublicKey key = Statement.Device.keyOf(entry.tunnelKey());
+        // The daemon of the package cannot delete the file, and finds it again at each start.
+        TrustFile deleted = keeper.memory.kept.get(key);
+        return statements().device(key) == null && ((deleted != null && deleted.text().equals(file.text()))
+                || ended.stream().anyMatch(device -> device.hasAnyOf(entry.prefixesHere())));
     }
 
     private Stream<Statement.Device> own() {

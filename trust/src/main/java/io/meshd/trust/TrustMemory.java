@@ -7,6 +7,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
+import io.meshd.identity.TunnelKey;
 import io.meshd.trust.log.Founders;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.log.SignedDecision;
@@ -164,6 +165,14 @@ public final class TrustMemory {
         SignedLog log = log(founders).log();
         sound.reversed().forEach(entry -> log.add(entry.getKey(), entry.getValue()));
         log(founders).wasWhole |= log.size() > 0 && !log.isPartial();
+    }
+
+    /** The devices that were removed, or are members only for a time. */
+    public Set<TunnelKey> endingDevices() {
+        return policies().flatMap(policy -> Stream.concat(policy.removedDevices().stream(),
+                policy.statements().all(Statement.Device.class).stream().filter(device -> device.expires() != null)
+                        .map(Statement.Device::key)))
+                .map(key -> TunnelKey.of(key.bytes())).collect(Collectors.toSet());
     }
 
     /** The keys that had a trust entry when a daemon wrote this text. */

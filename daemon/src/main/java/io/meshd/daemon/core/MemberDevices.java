@@ -35,7 +35,9 @@ public final class MemberDevices {
                         && trust.peer(member.home()) == null) {
                     // It would have the rights of the device whose file is gone.
                     warnings.add(peer.name() + " is ignored, because it has an address of the mesh's device "
-                            + member.name() + ": run `meshd untrust " + member.name() + "` on an administrator");
+                            + member.name() + ": " + (member.name().equals(peer.name())
+                                    ? "`meshd peer add " + peer.name() + "` prints the command for an administrator"
+                                    : "run `meshd untrust " + member.name() + "` on an administrator"));
                     return null;
                 }
             }

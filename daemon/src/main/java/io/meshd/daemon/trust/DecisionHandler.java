@@ -214,7 +214,11 @@ public final class DecisionHandler {
                 .map(entry -> entry.decision().id()).filter(request.keep()::contains).collect(Collectors.toSet());
         List<PublicKey> hosts = new ArrayList<>();
         for (String word : request.keep()) {
-            if (!ids.contains(word)) {
+            if (!ids.contains(word)
+                    && new HostCommands(keeper, local).find(DomainName.without(local.host().domain(), word)) == null) {
+                throw new ControlException(ControlException.Code.NOT_FOUND, "there is no host or decision " + word
+                        + ": for a device or a rule, give the ID from `meshd decisions`");
+            } else if (!ids.contains(word)) {
                 hosts.add(find(keeper, local, word));
             }
         }

@@ -564,7 +564,8 @@ public final class InvitationHandler {
             case Admission.Known(AuthorizedKey.Member known, var _) when end != null && !setsEnd
                     && invited.use() == null -> {
                 warn(invited, known.name() + " is trusted already, so the --for of the invitation " + invited.id()
-                        + " cannot apply: run `meshd invite --name " + known.name() + " --for TIME`");
+                        + " cannot apply: use `meshd group add` and `meshd trust " + known.name()
+                        + " --add --expires TIME`");
                 yield refused(JoinRefusal.CONFLICT, "this host is trusted already, so its --for cannot apply");
             }
             case Admission.Known(AuthorizedKey.Member known, var _) -> {

@@ -90,6 +90,8 @@ class PolicyIT {
         type(hq, "down");
         assertThat(LabOffice.endTheft(nas, "hq", since, recovery).err()).contains("staff bob", "phone",
                 "approve bob 192.168.70.0/24", "--reopen");
+        assertThat(nas.meshd("untrust", "hq", "--since", since.toString(), "--reopen").err())
+                .contains("only with the first");
         assertThat(type(nas, "trust list --json").out()).doesNotContain("192.168.70.0/24");
         assertThat(scan(bob, nas)).isEmpty();
         assertThat(type(nas, "policy show").out()).doesNotContain("bob", "phone");
@@ -174,11 +176,14 @@ class PolicyIT {
 
     @Test
     void theRemovalOfAGroupCancelsEachInvitationForItsNames() {
+        office.member("carl");
         office.invite("--name carl --group contractors");
+        assertThat(type(hq, "untrust carl").err()).contains("invite cancel carl");
         office.invite("--name carl");
 
         assertThat(type(hq, "untrust --group contractors --yes").err()).doesNotContain("another administrator");
-        assertThat(hq.json("invite", "list").findValuesAsText("state")).containsExactly("cancelled", "cancelled");
+        assertThat(hq.json("invite", "list").findValuesAsText("state")).containsExactly("used", "cancelled",
+                "cancelled");
     }
 
     @Test
@@ -264,6 +269,35 @@ class PolicyIT {
         assertThat(PortScan.open(anna.host(), "192.168.50.30")).isEmpty();
         type(hq, "claim 192.168.50.0/24");
         await(LabOffice.LIMIT, () -> assertThat(PortScan.open(anna.host(), "192.168.50.30")).containsOnly("tcp/631"));
+    }
+
+    @Test
+    void aDeviceThatItsHostHasUntrustedDoesNotReturnAndItsSuccessorEndsWithIt() {
+        MeshdHost bob = office.member("bob");
+        type(hq, "allow hq bob icmp --yes");
+        type(hq, type(bob, "peer add tablet").err().replaceFirst("(?s).*run there: meshd.*? (peer add .*?)\\n.*",
+                "$1"));
+        type(bob, "untrust tablet");
+
+        assertThat(bob.meshd("peer", "add", "tablet").err()).contains("was untrusted here", "--new-key");
+        assertThat(type(bob, "trust list").out()).doesNotContain("tablet");
+        assertThat(type(bob, "peer add tablet --new-key").err()).contains("reaches nothing with this key");
+        type(hq, "untrust tablet");
+        await(LabOffice.LIMIT, () -> assertThat(type(bob, "trust list").out()).doesNotContain("tablet"));
+        type(bob, "peer add tablet");
+        type(hq, "allow hq bob tcp/22");
+        assertThat(type(bob, "trust list").out()).contains("tablet");
+    }
+
+    @Test
+    void aHostThatLeavesKeepsNoDeviceWithAnExpiry() {
+        hq.up();
+        type(hq, "peer add guest --expires 1h");
+        type(hq, "peer add phone --group staff");
+        type(hq, "allow staff hq tcp/443 --yes");
+
+        assertThat(type(hq, "leave --yes").err()).contains("only port rules limit what phone can reach");
+        assertThat(type(hq, "trust list").out()).contains("phone").doesNotContain("guest");
     }
 
     @Test

@@ -69,9 +69,9 @@ public final class LeaveCommand implements Command {
                         "trust in all hosts, the settings that `meshd join` writes, and what the daemon remembers",
                         "of the mesh. Open invitations of this host end.",
                         "",
-                        "The key of this host, its name, WireGuard devices and further networks stay; the daemon starts",
-                        "again if there are any. With --network NAME, the command leaves only that network, and removes",
-                        "its configuration and devices.",
+                        "The key of this host, its name, WireGuard devices without an expiry and further networks stay; the",
+                        "daemon starts again if there are any. With --network NAME, the command leaves only that network,",
+                        "and removes its configuration and devices.",
                         "",
                         "Other hosts trust this host until you run `meshd untrust` on an administrator. An ephemeral",
                         "host vanishes at once.")
@@ -90,6 +90,10 @@ public final class LeaveCommand implements Command {
         Leaving leaving = Leaving.prepare(invocation, runner, supervisor, forgetsKey);
         if (leaving.isNeeded()) {
             warnOfOffice(invocation, leaving);
+            if (!leaving.freedDevices().isEmpty()) {
+                invocation.warn("without the rules of the mesh, only port rules limit what "
+                        + Texts.list(leaving.freedDevices()) + " can reach here: see `meshd service --help`");
+            }
         }
         if (leaving.isNeeded() && !invocation.has(Prompt.YES) && !Prompt.confirms(invocation, leaving.question())) {
             throw CommandException.failed("nothing was changed: to leave without a question, use --yes");

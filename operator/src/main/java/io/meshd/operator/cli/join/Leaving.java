@@ -21,6 +21,7 @@ import io.meshd.config.files.StateFileReader;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
+import io.meshd.identity.TunnelKey;
 import io.meshd.netio.exit.InternetAccess;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
@@ -95,9 +96,15 @@ final class Leaving {
         this.config = config;
         this.mesh = PresentMesh.of(store, invocation.environment().clock().instant());
         this.entries = store.entries();
+        // Only the decisions know when a device expires, so it would stay for ever without them.
+        Set<TunnelKey> ending = StoredTrust.endingDevices(home);
+        Set<String> ofEnding = entries.stream().filter(entry -> ending.contains(entry.key().tunnelKey()))
+                .map(TrustEntry::source).collect(Collectors.toSet());
         this.trustFiles = home.trustDirectories().stream()
                 .flatMap(directory -> TrustStore.files(directory, _ -> true).stream())
-                .filter(file -> home.network() != null || !WrittenKeys.in(file).isEmpty()).distinct().toList();
+                .filter(file -> home.network() != null || !WrittenKeys.in(file).isEmpty()
+                        || ofEnding.contains(file.toString()))
+                .distinct().toList();
         this.mark = home.leaving();
     }
 
@@ -140,6 +147,14 @@ final class Leaving {
         return !trustFiles.isEmpty() || Files.exists(mark) || Files.exists(home.hasRules()) || !configured().isEmpty()
                 || (home.network() != null && Files.exists(home.config()))
                 || (forgetsKey && Files.exists(config.node().identityPath()));
+    }
+
+    /** The devices that stay, and that only the rules of the mesh have limited so far. */
+    List<String> freedDevices() {
+        return entries.stream()
+                .filter(entry -> entry.key() instanceof AuthorizedKey.Stock && Files.exists(home.hasRules())
+                        && trustFiles.stream().noneMatch(file -> file.toString().equals(entry.source())))
+                .map(entry -> entry.key().name()).toList();
     }
 
     boolean hasMembers() {

@@ -204,7 +204,8 @@ public final class RenewCommand implements Command {
                     + "-new");
         } else if (!report.away().isEmpty()) {
             invocation.note(Texts.list(report.away())
-                    + " will learn it from another host when they are connected again");
+                    + " will learn it from another host when they are connected again. Until then, leave the key of one "
+                    + "host as it is");
         }
         if (!report.earlier().isEmpty()) {
             invocation.warn(Texts.list(report.earlier()) + " cannot learn it, because of an earlier version. There, "

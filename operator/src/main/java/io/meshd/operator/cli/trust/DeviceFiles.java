@@ -52,21 +52,14 @@ public final class DeviceFiles {
                 && entry.key().tunnelKey().equals(key) && files.path(entry) != null).findFirst().orElse(null);
     }
 
-    /** Writes the lost file of a device that the mesh has at this host, so that the device keeps its groups and rules. */
-    static void writeMissing(Invocation invocation, DeviceMembership mesh, String name)
-            throws CommandException, ConfigException, IOException {
+    /** The entry of a device that the mesh has at this host, if its file is gone; else null. */
+    static AuthorizedKey.@Nullable Stock withoutFile(TrustFiles files, DeviceMembership mesh, String name) {
         DevicesReport.Device member = mesh.named(name);
-        TrustFiles files = member == null || member.via() != null ? null : TrustFiles.of(invocation);
-        if (member != null && files != null && withKey(files, DeviceMembership.key(member)) == null
-                && Files.notExists(files.file(name))) {
-            AuthorizedKey.Stock entry = new AuthorizedKey.Stock(name, DeviceMembership.key(member),
-                    DeviceMembership.prefixes(member),
-                    TrafficOptions.NONE, true, null, 0, null, "");
-            check(invocation, files, entry, entry.tunnelKey());
-            AtomicFile.write(files.file(name), entry.text(), Access.PUBLIC);
-            invocation.note("the trust file of " + name
-                    + " was missing, and is written again, without any preshared key or port rules");
-        }
+        return member == null || member.via() != null || withKey(files, DeviceMembership.key(member)) != null
+                || Files.exists(files.file(name))
+                        ? null
+                        : new AuthorizedKey.Stock(name, DeviceMembership.key(member), DeviceMembership.prefixes(member),
+                                TrafficOptions.NONE, true, null, 0, null, "");
     }
 
     /** The failure of a command about a device that has no file here. */

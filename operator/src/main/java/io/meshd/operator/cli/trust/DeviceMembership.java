@@ -190,7 +190,10 @@ final class DeviceMembership {
         boolean isBehind = member == null
                 ? entry.forwarded() || named(entry.name()) != null
                 : member.via() == null && !prefixes(member).equals(entry.prefixesHere());
-        if (isBehind && followsOthers()) {
+        if (isBehind && member == null && named(entry.name()) != null && followsOthers()) {
+            invocation.warn(
+                    entry.name() + " reaches nothing with this key until an administrator runs: " + command(entry));
+        } else if (isBehind && followsOthers()) {
             invocation.note("an administrator can make " + entry.name() + " a member of the mesh; run there: "
                     + command(entry));
         }
@@ -221,6 +224,9 @@ final class DeviceMembership {
             invocation.note(device.name() + " is a member of the mesh"
                     + (device.groups().isEmpty() ? ", in no group" : ", in " + Texts.list(device.groups()))
                     + (device.expires() == null ? "" : ", until " + device.expires()));
+            if (device.expires() != null && device.expires().isBefore(invocation.environment().clock().instant())) {
+                invocation.warn(device.name() + " has expired: to let it in, add --expires");
+            }
             for (Prefix prefix : prefixes(device)) {
                 Optional.ofNullable(new PolicyNotes(invocation).statements(prefix.toString()))
                         .ifPresent(rules -> invocation.note("its address " + prefix + " has " + rules));

@@ -9,6 +9,7 @@ import io.meshd.operator.cli.common.Texts;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.InvitationsReport;
 import io.meshd.operator.control.PolicyChangeReport;
 import io.meshd.operator.control.PolicyRequest;
@@ -60,6 +61,30 @@ final class GroupRemoval {
                     .toList();
         } catch (ControlException e) {
             throw CommandException.failed(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * Also removes the hosts that another administrator admits by the group's reusable invitations before it hears of
+     * their end. An invitation whose hosts stay, because they have left the group, is left alone.
+     *
+     * @param isUntold whether no removal has said yet who has the decisions
+     */
+    static void finish(Invocation invocation, String typed, boolean isUntold) throws CommandException, IOException {
+        try {
+            for (InvitationsReport.Entry one : invocation.daemon()
+                    .ask(ControlRequest.Simple.INVITATIONS, InvitationsReport.class).invitations()) {
+                if (one.admitsSeveral() && one.hosts().isEmpty()
+                        && one.groups().contains(typed.toLowerCase(Locale.ROOT))) {
+                    InvitationsReport _ = invocation.daemon().ask(new ControlRequest.CancelInvitation(one.id(), true),
+                            InvitationsReport.class);
+                }
+            }
+        } catch (ControlException e) {
+            throw CommandException.failed(String.valueOf(e.getMessage()));
+        }
+        if (isUntold) {
+            Delivery _ = new MeshDecisions(invocation).await();
         }
     }
 

@@ -2,6 +2,7 @@ package io.meshd.operator.cli.trust;
 
 import io.meshd.config.ConfigException;
 import io.meshd.config.InterfaceAddress;
+import io.meshd.config.Revocations;
 import io.meshd.config.files.ArgumentFile;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.FileText;
@@ -25,6 +26,7 @@ import io.meshd.operator.control.DevicesReport;
 import io.meshd.operator.plan.ComparedSetup;
 import io.meshd.operator.plan.DeviceProfile;
 import io.meshd.operator.plan.Devices;
+import io.meshd.trust.policy.Statement;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -142,11 +144,18 @@ public final class PeerAddCommand implements Command {
             return ExitStatus.DONE;
         }
         DeviceFiles.deleteRemoved(TrustFiles.of(invocation), mesh);
-        DeviceFiles.writeMissing(invocation, mesh, name);
+
         TrustFiles files = DeviceFiles.following(invocation, mesh);
         String given = invocation.value(WIREGUARD);
         boolean isRenewal = invocation.has(DeviceMembership.NEW_KEY);
-        AuthorizedKey.Stock present = given == null || isRenewal ? files.device(name) : null;
+        AuthorizedKey.Stock lost = DeviceFiles.withoutFile(files, mesh, name);
+        if (lost != null && given == null && !isRenewal && Revocations.of(invocation.home()).read()
+                .containsKey(Statement.Device.keyOf(lost.tunnelKey()))) {
+            throw CommandException.failed(name + " was untrusted here, and is still a member of the mesh. For a new "
+                    + "device in its place, add --new-key. For the former one, add --wireguard "
+                    + lost.tunnelKey().base64());
+        }
+        AuthorizedKey.Stock present = given != null && !isRenewal ? null : lost != null ? lost : files.device(name);
         if (isRenewal && present == null) {
             throw DeviceFiles.missing(name, files, mesh);
         }
@@ -168,7 +177,10 @@ public final class PeerAddCommand implements Command {
                 prefixes.addAll(Devices.addresses(node, key, hostNetworks(node),
                         isForwarded(invocation) ? DeviceReach.taken(invocation) : null, mesh.taken()));
             }
-            AuthorizedKey.Stock entry = entry(invocation, files, name, former, key, prefixes, secret != null);
+            boolean returns = lost != null && lost.tunnelKey().equals(former);
+            AuthorizedKey.Stock entry = entry(invocation, files, returns ? lost : files.device(name, former), name,
+                    former, key,
+                    prefixes, secret != null);
             DeviceProfile profile = DeviceOutput.profile(invocation, node, present == null ? entry : present,
                     given == null);
             entry = made == null ? entry : entry.withComment(profile.comment());
@@ -178,6 +190,10 @@ public final class PeerAddCommand implements Command {
             DeviceFiles.check(invocation, files, entry, former);
             boolean isDecided = mesh.enter(entry, former);
             DeviceFiles.write(invocation, files, entry, secret);
+            if (returns) {
+                invocation.note("the trust file of " + name
+                        + " was missing, and is written again, without its former preshared key or port rules");
+            }
             tell(invocation, files, entry, made, profile,
                     Devices.announced(node.trust(), node.config().tun().deriveFrom()));
             if (isDecided) {
@@ -251,9 +267,9 @@ public final class PeerAddCommand implements Command {
     }
 
     /** Without an option, a device that is already trusted keeps the present value. */
-    private static AuthorizedKey.Stock entry(Invocation invocation, TrustFiles files, String name, TunnelKey former,
-            TunnelKey key, List<Prefix> given, boolean hasSecret) throws CommandException {
-        AuthorizedKey.Stock before = files.device(name, former);
+    private static AuthorizedKey.Stock entry(Invocation invocation, TrustFiles files,
+            AuthorizedKey.@Nullable Stock before, String name,
+            TunnelKey former, TunnelKey key, List<Prefix> given, boolean hasSecret) throws CommandException {
         List<Prefix> prefixes = given.isEmpty() && before != null ? before.prefixes() : given;
         String endpoint = invocation.value(ENDPOINT);
         HostPort place = endpoint != null

@@ -127,7 +127,7 @@ final class StolenAdministrator {
         if (report.voided() != null && !report.voided().isEmpty()) {
             invocation.warn("without --" + SINCE + ", all that " + name + " has added to the policy ends with it: "
                     + PolicyNotes.quoted(report.voided())
-                    + ". To restore it, run `meshd policy apply FILE --overwrite`");
+                    + ". To restore it, run `meshd policy apply FILE`");
         }
         if (!report.stillClosed().isEmpty()) {
             invocation.note(

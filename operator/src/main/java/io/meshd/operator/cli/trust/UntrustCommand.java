@@ -27,6 +27,7 @@ import io.meshd.operator.control.DecideReport;
 import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.DevicesReport;
+import io.meshd.trust.policy.Statement;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,6 +118,9 @@ public final class UntrustCommand implements Command {
                 status = ExitStatus.FAILED;
             }
         }
+        if (group != null) {
+            GroupRemoval.finish(invocation, group, all.isEmpty());
+        }
         if (asJson) {
             invocation.json(Map.of("untrusted", all));
         }
@@ -177,9 +181,7 @@ public final class UntrustCommand implements Command {
                 : mesh.remove(device);
         if (entries.isEmpty() && found.broken().isEmpty() && (decided == null || administrators == null
                 || !(isEphemeral || administrators.includesThisHost()))) {
-            boolean isInvited = Invitations.asFarAsReadable(invocation.home()).all().stream()
-                    .anyMatch(one -> one.name().equals(text) && one.isOpen(files.now()));
-            throw CommandException.failed(isInvited
+            throw CommandException.failed(isInvited(invocation, text, files.now())
                     ? text + " has not joined yet: run `meshd invite cancel " + text + "`"
                     : "there is no peer " + text + ": see `meshd trust list`" + Suggestion.hint(text, files.names()));
         }
@@ -188,7 +190,9 @@ public final class UntrustCommand implements Command {
         try (EndDelay _ = EndDelay.begin()) {
             // Do this before removing the files, so that no introducer and no older invitation restores the trust in
             // between.
-            forgotten = remember(invocation.home(), found.keys(), files.now());
+            forgotten = remember(invocation.home(), device != null && !mesh.isAdministrator()
+                    ? Set.of(Statement.Device.keyOf(DeviceMembership.key(device)))
+                    : found.keys(), files.now());
             remove(files, found, removed);
         }
         disconnect(invocation);
@@ -214,6 +218,10 @@ public final class UntrustCommand implements Command {
                     ? ". To give them to a new machine, run `meshd invite --replace " + names.getFirst() + "`"
                     : ""));
         }
+        if (isInvited(invocation, names.getFirst(), files.now())) {
+            invocation.warn("an open invitation still admits another machine as " + names.getFirst()
+                    + ": to end it, run `meshd invite cancel " + names.getFirst() + "`");
+        }
         if (forgotten != null) {
             invocation.warn("the trust in " + names.getFirst()
                     + " ended, but its key could not be put on the list of revoked keys: "
@@ -222,6 +230,11 @@ public final class UntrustCommand implements Command {
                     + "invitation can admit it again");
         }
         return new Ended(names.getFirst(), removed, decided != null && decided.everywhere(), delivery);
+    }
+
+    private static boolean isInvited(Invocation invocation, String name, Instant now) throws CommandException {
+        return Invitations.asFarAsReadable(invocation.home()).all().stream()
+                .anyMatch(one -> one.name().equals(name) && one.isOpen(now));
     }
 
     /** Asks the operator where that is due, and states the decision. Null if the daemon cannot be told. */
