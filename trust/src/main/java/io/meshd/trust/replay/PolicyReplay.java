@@ -173,9 +173,11 @@ public final class PolicyReplay {
         return policy;
     }
 
-    /** Whether the mesh has ever had rules. */
+    /** Whether the log has a rule, even one that is removed or void. */
     public boolean wasClosed() {
-        return steps.stream().anyMatch(PolicyStep::closesMesh);
+        return replay.entries().stream().anyMatch(entry -> entry.change() instanceof Change.Amend amend
+                && amend.added().stream()
+                        .anyMatch(one -> one instanceof Statement.Closed || one instanceof Statement.Allow));
     }
 
     List<PolicyStep> steps() {
