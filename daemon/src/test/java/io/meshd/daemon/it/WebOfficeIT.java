@@ -248,6 +248,9 @@ class WebOfficeIT {
                 import('./api.js').then(api => new Promise(api.watch)).then(JSON.stringify)""").asText())
                 .as("the report that peers get too").contains("phone").doesNotContain("staff");
         page.click("#hosts a", "phone").awaitText("#details", "History").look("member").press("Escape");
+        hq.meshd("peer", "add", "phone", "--expires", "2s").orThrow();
+        page.awaitText("#hosts", "expired").click("#phone", "").type("phone").fill("expires", "1d").press("Enter")
+                .awaitText("dialog", "phone exists already").press("Escape");
         click("Remove phone").click("dialog button", "End trust").awaitText("dialog", "no longer trusted");
         assertThat(policy()).doesNotContain("phone");
     }

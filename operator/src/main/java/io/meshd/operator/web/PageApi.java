@@ -7,6 +7,7 @@ import io.meshd.operator.control.AdministratorRequest;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.DeviceRequest;
 import io.meshd.operator.control.HistoryRequest;
 import io.meshd.operator.control.Json;
 import io.meshd.operator.control.PolicyRequest;
@@ -206,12 +207,29 @@ final class PageApi {
             throw new PageRefusal(HttpResponseStatus.BAD_REQUEST, "There is no such action.");
         }
         List<String> arguments = action.arguments(wanted);
+        if (action == PageAction.PHONE) {
+            requireFreeName(wanted.path("name").asText());
+        }
         PageCommands.Outcome outcome = run(arguments);
         JsonNode report = outcome.out().isBlank() ? null : Json.parse(outcome.out().getBytes(StandardCharsets.UTF_8));
         return new Done(
                 commands.program() + " " + arguments.stream().map(ShellText::word).collect(Collectors.joining(" ")),
                 outcome.status() == 0, report, outcome.err().strip(),
                 report != null && report.has("config") ? commands.code(report.path("config").asText()) : List.of());
+    }
+
+    /** For a device that exists, the command would give its former key these groups and this time. */
+    private void requireFreeName(String name) throws PageRefusal, IOException {
+        try {
+            for (ControlRequest request : List.of(DeviceRequest.LIST, ControlRequest.Simple.PEERS)) {
+                if (Json.parse(daemon.document(request)).findValuesAsText("name").contains(name)) {
+                    throw new PageRefusal(HttpResponseStatus.CONFLICT,
+                            name + " exists already. Remove it under Members, or choose another name.");
+                }
+            }
+        } catch (ControlException e) {
+            throw new PageRefusal(HttpResponseStatus.SERVICE_UNAVAILABLE, String.valueOf(e.getMessage()));
+        }
     }
 
     /** One command at a time, as an operator would type them. */

@@ -16,9 +16,12 @@ function everybody([policy, , { administrators }, trusted], mesh) {
   const peers = [...mesh.peers.values()];
   const byAddress = new Map(peers.flatMap(peer => peer.addresses.map(address => [address, peer])));
   const own = mesh.status.addresses.map(address => address.split('/')[0]);
-  const members = policy.members.map(member => {
-    const peer = byAddress.get(member.addresses[0]);
-    const isSelf = own.includes(member.addresses[0]);
+  const expired = policy.ended.filter(member => member.kind === 'device');
+  const members = [...policy.members, ...expired].map(member => {
+    // The address of another host's device belongs to that host here.
+    const owner = byAddress.get(member.addresses[0]);
+    const peer = owner?.isDevice === (member.kind === 'device') ? owner : undefined;
+    const isSelf = member.kind === 'host' && own.includes(member.addresses[0]);
     const isAdministrator = member.kind === 'host' && administrators.some(one => one.name === (peer ?? member).name);
     return {
       ...member,
@@ -28,6 +31,7 @@ function everybody([policy, , { administrators }, trusted], mesh) {
         isSelf ? 'this host' : member.kind,
         isAdministrator && 'administrator',
         member.ephemeral && 'ephemeral',
+        expired.includes(member) && 'expired',
         PATHS[peer?.kind],
       ),
       // To untrust an administrator is to call it stolen. And the name must not mean another peer here.
