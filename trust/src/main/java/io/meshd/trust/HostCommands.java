@@ -151,6 +151,12 @@ public final class HostCommands {
     public Outcome admit(PublicKey key, AuthorizedKey.@Nullable Member entry) throws DecisionRefused, IOException {
         if (entry == null) {
             keeper.ephemeral().requireLasting(key, "be trusted anew: after `meshd untrust`, it needs a new key");
+            TrustFile own = local.file(key);
+            if (own != null && own.origin() == null && own.entry().isExpired(local.now())) {
+                // All others would trust it again, and this host would not.
+                throw new DecisionRefused("the trust in " + name(key) + " has expired: run `meshd trust " + name(key)
+                        + " --add --expires DATE`");
+            }
         }
         OverlayAddresses ranges = local.host().ranges();
         boolean isDecided = false;

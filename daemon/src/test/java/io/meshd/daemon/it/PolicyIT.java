@@ -175,6 +175,22 @@ class PolicyIT {
     }
 
     @Test
+    void trustSaysThatItEndsAnExpiryOrChangesNothing() throws IOException {
+        MeshdHost eve = office.member("eve", "--group", "root");
+        type(hq, "trust eve --add --expires 2s");
+        awaitOpen(eve, hq);
+        assertThat(type(hq, "trust eve").err()).contains("had expired", "group root eve");
+
+        Path file = hq.host().home().resolve("authorized_keys/eve.pub");
+        Files.writeString(file, Files.readString(file).replaceAll("(?m)^#.*\n", ""));
+        type(hq, "trust eve --add --expires 2s");
+        awaitOpen(eve, hq);
+        String decisions = type(hq, "decisions").out();
+        assertThat(hq.meshd("trust", "eve").err()).contains("has expired");
+        assertThat(type(hq, "decisions").out()).isEqualTo(decisions);
+    }
+
+    @Test
     void theRemovalOfAGroupCancelsEachInvitationForItsNames() {
         office.member("carl");
         office.invite("--name carl --group contractors");

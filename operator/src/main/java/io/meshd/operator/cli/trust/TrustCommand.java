@@ -164,6 +164,7 @@ public final class TrustCommand implements Command {
                         TrafficArguments.ACCEPT.getLongOpt()).anyMatch(invocation::has)) {
             return false;
         }
+        List<TrustEntry> before = TrustFiles.of(invocation).entries();
         DecideReport report = decisions.ask(DecideRequest.of(DecideRequest.Action.ADMIT, name));
         if (report == null) {
             return false;
@@ -180,6 +181,7 @@ public final class TrustCommand implements Command {
             throw CommandException.failed("the trust in " + found + " has expired: run `meshd trust " + found
                     + " --add --expires DATE`, on an administrator if it shall apply to the mesh");
         }
+        warnOfReturn(invocation, TrustFiles.member(before, member.key()), member);
         if (asJson) {
             invocation.json(document(member, PublicKeyText.Form.PEER_ID, Path.of(entry.source())));
         } else {
@@ -357,9 +359,23 @@ public final class TrustCommand implements Command {
         }
     }
 
+    /** Warns that a peer had expired and has no end now, unless the operator has asked for that. */
+    private static void warnOfReturn(Invocation invocation, AuthorizedKey.@Nullable Member before,
+            AuthorizedKey.Member entry) throws CommandException {
+        Expiry end = before == null ? null : before.expires();
+        if (end != null && end.isPast(invocation.environment().clock().instant()) && entry.expires() == null
+                && !invocation.has(EXPIRES)) {
+            String statements = new PolicyNotes(invocation).statements(entry.name());
+            invocation.warn(entry.name() + " had expired, and is trusted again without an end"
+                    + (statements == null ? "" : ", with " + statements) + ". To set one, run: meshd trust "
+                    + entry.name() + " --add --expires DATE");
+        }
+    }
+
     /** Warns that the peer had options that are neither repeated nor kept. */
     private static void warnOfLostOptions(Invocation invocation, AuthorizedKey.@Nullable Member before,
-            AuthorizedKey.Member entry) {
+            AuthorizedKey.Member entry) throws CommandException {
+        warnOfReturn(invocation, before, entry);
         List<String> lost = before == null
                 ? List.of()
                 : TrustOptions.lost(before, entry, invocation::has, invocation.environment().clock().instant());
