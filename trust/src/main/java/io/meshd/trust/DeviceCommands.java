@@ -199,8 +199,8 @@ public final class DeviceCommands {
     }
 
     /**
-     * Whether a file is that of a device which has just ended with its host, or has its address with another key. As no
-     * member, it would be outside the policy.
+     * Whether a file has the address of a device that has just ended, with a key that no administrator has signed. It
+     * would be outside the policy.
      */
     private boolean takesPlace(List<Statement.Device> ended, TrustFile file) {
         if (!(file.entry().key() instanceof AuthorizedKey.Stock entry)) {
@@ -210,7 +210,8 @@ public final class DeviceCommands {
         // The daemon of the package cannot delete the file, and finds it again at each start.
         TrustFile deleted = keeper.memory.kept.get(key);
         return statements().device(key) == null && ((deleted != null && deleted.text().equals(file.text()))
-                || ended.stream().anyMatch(device -> device.hasAnyOf(entry.prefixesHere())));
+                || (ended.stream().anyMatch(device -> device.hasAnyOf(entry.prefixesHere()))
+                        && ended.stream().noneMatch(device -> device.key().equals(key))));
     }
 
     private Stream<Statement.Device> own() {
@@ -228,7 +229,8 @@ public final class DeviceCommands {
      */
     boolean writeReturned(Consumer<String> news) throws IOException {
         Set<PublicKey> seen = keeper.memory.devices;
-        for (Statement.Device device : own().filter(one -> !seen.contains(one.key()) && !one.isExpired(local.now()))
+        for (Statement.Device device : own().filter(
+                one -> !seen.contains(one.key()) && !one.isExpired(local.now()) && !local.isUntrusted(one.key()))
                 .toList()) {
             if (local.listing().files().stream().anyMatch(file -> isOf(Set.of(device.key()), file))) {
                 seen.add(device.key());

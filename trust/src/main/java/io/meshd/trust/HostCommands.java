@@ -149,10 +149,20 @@ public final class HostCommands {
      * @param entry its options; null for those that the mesh had
      */
     public Outcome admit(PublicKey key, AuthorizedKey.@Nullable Member entry) throws DecisionRefused, IOException {
+        return admit(key, entry, entry == null);
+    }
+
+    /** Ends the hold of a host. One that has expired stays so. */
+    public Outcome confirm(PublicKey key) throws DecisionRefused, IOException {
+        return admit(key, null, false);
+    }
+
+    private Outcome admit(PublicKey key, AuthorizedKey.@Nullable Member entry, boolean endsExpiry)
+            throws DecisionRefused, IOException {
         if (entry == null) {
             keeper.ephemeral().requireLasting(key, "be trusted anew: after `meshd untrust`, it needs a new key");
             TrustFile own = local.file(key);
-            if (own != null && own.origin() == null && own.entry().isExpired(local.now())) {
+            if (endsExpiry && own != null && own.origin() == null && own.entry().isExpired(local.now())) {
                 // All others would trust it again, and this host would not.
                 throw new DecisionRefused("the trust in " + name(key) + " has expired: run `meshd trust " + name(key)
                         + " --add --expires DATE`");
@@ -162,7 +172,7 @@ public final class HostCommands {
         boolean isDecided = false;
         for (Mesh mesh : meshes.deciding()) {
             Roster.Host host = mesh.roster().host(key);
-            boolean hasExpired = entry == null && host != null && host.admitted().isExpired(local.now());
+            boolean hasExpired = endsExpiry && host != null && host.admitted().isExpired(local.now());
             if (host != null && (!host.isIn() || !host.key().equals(key) || hasExpired)
                     && !mesh.roster().administrators().contains(host.key())
                     && (!isDecided || !meshes.isOwn(mesh))) {

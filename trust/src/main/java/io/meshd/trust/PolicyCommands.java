@@ -64,7 +64,10 @@ public final class PolicyCommands {
         for (TrustFile file : local.listing().files()) {
             if (file.entry().key() instanceof AuthorizedKey.Stock device) {
                 PublicKey key = Statement.Device.keyOf(device.tunnelKey());
-                if (isAwaited ? !isLost : !(members.contains(key) || decided.removedDevices().contains(key))) {
+                // However a device has lost its place in the mesh, that must not give it all ports.
+                boolean isOfMesh = decided.removedDevices().contains(key)
+                        || (mesh != null && mesh.replay().policy().hasHadDevice(key));
+                if (isAwaited ? !isLost : !isOfMesh) {
                     exempt.add(device.tunnelKey());
                 }
             } else if (isAwaited

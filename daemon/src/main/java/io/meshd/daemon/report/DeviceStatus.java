@@ -65,7 +65,8 @@ public final class DeviceStatus {
         List<String> warnings = new ArrayList<>();
         Trust files = now.reading().trust();
         for (Statement.Device member : now.policy().policy().all(Statement.Device.class)) {
-            if (member.home().equals(now.identity().publicKey()) && files.peer(member.tunnelKey()) == null) {
+            if (member.home().equals(now.identity().publicKey()) && files.peer(member.tunnelKey()) == null
+                    && files.peer(member.name()) == null) {
                 warnings.add("the mesh's device " + member.name() + " has no trust file on this host: restore the "
                         + "file, or write it with `meshd peer add " + member.name() + "`, or run `meshd untrust "
                         + member.name() + "` on an administrator");
@@ -75,12 +76,17 @@ public final class DeviceStatus {
             if (now.policy().removedDevices().contains(Statement.Device.keyOf(peer.tunnelKey()))) {
                 warnings.add("the device " + peer.name() + " has expired: run `meshd untrust " + peer.name()
                         + "`, or `meshd peer add " + peer.name() + " --expires DATE`");
-            } else if (now.policy().policy().isClosed() && now.policy().exempt().contains(peer.tunnelKey())
+            } else if (now.policy().policy().isClosed() && now.trust().peer(peer.tunnelKey()) != null
+                    && now.policy().policy().device(Statement.Device.keyOf(peer.tunnelKey())) == null
                     && Devices.isForwarded(peer)) {
-                warnings.add("the device " + peer.name() + " is no member of the mesh, so the policy does not limit "
-                        + "it on this host: run `meshd peer add " + peer.name() + "`");
+                warnings.add("the device " + peer.name() + " is no member of the mesh, so "
+                        + (now.policy().exempt().contains(peer.tunnelKey())
+                                ? "the policy does not limit it on this host"
+                                : "its rules do not apply")
+                        + ": run `meshd peer add " + peer.name() + "`");
             }
         }
+
         outdated().forEach((networks, devices) -> warnings.add("the configuration of " + Texts.list(devices) + " lacks "
                 + Texts.list(networks.stream().map(Prefix::toString).toList()) + ": for a new QR code, run `meshd peer "
                 + "add " + devices.getFirst() + " --new-key`, or copy AllowedIPs from `meshd peer config "

@@ -167,6 +167,7 @@ public final class DecisionHandler {
                     case REMOVE -> new HostCommands.Outcome(remove(keeper, local, key, request, typed), null);
                     case CHANGE, SHARE -> hosts.change(Objects.requireNonNull(entry),
                             request.action() == DecideRequest.Action.SHARE);
+                    case CONFIRM -> hosts.confirm(key);
                     default -> hosts.admit(key, entry);
                 };
             }

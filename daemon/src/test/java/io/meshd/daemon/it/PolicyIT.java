@@ -297,12 +297,29 @@ class PolicyIT {
 
         assertThat(bob.meshd("peer", "add", "tablet").err()).contains("was untrusted here", "--new-key");
         assertThat(type(bob, "trust list").out()).doesNotContain("tablet");
-        assertThat(type(bob, "peer add tablet --new-key").err()).contains("reaches nothing with this key");
+        for (String command : List.of("peer add tablet --new-key", "peer add tablet")) {
+            assertThat(type(bob, command).err()).contains("reaches nothing with this key").doesNotContain("not shown");
+        }
         type(hq, "untrust tablet");
         await(LabOffice.LIMIT, () -> assertThat(type(bob, "trust list").out()).doesNotContain("tablet"));
         type(bob, "peer add tablet");
         type(hq, "allow hq bob tcp/22");
         assertThat(type(bob, "trust list").out()).contains("tablet");
+    }
+
+    @Test
+    void aDeviceThatAStolenAdministratorHasAddedStaysUnderThePolicy() {
+        MeshdHost bob = office.member("bob");
+        type(hq, "allow hq bob icmp --yes");
+        type(hq, type(bob, "peer add tablet").err().replaceFirst("(?s).*run there: meshd.*? (peer add .*?)\\n.*",
+                "$1"));
+        MeshdHost nas = office.member("nas");
+        String recovery = office.addAdministrator(nas, "nas");
+
+        LabOffice.endTheft(nas, "hq", null, recovery);
+
+        await(LabOffice.LIMIT, () -> assertThat(type(bob, "status").out())
+                .contains("the device tablet is no member of the mesh, so its rules do not apply"));
     }
 
     @Test

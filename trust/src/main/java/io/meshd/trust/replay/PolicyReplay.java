@@ -47,6 +47,7 @@ public final class PolicyReplay {
     private final Policy policy;
     private @Nullable Map<PublicKey, List<LogEntry>> origins;
     private @Nullable List<Change.Amend> restatement;
+    private @Nullable Set<PublicKey> everDevices;
 
     public PolicyReplay(Replay replay) {
         List<Amendment> amendments = Amendment.all(replay);
@@ -226,6 +227,19 @@ public final class PolicyReplay {
         return steps.reversed().stream().flatMap(step -> step.added().stream())
                 .filter(Statement.Device.class::isInstance)
                 .map(Statement.Device.class::cast).filter(device -> merged.device(device.key()) == null).toList();
+    }
+
+    /** Whether any decision has made this device a member, also a void one. */
+    public boolean hasHadDevice(PublicKey key) {
+        if (everDevices == null) {
+            everDevices = replay.entries().stream()
+                    .flatMap(entry -> entry.change() instanceof Change.Amend amend
+                            ? amend.added().stream()
+                            : Stream.empty())
+                    .filter(Statement.Device.class::isInstance).map(one -> ((Statement.Device) one).key())
+                    .collect(Collectors.toSet());
+        }
+        return everDevices.contains(key);
     }
 
     /** The devices that an administrator has removed or given a new key, and nobody has added again. */

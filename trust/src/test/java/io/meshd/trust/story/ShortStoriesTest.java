@@ -94,6 +94,17 @@ class ShortStoriesTest {
     }
 
     @Test
+    void aConfirmedHostStaysExpired() {
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        step(BETA, Kind.EXPIRE, GAMMA, 1);
+        step(BETA, Kind.CLOCK, BETA, 3);
+        step(BETA, Kind.UNTRUST, ALPHA, RECOVERY);
+        step(BETA, Kind.CONFIRM, GAMMA);
+        assertThat(assertHostsAgreeWithTheModel().trusted(BETA)).isEmpty();
+    }
+
+    @Test
     void trustUndoesTheUntrustOfTheOnlyAdministrator() {
         admit(ALPHA, BETA, GAMMA);
         step(GAMMA, Kind.UNTRUST, ALPHA);

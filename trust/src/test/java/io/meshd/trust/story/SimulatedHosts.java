@@ -312,7 +312,7 @@ public final class SimulatedHosts implements StoryHosts {
                 Roster.Host held = keeper.meshes().home().roster().host(key);
                 return held == null || held.state() == Roster.State.REMOVED
                         ? Answer.REFUSED
-                        : answer(commands.admit(key, null).isDecided());
+                        : answer(commands.confirm(key).isDecided());
             }
             case RENAME, RENAME_TO_TAKEN, APPROVE, SEED, EXPIRE -> {
                 if (local.file(key) == null || isTaken(step, host, local.file(key))) {

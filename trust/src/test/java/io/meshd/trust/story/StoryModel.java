@@ -203,10 +203,11 @@ final class StoryModel {
         return accused(step, mesh).contains(step.subject()) ? decide(step, Act.WITHDRAW, Map.of()) : Answer.ONLY_HERE;
     }
 
-    /** A host that is trusted again gets its former facts, except an expiry that has passed. */
+    /** A host that is trusted again gets its former facts, except an expiry that has passed. A confirmed one keeps that. */
     private Set<Integer> renewed(Step step, Fact fact, ModelMesh mesh) {
         return mesh.values(step.subject(), fact).stream()
-                .map(one -> fact == Fact.EXPIRY && one <= clocks[step.host()] ? 0 : one).collect(Collectors.toSet());
+                .map(one -> fact == Fact.EXPIRY && step.kind() == Kind.TRUST && one <= clocks[step.host()] ? 0 : one)
+                .collect(Collectors.toSet());
     }
 
     /** The host tells its peers before it takes the new key. */

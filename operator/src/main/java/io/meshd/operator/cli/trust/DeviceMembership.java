@@ -69,6 +69,12 @@ final class DeviceMembership {
         return entries.isEmpty() ? named(name) : withKey(entries.getFirst().key().tunnelKey());
     }
 
+    /** The names of the devices of these other hosts. */
+    List<String> at(List<String> hosts) {
+        return report.devices().stream().filter(device -> device.via() != null && hosts.contains(device.via()))
+                .map(DevicesReport.Device::name).toList();
+    }
+
     /** When the devices expire that do. */
     Map<TunnelKey, Instant> ends() {
         Map<TunnelKey, Instant> ends = new HashMap<>();
@@ -157,6 +163,11 @@ final class DeviceMembership {
         DevicesReport.Device before = withKey(former);
         DevicesReport.Device other = before == null ? named(entry.name()) : before.via() == null ? null : before;
         boolean hasOptions = invocation.has(GROUP) || invocation.has(EXPIRES);
+        if (other != null && other.via() == null && !hasOptions && prefixes(other).equals(entry.prefixesHere())
+                && followsOthers()) {
+            // Its new key still waits for an administrator.
+            return false;
+        }
         if (other != null && (before == null || hasOptions || invocation.has(NEW_KEY))) {
             throw CommandException.failed("the mesh has a device " + other.name() + " already, at " + other.homeText()
                     + ": choose another name, or run `meshd untrust " + other.name() + "` on an administrator"
@@ -190,10 +201,11 @@ final class DeviceMembership {
         boolean isBehind = member == null
                 ? entry.forwarded() || named(entry.name()) != null
                 : member.via() == null && !prefixes(member).equals(entry.prefixesHere());
-        if (isBehind && member == null && named(entry.name()) != null && followsOthers()) {
-            invocation.warn(
-                    entry.name() + " reaches nothing with this key until an administrator runs: " + command(entry));
-        } else if (isBehind && followsOthers()) {
+        if (isBehind && followsOthers()) {
+            if (member == null && named(entry.name()) != null) {
+                invocation.warn(entry.name() + " reaches nothing with this key until the mesh has it");
+            }
+
             invocation.note("an administrator can make " + entry.name() + " a member of the mesh; run there: "
                     + command(entry));
         }

@@ -104,10 +104,14 @@ final class GroupRemoval {
                                 + "`meshd admin remove " + member.name() + "`");
             }
         }
+        List<String> names = members.stream().map(PolicyReport.Member::name).toList();
+        List<String> devices = new DeviceMembership(invocation).at(names).stream().filter(one -> !names.contains(one))
+                .toList();
         invocation.note(members.isEmpty()
                 ? group + " has no hosts or devices"
                 : "this removes from the mesh: "
-                        + Texts.list(members.stream().map(PolicyReport.Member::name).toList()));
+                        + Texts.list(names)
+                        + (devices.isEmpty() ? "" : ", and with their hosts " + Texts.list(devices)));
         if (!(members.isEmpty() && invitations.isEmpty()) && Prompt.isPossible(invocation)
                 && !Prompt.confirms(invocation, "Remove them, and cancel the open invitations of " + group + "?")) {
             throw CommandException.failed("nothing has changed");

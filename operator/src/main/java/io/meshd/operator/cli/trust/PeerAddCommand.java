@@ -152,8 +152,7 @@ public final class PeerAddCommand implements Command {
         if (lost != null && given == null && !isRenewal && Revocations.of(invocation.home()).read()
                 .containsKey(Statement.Device.keyOf(lost.tunnelKey()))) {
             throw CommandException.failed(name + " was untrusted here, and is still a member of the mesh. For a new "
-                    + "device in its place, add --new-key. For the former one, add --wireguard "
-                    + lost.tunnelKey().base64());
+                    + "device in its place, add --new-key. For the former one, give its key with --wireguard");
         }
         AuthorizedKey.Stock present = given != null && !isRenewal ? null : lost != null ? lost : files.device(name);
         if (isRenewal && present == null) {

@@ -160,8 +160,7 @@ public final class TrustCommand implements Command {
     private static boolean trustsAgain(Invocation invocation, MeshDecisions decisions, String name, boolean asJson)
             throws CommandException, ConfigException, IOException {
         if (!NodeName.isValid(name) || PublicKey.ofPeerId(name) != null || Files.exists(invocation.path(name))
-                || Stream.of(NAME, PREFIX, METRIC, RELAY, INTRODUCER, ADD, EXPIRES, SEED, TrafficArguments.AS_NAME,
-                        TrafficArguments.ACCEPT.getLongOpt()).anyMatch(invocation::has)) {
+                || invocation.has(ADD) || setsOptions(invocation)) {
             return false;
         }
         List<TrustEntry> before = TrustFiles.of(invocation).entries();
@@ -191,6 +190,11 @@ public final class TrustCommand implements Command {
             decisions.await();
         }
         return true;
+    }
+
+    private static boolean setsOptions(Invocation invocation) {
+        return Stream.of(NAME, PREFIX, METRIC, RELAY, INTRODUCER, EXPIRES, SEED, TrafficArguments.AS_NAME,
+                TrafficArguments.ACCEPT.getLongOpt()).anyMatch(invocation::has);
     }
 
     /** Returns the key of an already trusted peer by its name; null if there is none. */
@@ -300,7 +304,9 @@ public final class TrustCommand implements Command {
         }
         String chosen = invocation.name(NAME);
         added = chosen == null ? added : added.named(chosen, added.comment());
-        return expires != null && ExpiryOption.isNever(expires) ? added.until(null) : added;
+        // Without any option, the command can only mean that trust which has ended shall go on.
+        boolean isRenewal = !setsOptions(invocation) && added.expires() != null && added.expires().isPast(files.now());
+        return isRenewal || (expires != null && ExpiryOption.isNever(expires)) ? added.until(null) : added;
     }
 
     /**

@@ -516,7 +516,8 @@ final class TrustCommandTest {
 
         assertThat(shell.run("trust", beta.peerId(), "--name", "beta", "--metric", "0", "--expires", "never", "--seed",
                 "b.example:2").done().err()).isEmpty();
-        assertThat(shell.run("trust", line(gamma, "gamma")).done().err()).as("trust that had ended").isEmpty();
+        assertThat(shell.run("trust", line(gamma, "gamma")).done().err()).contains("had expired")
+                .doesNotContain("removed");
     }
 
     @Test
@@ -581,11 +582,13 @@ final class TrustCommandTest {
     }
 
     @Test
-    void addingToTrustThatHasEndedRenewsIt() {
+    void addingNothingToTrustThatHasEndedRenewsItAndAnOptionDoesNot() {
         shell.run("trust", line(beta, "beta"), "--prefix", "10.42.1.0/24", "--expires", "2001-01-01").done();
 
-        shell.run("trust", beta.peerId(), "--add").done();
+        assertThat(shell.run("trust", "beta", "--add", "--metric", "5").done().err()).contains("has already expired");
+        assertThat(file("beta")).content().contains("expires");
 
+        assertThat(shell.run("trust", beta.peerId(), "--add").done().err()).contains("had expired");
         assertThat(file("beta")).content().contains("prefix=\"10.42.1.0/24\"").doesNotContain("expires");
     }
 
