@@ -312,7 +312,13 @@ public final class OfficeStory {
         List<OfficeModel.Edit> news = apart.since(office);
         news.forEach(edit -> Stream.of(office.members, office.invited, office.expired)
                 .forEach(some -> some.removeAll(edit.ended())));
-        office.edits.addAll(news);
+        // A machine that is gone takes with it also what the other side has closed for it meanwhile.
+        Set<String> gone = office.since(apart).stream().flatMap(edit -> edit.ended().stream())
+                .collect(Collectors.toSet());
+        news.forEach(edit -> office.edits.add(new OfficeModel.Edit(edit.number(), edit.author(), edit.removed(),
+                edit.added(), edit.closed().stream().filter(one -> gone.stream().noneMatch(one::names))
+                        .collect(Collectors.toSet()),
+                edit.ended())));
         apart = null;
         Set<Clause> shown = Clause.shown(hosts.show(HQ));
         outcome.check(office, shown);
@@ -422,8 +428,13 @@ public final class OfficeStory {
                 .collect(Collectors.toSet());
         Set<Clause> ofOthers = office.edits.stream().flatMap(edit -> edit.removed().stream())
                 .filter(one -> one.names(host) && others.stream().anyMatch(one::names)).collect(Collectors.toSet());
-        adopt(HQ, new Outcome(OfficeModel.union(office.clauses, OfficeModel.minus(had, ofOthers)),
-                OfficeModel.union(office.clauses, OfficeModel.union(had, ofOthers)), Set.of()), Set.of());
+        Set<Clause> possible = OfficeModel.union(office.clauses, OfficeModel.union(had, ofOthers));
+        // The move of a stolen administrator may be void.
+        if (!office.members.contains(DESK) && then.clauses.contains(Clause.target(host))) {
+            possible.add(Clause.target(host));
+        }
+        adopt(HQ, new Outcome(OfficeModel.union(office.clauses, OfficeModel.minus(had, ofOthers)), possible, Set.of()),
+                Set.of());
     }
 
     private boolean expire(String host) throws DecisionRefused {

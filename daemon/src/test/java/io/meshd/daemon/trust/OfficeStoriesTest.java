@@ -57,8 +57,8 @@ class OfficeStoriesTest {
     }
 
     @Test
-    void theOrderInWhichAnAdmissionArrivesDecidesNoConflict() {
-        play(LongStream.of(1965, 2086), SimulatedOfficeHosts.Fault.NONE);
+    void theyAgreeOnLateAdmissionsAndOnFilesFromBeforeAReplacement() {
+        play(LongStream.of(1965, 2086, 3195), SimulatedOfficeHosts.Fault.NONE);
     }
 
     @Test

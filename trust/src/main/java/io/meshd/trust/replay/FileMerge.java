@@ -1,6 +1,7 @@
 package io.meshd.trust.replay;
 
 import io.meshd.identity.PublicKey;
+import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.policy.ClosedAccess;
@@ -45,6 +46,8 @@ public final class FileMerge {
     private final Set<String> formerDevices;
 
     private final Predicate<LogEntry> mayOpen;
+    /** For each host, the unknown decisions that gave it the rules of one that the file has seen removed. */
+    private final Map<PublicKey, List<LogEntry>> successions = new HashMap<>();
     private final List<Withheld> withheld = new ArrayList<>();
     private final Policy policy;
     private final Change.AppliedFile note;
@@ -64,6 +67,14 @@ public final class FileMerge {
                 .collect(Collectors.toSet());
 
         this.mayOpen = entry -> file.isInRevision(entry) || (undoing == Undoing.OF_VERSIONS && file.isOfVersion(entry));
+        for (LogEntry entry : replay.entries()) {
+            if (entry.change() instanceof Change.Succeed(PublicKey former, PublicKey next) && !file.isAdopted(entry)
+                    && replay.standing(entry) == Authority.Standing.COUNTS
+                    && replay.removals(former).stream().anyMatch(file::isInRevision)) {
+                successions.computeIfAbsent(replay.policy().successors().holder(next, entry), _ -> new ArrayList<>())
+                        .add(entry);
+            }
+        }
         List<Statement> removed = present.minus(wanted);
         List<Statement> added = wanted.minus(present);
         if (undoing != Undoing.ALL) {
@@ -76,8 +87,9 @@ public final class FileMerge {
         Set<LogEntry> disputed = Stream.concat(withheld.stream().map(Withheld::because), file.all()
                 .filter(change -> !isListed.test(change.statement()) || (change.isRemoval() && withholdsAddition()))
                 .map(FileKnowledge.LastChange::entry)).collect(Collectors.toSet());
-        Stream<LogEntry> agreed = Stream.concat(file.all().map(FileKnowledge.LastChange::entry),
-                new FileNames(replay, file, revision.words()).followed());
+        Stream<LogEntry> agreed = Stream.of(file.all().map(FileKnowledge.LastChange::entry),
+                new FileNames(replay, file, revision.words()).followed(),
+                successions.values().stream().flatMap(List::stream)).flatMap(some -> some);
         this.note = file.note(Stream.concat(agreed,
                 policy.all(Statement.InGroup.class).stream().filter(isListed).flatMap(in -> admission(in.member())))
                 .filter(entry -> !disputed.contains(entry) && !file.isAdopted(entry)));
@@ -109,6 +121,8 @@ public final class FileMerge {
             return;
         }
         withhold(statement, true, file::mayClose);
+        statement.keys().flatMap(key -> successions.getOrDefault(key, List.of()).stream())
+                .forEach(entry -> withheld.add(new Withheld(statement, true, entry)));
         if (statement instanceof Statement.InGroup in) {
             // A file has the groups of an invitation only when its host has joined.
             admission(in.member()).filter(entry -> !file.isAdopted(entry)
