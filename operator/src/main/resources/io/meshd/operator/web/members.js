@@ -16,7 +16,8 @@ function everybody([policy, , { administrators }, trusted], mesh) {
   const peers = [...mesh.peers.values()];
   const byAddress = new Map(peers.flatMap(peer => peer.addresses.map(address => [address, peer])));
   const own = mesh.status.addresses.map(address => address.split('/')[0]);
-  const expired = policy.ended.filter(member => member.kind === 'device');
+  // A daemon of 0.2.0 does not report them.
+  const expired = (policy.ended ?? []).filter(member => member.kind === 'device');
   const members = [...policy.members, ...expired].map(member => {
     // The address of another host's device belongs to that host here.
     const owner = byAddress.get(member.addresses[0]);
