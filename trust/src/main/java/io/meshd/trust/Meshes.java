@@ -7,6 +7,7 @@ import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.PolicyReplay;
 import io.meshd.trust.replay.Roster;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -182,6 +183,11 @@ public final class Meshes {
     /** The logs that this host exchanges, including those that are still empty. */
     Set<LoggedMesh> exchanged() {
         return exchanged;
+    }
+
+    /** Also the logs that this host does not follow any more. */
+    Collection<LoggedMesh> remembered() {
+        return memory.logs();
     }
 
     /** The logs that this host had when it wrote its files, and that a member must send it again. */

@@ -18,6 +18,7 @@ import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.PolicyReplay;
 import io.meshd.trust.replay.Roster;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -49,8 +50,8 @@ public final class PolicyCommands {
         Set<Founders> awaited = meshes.awaited().stream().map(one -> one.log().founders())
                 .collect(Collectors.toSet());
         MeshPolicy decided = mesh == null
-                ? MeshPolicy.NONE
-                : here(mesh, renewed(mesh, mesh.replay().policy().at(local.now())));
+                ? MeshPolicy.NONE.ending(lapsedDevices(null))
+                : withoutHeirs(mesh, here(mesh, renewed(mesh, mesh.replay().policy().at(local.now()))));
         boolean hasRules = mesh != null && decided.policy().isClosed() && !awaited.contains(mesh.log().founders());
         boolean isLost = meshes.hasLostRules();
         boolean isAwaited = isLost || (!awaited.isEmpty() && !hasRules);
@@ -60,14 +61,15 @@ public final class PolicyCommands {
 
         // Peers are listed, so that a host whose file comes before this result is not among them.
         Set<PublicKey> members = decided.members().stream().map(Party::key).collect(Collectors.toSet());
+        Set<PublicKey> everDevices = mesh == null ? Set.of() : keys(mesh.replay().policy().everDevices());
         Set<TunnelKey> exempt = new HashSet<>();
         for (TrustFile file : local.listing().files()) {
             if (file.entry().key() instanceof AuthorizedKey.Stock device) {
                 PublicKey key = Statement.Device.keyOf(device.tunnelKey());
                 // However a device has lost its place in the mesh, that must not give it all ports.
                 boolean isOfMesh = decided.removedDevices().contains(key)
-                        || (mesh != null && mesh.replay().policy().hasHadDevice(key));
-                if (isAwaited ? !isLost : !isOfMesh) {
+                        || everDevices.contains(key);
+                if (isAwaited ? !isLost && meshes.lost().isEmpty() : !isOfMesh) {
                     exempt.add(device.tunnelKey());
                 }
             } else if (isAwaited
@@ -123,17 +125,49 @@ public final class PolicyCommands {
                 : Stream.concat(
                         mesh.roster().hosts().reversed().stream().filter(host -> host.state() == Roster.State.REMOVED)
                                 .map(host -> Party.of(Party.Kind.HOST, host.name(), host.key(), null)),
-                        mesh.replay().policy().formerDevices().stream()
+                        mesh.replay().policy().everDevices().stream()
+                                .filter(one -> mesh.replay().policy().statements().device(one.key()) == null)
                                 .map(one -> Party.of(Party.Kind.DEVICE, one.name(), one.key(), null)))
                         .map(Party::ended).toList();
     }
 
-    /** A host that joins another mesh must not keep for ever the devices that it had added for a time. */
-    private List<PublicKey> lapsedDevices(LoggedMesh ruling) {
-        return meshes.exchanged().stream().filter(other -> !other.equals(ruling))
-                .flatMap(other -> other.replay().policy().statements().all(Statement.Device.class).stream())
-                .filter(device -> device.expires() != null && device.home().equals(local.host().key()))
-                .map(Statement.Device::key).toList();
+    /** A host that joins another mesh, or stops following one, must not free the devices that this one had limited. */
+    private List<PublicKey> lapsedDevices(@Nullable LoggedMesh ruling) {
+        List<PublicKey> lapsed = new ArrayList<>();
+        for (LoggedMesh other : meshes.remembered().stream().filter(one -> !one.equals(ruling)).toList()) {
+            Policy policy = other.replay().policy().statements();
+            boolean hasLostRules = policy.isClosed() && !meshes.exchanged().contains(other);
+            policy.all(Statement.Device.class).stream()
+                    .filter(device -> (hasLostRules || device.expires() != null) && isHere(device))
+                    .forEach(device -> lapsed.add(device.key()));
+        }
+        return lapsed;
+    }
+
+    /**
+     * Ends the new keys that the operator has given to expired devices, and in a mesh with rules to former ones. The
+     * mesh does not know these keys, and would leave them outside its policy.
+     */
+    private MeshPolicy withoutHeirs(LoggedMesh mesh, MeshPolicy decided) {
+        PolicyReplay replay = mesh.replay().policy();
+        Set<PublicKey> known = keys(replay.everDevices());
+        Set<String> names = (decided.policy().isClosed()
+                ? replay.everDevices()
+                : replay.statements().all(Statement.Device.class)).stream().filter(this::isHere)
+                .map(Statement.Device::name).collect(Collectors.toCollection(HashSet::new));
+        decided.policy().all(Statement.Device.class).stream().filter(this::isHere)
+                .forEach(device -> names.remove(device.name()));
+        return decided.ending(local.listing().files().stream().map(file -> file.entry().key())
+                .filter(entry -> entry instanceof AuthorizedKey.Stock && names.contains(entry.name()))
+                .map(entry -> Statement.Device.keyOf(entry.tunnelKey())).filter(key -> !known.contains(key)).toList());
+    }
+
+    private boolean isHere(Statement.Device device) {
+        return local.renewals().present(device.home()).equals(local.host().key());
+    }
+
+    private static Set<PublicKey> keys(List<Statement.Device> devices) {
+        return devices.stream().map(Statement.Device::key).collect(Collectors.toSet());
     }
 
     /** The mesh whose policy applies: the one that the operator means, unless only another one has rules. */

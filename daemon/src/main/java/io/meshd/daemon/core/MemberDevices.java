@@ -31,10 +31,11 @@ public final class MemberDevices {
             for (Statement.Device member : members) {
                 if (member.key().equals(key)) {
                     name = member.name();
-                } else if (member.hasAnyOf(peer.prefixes()) && trust.peer(member.tunnelKey()) == null
-                        && trust.peer(member.home()) == null) {
+                } else if ((member.hasAnyOf(peer.prefixes()) || member.name().equals(peer.name()))
+                        && trust.peer(member.tunnelKey()) == null && trust.peer(member.home()) == null) {
                     // It would have the rights of the device whose file is gone.
-                    warnings.add(peer.name() + " is ignored, because it has an address of the mesh's device "
+                    warnings.add(peer.name()
+                            + " is ignored, because it has the name or an address of the mesh's device "
                             + member.name() + ": " + (member.name().equals(peer.name())
                                     ? "`meshd peer add " + peer.name() + "` prints the command for an administrator"
                                     : "run `meshd untrust " + member.name() + "` on an administrator"));

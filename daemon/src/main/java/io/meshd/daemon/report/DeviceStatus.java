@@ -74,8 +74,9 @@ public final class DeviceStatus {
         }
         for (TrustedPeer peer : files.peers().stream().filter(TrustedPeer::isStock).toList()) {
             if (now.policy().removedDevices().contains(Statement.Device.keyOf(peer.tunnelKey()))) {
-                warnings.add("the device " + peer.name() + " has expired: run `meshd untrust " + peer.name()
-                        + "`, or `meshd peer add " + peer.name() + " --expires DATE`");
+                warnings.add("the device " + peer.name() + " has expired or has lost its place in the mesh, so it "
+                        + "reaches nothing: run `meshd untrust " + peer.name() + "`, or `meshd peer add " + peer.name()
+                        + "` with --expires DATE or --new-key");
             } else if (now.policy().policy().isClosed() && now.trust().peer(peer.tunnelKey()) != null
                     && now.policy().policy().device(Statement.Device.keyOf(peer.tunnelKey())) == null
                     && Devices.isForwarded(peer)) {

@@ -27,6 +27,7 @@ final class FirewallChecks {
     private static final String INPUT = "input";
     private static final String OUTPUT = "output";
     private static final String FORWARD = "forward";
+    private static final String OWN_TABLE = "inet meshd_gateway_";
     private static final int UPLINKS_MAX = 8;
 
     private final ExaminedNode subject;
@@ -267,7 +268,9 @@ final class FirewallChecks {
         // Not an echo request, because some firewalls forward nothing else.
         boolean isV6 = behind.address().isV6();
         List<Stop> stops = rules.stops(FORWARD, new InspectedPacket(isV6, in, out, "tcp", 0, 0, isNew,
-                isNew ? inMesh(isV6) : null, isNew ? behind.address() : null));
+                isNew ? inMesh(isV6) : null, isNew ? behind.address() : null))
+                // The daemon's own table drops a device that has ended, and `status` says so.
+                .stream().filter(stop -> !(subject.isOfDevice(behind) && stop.where().contains(OWN_TABLE))).toList();
         if (!stops.isEmpty()) {
             List<Prefix> peers = FirewallExceptions.ranges(subject.config(), subject.peers());
             stopped.merge(FirewallOpening.between(in, out, FirewallOpening.Flow.of(behind, peers)), stops,

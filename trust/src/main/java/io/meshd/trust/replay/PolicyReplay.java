@@ -47,7 +47,7 @@ public final class PolicyReplay {
     private final Policy policy;
     private @Nullable Map<PublicKey, List<LogEntry>> origins;
     private @Nullable List<Change.Amend> restatement;
-    private @Nullable Set<PublicKey> everDevices;
+    private @Nullable List<Statement.Device> everDevices;
 
     public PolicyReplay(Replay replay) {
         List<Amendment> amendments = Amendment.all(replay);
@@ -229,17 +229,16 @@ public final class PolicyReplay {
                 .map(Statement.Device.class::cast).filter(device -> merged.device(device.key()) == null).toList();
     }
 
-    /** Whether any decision has made this device a member, also a void one. */
-    public boolean hasHadDevice(PublicKey key) {
+    /** The devices that any decision has made members, also a void one; last one first. */
+    public List<Statement.Device> everDevices() {
         if (everDevices == null) {
-            everDevices = replay.entries().stream()
+            everDevices = replay.entries().reversed().stream()
                     .flatMap(entry -> entry.change() instanceof Change.Amend amend
                             ? amend.added().stream()
                             : Stream.empty())
-                    .filter(Statement.Device.class::isInstance).map(one -> ((Statement.Device) one).key())
-                    .collect(Collectors.toSet());
+                    .filter(Statement.Device.class::isInstance).map(Statement.Device.class::cast).distinct().toList();
         }
-        return everDevices.contains(key);
+        return everDevices;
     }
 
     /** The devices that an administrator has removed or given a new key, and nobody has added again. */

@@ -178,8 +178,13 @@ final class DeviceMembership {
         }
         boolean isNeeded = hasOptions || isRemoved(entry.tunnelKey());
         if (isNeeded && followsOthers()) {
-            throw CommandException.failed(invocation.has(PeerAddCommand.WIREGUARD) || before != null
-                    ? "only an administrator decides that. Run there: " + command(entry)
+            boolean hasKey = invocation.has(PeerAddCommand.WIREGUARD) || before != null;
+            if (hasKey) {
+                // An error would hide the key.
+                invocation.note("run this on an administrator: " + command(entry));
+            }
+            throw CommandException.failed(hasKey
+                    ? "only an administrator decides that"
                     : "only an administrator gives groups and an expiry: add " + entry.name()
                             + " there, or here without these options, which prints a command for an administrator");
         }

@@ -253,7 +253,7 @@ public final class UntrustCommand implements Command {
                 && all.stream().allMatch(one -> one.name().equals(name) || !files.names().contains(one.name()))) {
             String warning = name
                     + " is the last administrator that this host follows, so this host drops all hosts of "
-                    + "the mesh with it";
+                    + "the mesh with it, and its own devices that are under the mesh's rules";
             String answer = Prompt.isPossible(invocation)
                     ? Prompt.ask(invocation, warning + ". Continue? [y/N]")
                     : null;
