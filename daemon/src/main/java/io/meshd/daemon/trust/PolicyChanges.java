@@ -68,9 +68,8 @@ final class PolicyChanges {
                 .sorted(Comparator.comparing(AccessChange::isGain).reversed())
                 .map(PolicyChanges::access).toList();
         boolean closes = after.isClosed() && !policy.isClosed();
-        // A test that fails already, as after the removal of a host, must not prevent other changes.
-        Map<Statement, String> failed = view.failures(after, view.parties);
-        failed.keySet().removeAll(view.failures(policy, view.parties).keySet());
+        List<String> failed = view.newFailures(after, view.parties);
+
         String lockOut = lockOut(after);
         after.minus(policy).stream().flatMap(Statement::keys).distinct().map(parties::member)
                 .filter(member -> member != null && member.isExpired(view.now)).map(PolicyView::ended)
@@ -84,7 +83,7 @@ final class PolicyChanges {
             commands.amend(policy, after, file == null ? null : file.note());
         }
         return new PolicyChangeReport(added, removed, closes, access.stream().limit(PolicyView.LINES_MAX).toList(),
-                Math.max(0, access.size() - PolicyView.LINES_MAX), List.copyOf(failed.values()), lockOut, basis,
+                Math.max(0, access.size() - PolicyView.LINES_MAX), failed, lockOut, basis,
                 isApplied,
                 after.isClosed() ? view.earlierHosts(commands) : List.of(), null,
                 new PolicyChangeReport.Effects(policy.isClosed() && !after.isClosed(), hasUnnamedGain(changes),

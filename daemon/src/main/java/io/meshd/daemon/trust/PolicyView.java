@@ -186,7 +186,7 @@ final class PolicyView {
     }
 
     /** Why each test fails that does. */
-    Map<Statement, String> failures(Policy of, Parties among) {
+    private Map<Statement, String> failures(Policy of, Parties among) {
         Map<Statement, String> failures = new LinkedHashMap<>();
         List<Statement.Test> tests = of.all(Statement.Test.class);
         if (!tests.isEmpty()) {
@@ -199,7 +199,31 @@ final class PolicyView {
         return failures;
     }
 
-    /** Checks the groups of a new host or device, also against the tests, and returns their plain names. */
+    /**
+     * The tests that a change would fail. One that fails already, as after the removal of a host, prevents only further
+     * access against it. Those who have expired count for that, because nothing is checked when they return.
+     */
+    List<String> newFailures(Policy after, Parties among) {
+        Map<Statement, String> failed = failures(after, among);
+        failed.keySet().removeAll(failures(policy, parties).keySet());
+        List<Statement.Test> denials = after.all(Statement.Test.class).stream().filter(test -> !test.isAllowed())
+                .flatMap(Statement::ranges).map(Statement.Test.class::cast).toList();
+        if (!denials.isEmpty()) {
+            Reach was = new Reach(policy, parties.with(expected), Instant.MIN);
+            Reach is = new Reach(after, among.with(expected), Instant.MIN);
+            for (Statement.Test test : denials) {
+                Map<Reach.End, Ports> before = was.breaches(test);
+                is.breaches(test).entrySet().stream()
+                        .filter(one -> !before.getOrDefault(one.getKey(), Ports.NONE).containsAll(one.getValue()))
+                        .findFirst().ifPresent(one -> failed.putIfAbsent(test, "the "
+                                + new PolicyWords(after, among, domain).text(test) + " fails for "
+                                + one.getKey().name()));
+            }
+        }
+        return List.copyOf(failed.values());
+    }
+
+    /** Checks the further groups of a host or device, also against the tests, and returns their plain names. */
     List<String> groupsFor(PublicKey key, @Nullable String name, List<String> typed, PolicyCommands commands)
             throws DecisionRefused {
         List<String> groups = new ArrayList<>();
@@ -211,12 +235,18 @@ final class PolicyView {
             if (!parties.members().isEmpty()) {
                 commands.requireAdministrator();
             }
-            Party newcomer = Party.of(Party.Kind.INVITED, name == null ? "the new host" : name, key, null).in(groups);
-            Map<Statement, String> failed = failures(policy, parties.with(List.of(newcomer)));
-            failed.keySet().removeAll(failures(policy, parties).keySet());
+            // It keeps the groups and rules of the one whose place it takes.
+            Party former = parties.member(key) != null || name == null ? parties.member(key) : parties.member(name);
+            Party next = former == null || former.kind() == Party.Kind.INVITED
+                    ? Party.of(Party.Kind.INVITED, name == null ? "the new host" : name, key, null).in(groups)
+                    : former.in(Stream.concat(former.groups().stream(), groups.stream()).toList());
+            List<String> failed = newFailures(policy, parties.member(Objects.requireNonNull(next.key())) == null
+                    ? parties.with(List.of(next))
+                    : parties.of(parties.members().stream().map(one -> one.equals(former) ? next : one).toList()));
             if (!failed.isEmpty()) {
-                throw new DecisionRefused("with these groups, " + failed.values().iterator().next());
+                throw new DecisionRefused("with these groups, " + failed.getFirst());
             }
+
         }
         return groups;
     }

@@ -151,6 +151,46 @@ class MemberDeviceIT {
     }
 
     @Test
+    void deviceOfAMemberGetsNoWayAroundThePolicy() throws IOException {
+        alpha.up();
+        join();
+        type(alpha, forAdministrator(scan(beta, "phone")) + " --group staff");
+        type(alpha, "approve beta");
+        type(alpha, "allow staff beta icmp --yes");
+        awaitPhoneReaches(beta);
+
+        type(beta, "untrust alpha");
+        await(SOON, "without the mesh", () -> assertThat(type(beta, "status").out()).contains("has lost its place"));
+        assertFails(phone.ping(beta.overlay(false)));
+        beta.meshd("trust", type(alpha, "identity export").out().strip(), "--name", "alpha", "--introducer").orThrow();
+        awaitPhoneReaches(beta);
+
+        type(alpha, "peer add phone --via beta --expires " + Instant.now().plusSeconds(3));
+        await(SOON, () -> assertThat(type(beta, "status").out()).contains("phone has expired"));
+        assertThat(refusal(beta, "peer add phone --expires 7d")).contains("--wireguard").doesNotContain("not shown");
+        scan(beta, "phone --new-key");
+        assertFails(phone.ping(beta.overlay(false)));
+        type(alpha, "untrust phone");
+        assertFails(phone.ping(beta.overlay(false)));
+    }
+
+    @Test
+    void testsGuardTheGroupsOfADeviceThatExistsOrHasExpired() throws IOException {
+        alpha.up();
+        type(alpha, "peer add phone --group guests");
+        type(alpha, "peer add tablet --group ops");
+        type(alpha, "allow ops alpha tcp/22 --yes");
+        Path file = Files.writeString(alpha.host().home().resolve("office.toml"), type(alpha, "policy show").out()
+                + "\n[[test]]\nfrom = \"guests\"\nto = \"alpha\"\ndeny = [\"tcp/22\"]\n");
+        type(alpha, "policy apply " + file + " --yes");
+        assertThat(refusal(alpha, "peer add phone --group ops")).contains("guests does not reach alpha");
+
+        type(alpha, "peer add phone --expires " + Instant.now().plusSeconds(3));
+        await(SOON, () -> assertThat(devices(alpha)).containsExactly("tablet[ops]"));
+        assertThat(refusal(alpha, "group add ops phone --yes")).contains("fails for phone");
+    }
+
+    @Test
     void phoneSendsEverythingThroughItsExitNode() throws IOException {
         // Only alpha has a route to this address.
         String server = "198.51.100.7";

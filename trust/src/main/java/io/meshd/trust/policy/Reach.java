@@ -153,6 +153,26 @@ public final class Reach {
         return null;
     }
 
+    /** A host, device or network at one end of a failed test. */
+    public record End(String name, boolean isSource) {}
+
+    /** The ports that a test refuses and that are open, for each sender and each receiver. */
+    public Map<End, Ports> breaches(Statement.Test test) {
+        Map<End, Ports> breaches = new LinkedHashMap<>();
+        Map<List<Rules>, List<Place>> receivers = byRules(places(test.to()).stream(), false);
+        byRules(places(test.from()).stream().filter(Place::isSource), true).forEach((from, senders) -> receivers
+                .forEach((to, some) -> {
+                    Ports wrong = test.ports().and(open(from, to).some);
+                    if (!wrong.isEmpty()) {
+                        senders.stream().filter(one -> some.stream().anyMatch(one::canSendTo))
+                                .forEach(one -> breaches.merge(new End(one.name(), true), wrong, Ports::or));
+                        some.stream().filter(one -> senders.stream().anyMatch(sender -> sender.canSendTo(one)))
+                                .forEach(one -> breaches.merge(new End(one.name(), false), wrong, Ports::or));
+                    }
+                }));
+        return breaches;
+    }
+
     private static @Nullable String pair(List<Place> senders, List<Place> receivers, boolean isAllowed) {
         return senders.stream()
                 .flatMap(from -> receivers.stream().filter(from::canSendTo).limit(1)
