@@ -114,6 +114,11 @@ public final class InviteCommand implements Command {
             throw CommandException.failed("nothing has changed");
         }
         policy.tellNewGroups(request.groups());
+        if (name != null && !request.groups().isEmpty() && policy.isInvited(name)) {
+            invocation.warn(
+                    name + " is invited already. Whichever invitation it uses, it now gets only the groups of this "
+                            + "one");
+        }
         InviteReport report = invocation.daemon().ask(request, InviteReport.class);
         List<String> inviters = LocalInvitation.inviters(report.token());
         if (request.isReusable() && inviters.isEmpty()) {

@@ -24,10 +24,16 @@ import java.util.stream.Stream;
 final class GroupRemoval {
     static final String GROUP = "group";
 
+    /**
+     * @param machines    the hosts and devices of the group, also expired ones
+     * @param isWayInLeft whether an invitation of another administrator still admits one
+     */
+    record Begun(List<String> machines, boolean isWayInLeft) {}
+
     private GroupRemoval() {}
 
-    /** Asks the operator, and cancels the invitations of the group. Returns its hosts and devices, also expired ones. */
-    static List<String> begin(Invocation invocation, String typed) throws CommandException, IOException {
+    /** Asks the operator, and cancels the invitations of the group. */
+    static Begun begin(Invocation invocation, String typed) throws CommandException, IOException {
         String group = typed.toLowerCase(Locale.ROOT);
         try {
             PolicyReport policy = invocation.daemon().ask(PolicyRequest.SHOW, PolicyReport.class);
@@ -49,16 +55,17 @@ final class GroupRemoval {
             // A host may have joined meanwhile.
             List<PolicyReport.Member> members = members(invocation.daemon().ask(PolicyRequest.SHOW, PolicyReport.class),
                     group);
+            boolean isWayInLeft = false;
             for (PolicyReport.Member invited : members.stream().filter(one -> one.kind().equals("invited")).toList()) {
-                endInvitation(invocation, group, invited);
+                isWayInLeft |= !endInvitation(invocation, group, invited);
             }
             // A device goes with its host. Two hosts can have one name if one has expired.
-            return members.stream().filter(one -> !one.kind().equals("invited"))
+            return new Begun(members.stream().filter(one -> !one.kind().equals("invited"))
                     .sorted(Comparator.comparing(PolicyReport.Member::kind))
                     .map(one -> one.kind().equals("host") && policy.ended().contains(one)
                             ? String.valueOf(one.key())
                             : one.name())
-                    .toList();
+                    .toList(), isWayInLeft);
         } catch (ControlException e) {
             throw CommandException.failed(String.valueOf(e.getMessage()));
         }
@@ -112,14 +119,20 @@ final class GroupRemoval {
                 : "this removes from the mesh: "
                         + Texts.list(names)
                         + (devices.isEmpty() ? "" : ", and with their hosts " + Texts.list(devices)));
+        invitations.forEach(one -> invocation.note("it cancels the invitation " + one.id() + ", for "
+                + Texts.list(one.groups())));
         if (!(members.isEmpty() && invitations.isEmpty()) && Prompt.isPossible(invocation)
                 && !Prompt.confirms(invocation, "Remove them, and cancel the open invitations of " + group + "?")) {
             throw CommandException.failed("nothing has changed");
         }
     }
 
-    /** Only its author can cancel an invitation for one host. Each administrator can take its groups and rules. */
-    private static void endInvitation(Invocation invocation, String group, PolicyReport.Member invited)
+    /**
+     * Only its author can cancel an invitation for one host. Each administrator can take its groups and rules.
+     *
+     * @return whether it admits nobody now
+     */
+    private static boolean endInvitation(Invocation invocation, String group, PolicyReport.Member invited)
             throws CommandException, ControlException, IOException {
         PolicyRequest request = new PolicyRequest(PolicyRequest.Action.FORGET, List.of(String.valueOf(invited.key())),
                 null, null);
@@ -127,9 +140,11 @@ final class GroupRemoval {
                 request.confirming(invocation.daemon().ask(request, PolicyChangeReport.class)),
                 PolicyChangeReport.class);
         if (invited.expires() != null && invited.expires().isAfter(invocation.environment().clock().instant())) {
-            invocation.warn("another administrator has invited " + invited.name() + ", which is out of " + group
+            invocation.complain("another administrator has invited " + invited.name() + ", which is out of " + group
                     + " now, but can still join: run `meshd invite cancel "
                     + invited.name().replaceFirst("^invitation-", "") + "` there");
+            return false;
         }
+        return true;
     }
 }

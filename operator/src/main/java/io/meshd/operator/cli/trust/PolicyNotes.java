@@ -80,6 +80,13 @@ public final class PolicyNotes {
         }
     }
 
+    /** Whether the policy knows an open invitation for this name. */
+    public boolean isInvited(String name) throws CommandException {
+        PolicyReport report = ask(PolicyRequest.SHOW, PolicyReport.class);
+        return report != null
+                && report.members().stream().anyMatch(one -> one.kind().equals("invited") && one.name().equals(name));
+    }
+
     /** Whether rules name a host that has not joined, and has no open invitation. */
     public boolean awaitsInvitation(String name) throws CommandException {
         PolicyReport report = ask(PolicyRequest.SHOW, PolicyReport.class);

@@ -89,9 +89,8 @@ public final class UntrustCommand implements Command {
         if (invocation.arguments().isEmpty() == (group == null)) {
             throw invocation.usage(group == null ? "`meshd untrust` needs NAME…" : "expected either NAME… or --group");
         }
-        List<String> names = group == null
-                ? invocation.peers().stream().distinct().toList()
-                : GroupRemoval.begin(invocation, group);
+        GroupRemoval.Begun begun = group == null ? null : GroupRemoval.begin(invocation, group);
+        List<String> names = begun == null ? invocation.peers().stream().distinct().toList() : begun.machines();
         for (String name : names) {
             if (!NodeName.isValid(name)) {
                 throw invocation.usage("expected a name that matches " + NodeName.RULE + ", found \"" + name + "\"");
@@ -105,7 +104,7 @@ public final class UntrustCommand implements Command {
             return ExitStatus.DONE;
         }
         List<Ended> all = new ArrayList<>();
-        int status = ExitStatus.DONE;
+        int status = begun != null && begun.isWayInLeft() ? ExitStatus.FAILED : ExitStatus.DONE;
         for (String name : names) {
             // An error must not save the other peers.
             try {
