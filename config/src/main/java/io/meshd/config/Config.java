@@ -338,27 +338,46 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
         }
     }
 
+    /** The setting by which this host refuses the DHT, in words; null if it does not. */
+    public @Nullable String dhtRefusal() {
+        return nat.dht == Nat.DhtUse.NEVER
+                ? "nat.dht is \"never\""
+                : policy.allowSignalingUpgrade() ? null : "policy.allow_signaling_upgrade is false";
+    }
+
     /**
      * How the node passes NATs.
      *
      * @param stunServers  public STUN servers, in addition to the peers
      * @param portMapping  whether to ask the router to map the port
      * @param lanDiscovery whether to look for peers on the same link
+     * @param dht          when to use the DHT
+     * @param dhtBootstrap its nodes for a host that knows no others
      * @param proxy        the HTTP proxy for reaching relays over TCP; null: the proxy that the environment names
      */
-    public record Nat(List<HostPort> stunServers, boolean portMapping, boolean lanDiscovery,
+    public record Nat(List<HostPort> stunServers, boolean portMapping, boolean lanDiscovery, DhtUse dht,
+            List<HostPort> dhtBootstrap,
             @Nullable ProxySetting proxy) {
+
+        /** The values of {@code nat.dht}. */
+        public enum DhtUse {
+            MESH, NEVER, ALWAYS
+        }
+
         public Nat {
             stunServers = List.copyOf(stunServers);
+            dhtBootstrap = List.copyOf(dhtBootstrap);
         }
 
         static Nat read(Section section) {
             List<HostPort> servers = section.readList(KeySpecs.STUN_SERVERS);
             boolean mapping = section.read(KeySpecs.PORT_MAPPING);
             boolean lan = section.read(KeySpecs.LAN_DISCOVERY);
+            DhtUse dht = DhtUse.valueOf(section.read(KeySpecs.DHT).toUpperCase(Locale.ROOT));
+            List<HostPort> bootstrap = section.readList(KeySpecs.DHT_BOOTSTRAP);
             List<ProxySetting> proxy = section.read(KeySpecs.PROXY, List.of());
             section.close();
-            return new Nat(servers, mapping, lan, first(proxy));
+            return new Nat(servers, mapping, lan, dht, bootstrap, first(proxy));
         }
     }
 

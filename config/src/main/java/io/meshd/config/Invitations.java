@@ -39,6 +39,9 @@ public final class Invitations {
     public static final int OPEN_MAX = 64;
     /** How many unused invitations are kept after they have expired or were cancelled. */
     static final int OVER_MAX = 192;
+
+    /** Each invitation in the DHT makes the newcomers of the others wait longer. */
+    private static final int OVER_BY_DHT_MAX = 2;
     /**
      * How many used invitations are kept: as many as a directory can have trust files if each has a preshared key.
      * They tell the operator who joined, and when.
@@ -158,7 +161,7 @@ public final class Invitations {
                 : new Invited.Use(user, entry.path("used_as").asText(), usedAt);
         return new Invited(guest, name, prefixes, entry.path("relay").asBoolean(), created, expires,
                 time(entry.path("cancelled")), use,
-                Math.clamp(entry.path("trust_seconds").asLong(), 0, Integer.MAX_VALUE));
+                Math.clamp(entry.path("trust_seconds").asLong(), 0, Integer.MAX_VALUE), entry.path("dht").asBoolean());
     }
 
     private static @Nullable Instant time(JsonNode text) {
@@ -192,6 +195,14 @@ public final class Invitations {
                 .sorted(Comparator.comparing(one -> !one.isOpen(now)))
                 .forEach(one -> left.put(one.guest(), Duration.between(now, one.expires())));
         return left;
+    }
+
+    /** Those whose holders may ask through the DHT: the open ones, and the latest others that have not expired. */
+    public List<Invited> byDht(Instant now) {
+        List<Invited> unexpired = all().reversed().stream().filter(one -> one.isByDht() && now.isBefore(one.expires()))
+                .toList();
+        return Stream.concat(unexpired.stream().filter(one -> one.isOpen(now)),
+                unexpired.stream().filter(one -> !one.isOpen(now)).limit(OVER_BY_DHT_MAX)).toList();
     }
 
     /** The invitation with this guest key, or null. */
@@ -253,6 +264,9 @@ public final class Invitations {
                 .put("expires", one.expires().toString());
         if (one.trustSeconds() > 0) {
             entry.put("trust_seconds", one.trustSeconds());
+        }
+        if (one.isByDht()) {
+            entry.put("dht", true);
         }
         if (one.cancelled() != null) {
             entry.put("cancelled", one.cancelled().toString());

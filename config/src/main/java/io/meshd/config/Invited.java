@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
  * @param cancelled when the operator cancelled it, or null
  * @param use       who joined with it; null while it is unused
  * @param trustSeconds for how long the newcomer is admitted; 0 for no end
+ * @param isByDht   whether this host also waits for its request in the DHT
  */
 public record Invited(PublicKey guest, String name, List<Prefix> prefixes, boolean relay, Instant created,
-        Instant expires, @Nullable Instant cancelled, @Nullable Use use, long trustSeconds) {
+        Instant expires, @Nullable Instant cancelled, @Nullable Use use, long trustSeconds, boolean isByDht) {
     /** How many characters of the guest's peer_id form the ID of an invitation. */
     public static final int ID_CHARACTERS = 8;
 
@@ -71,14 +72,14 @@ public record Invited(PublicKey guest, String name, List<Prefix> prefixes, boole
     }
 
     Invited createdAt(Instant moment) {
-        return new Invited(guest, name, prefixes, relay, moment, expires, cancelled, use, trustSeconds);
+        return new Invited(guest, name, prefixes, relay, moment, expires, cancelled, use, trustSeconds, isByDht);
     }
 
     public Invited cancelledAt(Instant now) {
-        return new Invited(guest, name, prefixes, relay, created, expires, now, use, trustSeconds);
+        return new Invited(guest, name, prefixes, relay, created, expires, now, use, trustSeconds, isByDht);
     }
 
     public Invited usedBy(Use newUse) {
-        return new Invited(guest, name, prefixes, relay, created, expires, cancelled, newUse, trustSeconds);
+        return new Invited(guest, name, prefixes, relay, created, expires, cancelled, newUse, trustSeconds, isByDht);
     }
 }

@@ -228,6 +228,13 @@ public final class KeySpecs {
     static final KeySpec.One<Boolean> LAN_DISCOVERY = one("nat.lan_discovery", ValueType.flag(), true,
             "Find trusted peers on the same link by multicast. Others there learn only that this host runs meshd.");
 
+    static final KeySpec.One<String> DHT = one("nat.dht", ValueType.oneOf(List.of("mesh", "never", "always")), "mesh",
+            "Find lost peers through BitTorrent's DHT: if an administrator has turned that on, never, or always.");
+    static final KeySpec.Many<HostPort> DHT_BOOTSTRAP = many("nat.dht_bootstrap", HOST_PORT,
+            List.of(new HostPort("dht.libtorrent.org", 25_401), new HostPort("dht.transmissionbt.com", 6_881),
+                    new HostPort("router.bt.ouinet.work", 6_881)),
+            "", "Where to enter the DHT while this host remembers no way in.");
+
     static final KeySpec.One<List<ProxySetting>> PROXY = varying("nat.proxy",
             optional("\"\" or http://[USER:PASSWORD@]HOST[:PORT]", ProxySetting::parse), "the variable HTTPS_PROXY",
             "\"\"",
@@ -293,7 +300,7 @@ public final class KeySpecs {
             ALLOWED_PEER_ID, ALLOWED_PREFIX, ALLOWED_PREFIXES, ALLOWED_AS, ALLOWED_METRIC,
             ALLOWED_ACCEPT, ALLOWED_RELAY, ALLOWED_EXPIRES, ALLOWED_SEED, STRICT,
             ALLOW_RELAY, ALLOW_SIGNALING, ACCEPT, SERVE, MAX_PEERS, MAX_RATE, LISTEN_TCP, TCP_ADDRESS,
-            TLS_CERTIFICATE, TLS_KEY, STUN_SERVERS, PORT_MAPPING, LAN_DISCOVERY, PROXY,
+            TLS_CERTIFICATE, TLS_KEY, STUN_SERVERS, PORT_MAPPING, LAN_DISCOVERY, DHT, DHT_BOOTSTRAP, PROXY,
             CIPHER, KERNEL, REPEATS, SHAPES, ANSWERS_NAMES, DOMAIN, THROUGH_EXIT, LEVEL, FORMAT, LISTEN);
 
     private KeySpecs() {}

@@ -8,6 +8,7 @@ import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
@@ -55,7 +56,10 @@ final class ConfigLoaderTest {
         assertThat(config.allowedPeers()).isEmpty();
         assertThat(config.policy()).isEqualTo(new Config.Policy(true, true, true, ServiceRules.ALL));
         assertThat(config.relay()).isEqualTo(new Config.Relay(true, 32, 0, null, null, null, null));
-        assertThat(config.nat()).isEqualTo(new Config.Nat(List.of(), true, true, null));
+        assertThat(config.nat()).isEqualTo(new Config.Nat(List.of(), true, true, Config.Nat.DhtUse.MESH,
+                Stream.of("dht.libtorrent.org:25401", "dht.transmissionbt.com:6881", "router.bt.ouinet.work:6881")
+                        .map(text -> HostPort.parse(text).orThrow()).toList(),
+                null));
         assertThat(config.names()).isEqualTo(new Config.Names(true, "mesh", true));
         assertThat(config.log()).isEqualTo(new Config.Log(Config.Level.INFO, "text"));
         assertThat(config.metrics().listen()).isNull();

@@ -26,7 +26,7 @@ final class InvitationsTest {
     }
 
     private Invited invited() {
-        return new Invited(key(), "", List.of(), false, NOW, NOW.plusSeconds(3_600), null, null, 0);
+        return new Invited(key(), "", List.of(), false, NOW, NOW.plusSeconds(3_600), null, null, 0, false);
     }
 
     @Test

@@ -49,7 +49,7 @@ final class StoredTrustTest {
     }
 
     private Invited invited(Instant at) {
-        return new Invited(key(), "", List.of(), false, at, at.plusSeconds(3_600), null, null, 0);
+        return new Invited(key(), "", List.of(), false, at, at.plusSeconds(3_600), null, null, 0, false);
     }
 
     @Test

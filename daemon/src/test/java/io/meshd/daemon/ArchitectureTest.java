@@ -39,7 +39,8 @@ final class ArchitectureTest {
     /** Packages without input and output. Callers pass in time, randomness and packets; effects go to an outbox. */
     private static final String[] PURE = {"io.meshd.identity..", "io.meshd.protocol..", "io.meshd.tunnel..",
             "io.meshd.nat..", "io.meshd.discovery..", "io.meshd.trust..", "io.meshd.node", "io.meshd.node.forwarding",
-            "io.meshd.node.guests", "io.meshd.node.decisions", "io.meshd.node.diagnosis", "io.meshd.stack"};
+            "io.meshd.node.guests", "io.meshd.node.decisions", "io.meshd.node.diagnosis", "io.meshd.node.dht",
+            "io.meshd.stack"};
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
             // ArchUnit's own option does not know the folder that "./test quick" uses. The -tests.jar files contain

@@ -1,5 +1,6 @@
 package io.meshd.identity;
 
+import java.net.InetSocketAddress;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -148,5 +149,12 @@ public record HostPort(String host, int port) {
     @Override
     public String toString() {
         return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    }
+
+    /** The endpoint that a text names by an address; null for a name, and for anything else. */
+    public static @Nullable InetSocketAddress parseEndpoint(String text) {
+        HostPort place = parse(text).orNull();
+        IpAddress address = place == null ? null : place.address();
+        return place == null || address == null ? null : new InetSocketAddress(address.toInetAddress(), place.port());
     }
 }

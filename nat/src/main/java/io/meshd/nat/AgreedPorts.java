@@ -63,6 +63,7 @@ final class AgreedPorts {
 
     private static final class Try {
         final List<Integer> sockets = new ArrayList<>();
+        long agreement;
         int sent;
     }
 
@@ -89,6 +90,23 @@ final class AgreedPorts {
         if (tries.size() < PEERS_MAX && tries.putIfAbsent(peer, new Try()) == null) {
             due.set(peer, nowNanos + GRACE_NANOS);
         }
+    }
+
+    /**
+     * Begins anew with ports that also follow from a number which both hosts have just agreed on. The routers may remember
+     * packets for the usual ports, from a path that has failed or from a host that has begun much earlier.
+     */
+    void agree(long nowNanos, PublicKey peer, long agreement, Outbox out) {
+        Try before = tries.get(peer);
+        if (before == null ? tries.size() < PEERS_MAX : before.agreement != agreement) {
+            remove(nowNanos, peer, out);
+            tries.computeIfAbsent(peer, _ -> new Try()).agreement = agreement;
+            due.set(peer, nowNanos + OPENED_NANOS);
+        }
+    }
+
+    private static int port(PublicKey owner, PublicKey other, Purpose purpose, Try one) {
+        return PORT_FIRST + (port(owner, other, purpose) - PORT_FIRST + Math.floorMod(one.agreement, PORTS)) % PORTS;
     }
 
     /** Ends the tries for a peer. A port by which it was heard stays open for as long as it is used. */
@@ -125,15 +143,15 @@ final class AgreedPorts {
         }
         boolean isNew = one.sockets.isEmpty();
         if (isNew) {
-            one.sockets.add(sockets.open(peer, port(self, peer, Purpose.WAIT)));
-            one.sockets.add(sockets.open(peer, port(self, peer, Purpose.SEND)));
+            one.sockets.add(sockets.open(peer, port(self, peer, Purpose.WAIT, one)));
+            one.sockets.add(sockets.open(peer, port(self, peer, Purpose.SEND, one)));
         }
-        int from = port(peer, self, Purpose.SEND);
+        int from = port(peer, self, Purpose.SEND, one);
         addresses.forEach(address -> sockets.openNat(one.sockets.getFirst(), new InetSocketAddress(address, from)));
         if (isNew) {
             return OPENED_NANOS;
         }
-        int to = port(peer, self, Purpose.WAIT);
+        int to = port(peer, self, Purpose.WAIT, one);
         addresses.forEach(address -> out.sendVia(peer,
                 new Endpoint.Direct(new InetSocketAddress(address, to), one.sockets.getLast()),
                 new Frame.PathProbe(random.nextLong())));

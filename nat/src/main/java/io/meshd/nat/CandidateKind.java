@@ -20,6 +20,8 @@ public enum CandidateKind {
     PORT_MAPPED,
     /** A third party saw the peer there: another peer, or a STUN server. */
     REFLEXIVE,
+    /** The peer has named it in the DHT. */
+    DHT,
     /** An authenticated packet that passed the replay window came from there. */
     OBSERVED,
     /** It worked in an earlier run of this daemon. */
@@ -41,7 +43,7 @@ public enum CandidateKind {
     /** Whether others reported the address, so that this host has neither seen nor configured it itself. */
     boolean isHearsay() {
         return switch (this) {
-            case LOCAL, PORT_MAPPED, REFLEXIVE, RECORD -> true;
+            case LOCAL, PORT_MAPPED, REFLEXIVE, DHT, RECORD -> true;
             case CONFIGURED, SEED, LAN, OBSERVED, REMEMBERED, TCP, RELAY -> false;
         };
     }

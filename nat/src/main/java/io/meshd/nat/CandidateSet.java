@@ -56,7 +56,11 @@ final class CandidateSet {
         if (paths.size() < CANDIDATES_MAX) {
             return put(candidate, nowNanos);
         }
-        return displace(worst != null && worst.kind().compareTo(candidate.kind()) >= 0 ? worst : worstOfKind,
+        return displace(
+                worst != null
+                        && (worst.kind().compareTo(candidate.kind()) >= 0 || candidate.kind() == CandidateKind.DHT)
+                                ? worst
+                                : worstOfKind,
                 candidate, nowNanos);
     }
 
@@ -89,10 +93,11 @@ final class CandidateSet {
     }
 
     /**
-     * Orders by the time since the last answer (never comes first), then by the weakest kind, then the oldest mention.
+     * Orders by the time since the last answer or call (never comes first), then by the weakest kind, then the oldest
+     * mention.
      */
     private static Comparator<Path> worstFirst(long nowNanos) {
-        return Comparator.<Path>comparingLong(path -> PathTimings.since(path.answeredNanos(), nowNanos)).reversed()
+        return Comparator.<Path>comparingLong(path -> PathTimings.since(path.vouchedNanos(), nowNanos)).reversed()
                 .thenComparing(Comparator.comparing(Path::kind).reversed())
                 .thenComparing(Comparator.<Path>comparingLong(path -> nowNanos - path.namedNanos()).reversed());
     }
@@ -101,7 +106,7 @@ final class CandidateSet {
     List<Path> toTry(@Nullable Path chosen) {
         List<Path> ordered = new ArrayList<>(paths.values());
         ordered.sort(Comparator.comparing((Path path) -> path != chosen).thenComparing(path -> !path.isDirect())
-                .thenComparing(path -> !path.isUsable()).thenComparing(latestFirst(Path::answeredNanos))
+                .thenComparing(path -> !path.isUsable()).thenComparing(latestFirst(Path::vouchedNanos))
                 .thenComparing(Path::kind).thenComparing(latestFirst(Path::namedNanos)));
         Path relay = ordered.stream().filter(path -> !path.isDirect()).findFirst().orElse(null);
         if (relay != null && relay != ordered.getFirst()) {

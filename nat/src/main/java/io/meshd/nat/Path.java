@@ -39,6 +39,9 @@ final class Path {
     private boolean signaled = true;
     private @Nullable PublicKey signaler;
     private long namedNanos;
+
+    /** When the peer last answered there, or named it in the DHT. */
+    private long vouchedNanos = Deadlines.NEVER;
     private long heardNanos = Deadlines.NEVER;
     private long answeredNanos = Deadlines.NEVER;
     /**
@@ -123,7 +126,8 @@ final class Path {
     /** Adds evidence for this endpoint, and says whether it is of a new kind. */
     boolean addEvidence(Candidate candidate, long nowNanos) {
         namedNanos = nowNanos;
-        signaled &= candidate.signaler() != null;
+        vouchedNanos = candidate.kind() == CandidateKind.DHT ? nowNanos : vouchedNanos;
+        signaled &= candidate.signaler() != null || candidate.kind() == CandidateKind.DHT;
         signaler = candidate.signaler() == null ? signaler : candidate.signaler();
         return evidence.add(candidate.kind());
     }
@@ -140,6 +144,10 @@ final class Path {
     @Nullable
     PublicKey signaler() {
         return signaler;
+    }
+
+    long vouchedNanos() {
+        return vouchedNanos;
     }
 
     long namedNanos() {
@@ -200,6 +208,7 @@ final class Path {
     void answered(long nowNanos, boolean isChosen) {
         heardNanos = nowNanos;
         answeredNanos = nowNanos;
+        vouchedNanos = nowNanos;
         revivedNanos = state == PathState.DEAD ? nowNanos : revivedNanos;
         if (state == PathState.DEAD && !isChosen && !wasLossy) {
             onProbation = true;

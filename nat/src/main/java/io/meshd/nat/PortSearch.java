@@ -58,6 +58,7 @@ public final class PortSearch {
     private final Map<PublicKey, Long> heldOff = new LinkedHashMap<>();
     private final Map<PublicKey, Heard> heard = new LinkedHashMap<>();
     private @Nullable Search search;
+    private @Nullable SlowSearch slow;
     private boolean allowed = true;
 
     /** The last signal of a peer. */
@@ -88,6 +89,7 @@ public final class PortSearch {
             if (current != null) {
                 stop(nowNanos, current, "policy.allow_signaling_upgrade is now false", out);
             }
+            endSlow(nowNanos, "policy.allow_signaling_upgrade is now false", out);
         }
     }
 
@@ -105,6 +107,9 @@ public final class PortSearch {
         Search current = search;
         if (current != null && current.peer.equals(peer)) {
             end(nowNanos, current, null, out);
+        }
+        if (slow != null && slow.peer.equals(peer)) {
+            endSlow(nowNanos, "the peer is no longer trusted", out);
         }
         wanted.remove(peer);
         heldOff.remove(peer);
@@ -131,7 +136,7 @@ public final class PortSearch {
             agreeIfAsking(nowNanos, current, out);
             return;
         }
-        if (search != null) {
+        if (search != null || slow != null) {
             sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.BUSY), 0, out);
             return;
         }
@@ -194,6 +199,65 @@ public final class PortSearch {
      */
     public boolean answered(long nowNanos, Frame.PathProbeReply reply) {
         return search != null && search.answered(nowNanos, reply);
+    }
+
+    // Searches without a third peer.
+
+    /** Holds ports of this node's hard NAT open for a peer at this endpoint. Returns false if that is not allowed now. */
+    public boolean hold(long nowNanos, PublicKey peer, InetSocketAddress there, Outbox out) {
+        return beginSlow(nowNanos, peer, SearchRole.HARD, there,
+                "this host's NAT uses another port for each destination", out);
+    }
+
+    /** Tries random ports of a peer that holds some open. Returns false if that is not allowed now. */
+    public boolean tryPorts(long nowNanos, PublicKey peer, InetAddress there, Outbox out) {
+        return beginSlow(nowNanos, peer, SearchRole.EASY, new InetSocketAddress(there, 0),
+                "the peer sends from many ports; meshd tries random ones", out);
+    }
+
+    private boolean beginSlow(long nowNanos, PublicKey peer, SearchRole role, InetSocketAddress there, String why,
+            Outbox out) {
+        PeerPaths peerPaths = paths.find(peer);
+        if (!allowed || search != null || (slow != null && !slow.peer.equals(peer)) || peerPaths == null
+                || !budget.allows(nowNanos, peer, context.network(), there.getAddress())) {
+            return false;
+        }
+        endSlow(nowNanos, "one of the hosts has moved", out);
+        budget.spend(nowNanos, peer, context.network(), there.getAddress());
+        // No relay carries the packets meanwhile, so the next search must not wait for an hour.
+        budget.cutShort(nowNanos, peer);
+        paths.tally().searches++;
+        peerPaths.note(nowNanos, "port search: " + why, "agreed through the DHT", null);
+        slow = new SlowSearch(nowNanos, peer, role, there, sockets);
+        return true;
+    }
+
+    private void tickSlow(long nowNanos, SlowSearch current, Outbox out) {
+        PeerPaths peerPaths = paths.find(current.peer);
+        if (peerPaths != null && peerPaths.hasWorkingDirectPath()) {
+            paths.tally().searchesFound++;
+            endSlow(nowNanos, "a direct path works", out);
+            return;
+        }
+        if (!context.hasSession(current.peer)) {
+            out.connect(current.peer, null);
+        }
+        if (!current.tick(nowNanos, random, out)) {
+            endSlow(nowNanos, "nothing found", out);
+        }
+    }
+
+    private void endSlow(long nowNanos, String why, Outbox out) {
+        SlowSearch ended = slow;
+        if (ended != null) {
+            slow = null;
+            paths.tally().searchFlows += ended.flows();
+            ended.end(nowNanos, out);
+            PeerPaths peerPaths = paths.find(ended.peer);
+            if (peerPaths != null) {
+                peerPaths.note(nowNanos, "port search: " + why, ended.flows() + " new flows", null);
+            }
+        }
     }
 
     // Conditions for a search.
@@ -303,7 +367,10 @@ public final class PortSearch {
         if (current != null && Deadlines.isDue(current.nextDeadlineNanos(), nowNanos)) {
             tick(nowNanos, current, out);
         }
-        if (search == null) {
+        if (slow != null && Deadlines.isDue(slow.nextDeadlineNanos(), nowNanos)) {
+            tickSlow(nowNanos, slow, out);
+        }
+        if (search == null && slow == null) {
             startNext(nowNanos);
         }
     }
@@ -395,6 +462,9 @@ public final class PortSearch {
     /** When {@link #handleTimeout} is to be called, or {@link Deadlines#NEVER}. */
     long nextDeadlineNanos() {
         long next = sockets.nextDeadlineNanos();
+        if (slow != null) {
+            return Deadlines.earlier(next, slow.nextDeadlineNanos());
+        }
         if (search != null) {
             return Deadlines.earlier(next, search.nextDeadlineNanos());
         }

@@ -1,5 +1,11 @@
 package io.meshd.nat;
 
+import io.meshd.identity.PublicKey;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.Frame;
+import io.meshd.protocol.Outbox;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.random.RandomGenerator;
@@ -40,7 +46,24 @@ final class PortTries {
 
     /** Nothing is known about the ports, so random ones are tried. */
     void searchAll() {
-        randomLeft = RANDOM;
+        searchAll(RANDOM);
+    }
+
+    void searchAll(int count) {
+        randomLeft = count;
+    }
+
+    /** Probes at most so many further ports of an address, and returns how many. */
+    int send(PublicKey peer, InetAddress outside, int most, RandomGenerator random, Outbox out) {
+        for (int sent = 0; sent < most; sent++) {
+            int port = next(random);
+            if (port == 0) {
+                return sent;
+            }
+            out.sendVia(peer, new Endpoint.Direct(new InetSocketAddress(outside, port)),
+                    new Frame.PathProbe(random.nextLong()));
+        }
+        return most;
     }
 
     /** Returns the next port to try; 0 if there are no more. */

@@ -1,7 +1,6 @@
 package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.PortSearchMessage;
@@ -305,17 +304,8 @@ final class Search {
         if (punches != null) {
             flows += punches.send(nowNanos, FLOWS_A_TICK, random, out);
         }
-        if (role != SearchRole.EASY) {
-            return;
-        }
-        for (int i = 0; i < FLOWS_A_TICK; i++) {
-            int port = tries.next(random);
-            if (port == 0) {
-                return;
-            }
-            flows++;
-            out.sendVia(peer, new Endpoint.Direct(new InetSocketAddress(outside, port)),
-                    new Frame.PathProbe(random.nextLong()));
+        if (role == SearchRole.EASY) {
+            flows += tries.send(peer, outside, FLOWS_A_TICK, random, out);
         }
     }
 

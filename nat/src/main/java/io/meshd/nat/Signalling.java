@@ -156,6 +156,11 @@ public final class Signalling {
                 : atNanos - state.calledNanos < ROUND_LEAST_NANOS ? state.calledNanos + ROUND_LEAST_NANOS : atNanos;
     }
 
+    /** A peer that was lost tries to connect now. Both hosts know {@code agreement}, which is new for each such try. */
+    public void agree(long nowNanos, PublicKey peer, long agreement, Outbox out) {
+        agreedPorts.agree(nowNanos, peer, agreement, out);
+    }
+
     /** Forgets a peer that is no longer trusted. */
     public void remove(long nowNanos, PublicKey peer, Outbox out) {
         search.remove(nowNanos, peer, out);

@@ -33,8 +33,8 @@ sealed interface Effect {
     /** Passes on a handshake message that the handshake filter has accepted. */
     record TakeHandshake(Bytes datagram, Endpoint from) implements Effect {}
 
-    /** Passes on a STUN message. */
-    record TakeStun(Bytes datagram, Endpoint from) implements Effect {}
+    /** Passes on a message of STUN or of the DHT. */
+    record TakePlain(Bytes datagram, Endpoint from) implements Effect {}
 
     /** Keeps an inner packet until there is a session. */
     record Stage(Peer to, Bytes packet) implements Effect {}

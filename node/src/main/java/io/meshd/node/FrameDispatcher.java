@@ -7,6 +7,7 @@ import io.meshd.nat.PeerPaths;
 import io.meshd.node.decisions.DecisionExchange;
 import io.meshd.node.decisions.Introductions;
 import io.meshd.node.decisions.KeyRenewals;
+import io.meshd.node.dht.NodeDht;
 import io.meshd.node.guests.Contacts;
 import io.meshd.node.guests.Guests;
 import io.meshd.protocol.Capability;
@@ -36,6 +37,7 @@ final class FrameDispatcher {
     private final Guests guests;
     private final Contacts contacts;
     private final DelayProbes delays;
+    private final NodeDht dht;
     private final FrameTransport frameTransport;
     private final PeerDiscovery discovery;
     private final RecordExchange records;
@@ -58,8 +60,10 @@ final class FrameDispatcher {
             PeerDiscovery discovery, RecordExchange records, NatTraversal traversal, Relaying relaying,
             Introductions introductions, DecisionExchange decisions, LogExchange logs, KeyRenewals renewals,
             TicketExchange tickets, SlowPath slowPath,
-            InputFaults faults, NodeEnvironment environment, Counters counters, Contacts contacts, DelayProbes delays) {
+            InputFaults faults, NodeEnvironment environment, Counters counters, Contacts contacts, DelayProbes delays,
+            NodeDht dht) {
         this.delays = delays;
+        this.dht = dht;
         this.tunnel = tunnel;
         this.neighbours = neighbours;
         this.guests = guests;
@@ -116,7 +120,7 @@ final class FrameDispatcher {
             case Frame.Signal signal when discovery.slowdown() > 1 && neighbours.of(signal.to()) == null
                     && !signalsWhenOverloaded.take(nowNanos) ->
                 counters.dropped(DropReason.OVERFLOW);
-            case Frame.Hello _ when !neighbour.helloLimit.take(nowNanos) ->
+            case Frame.Hello _,Frame.DhtInbox _ when !neighbour.helloLimit.take(nowNanos) ->
                 counters.dropped(DropReason.RATE_LIMITED);
             // The session of a former run can still receive for three minutes.
             case Frame.Hello(NodeRecord record, _, _) when neighbour.isOfFormerRun(record) -> {}
@@ -126,6 +130,7 @@ final class FrameDispatcher {
                 introductions.handleHello(nowNanos, key, record);
                 decisions.handleHello(nowNanos, key, record, digest, outbox);
                 renewals.handleHello(nowNanos, key, record, outbox);
+                dht.handleHello(nowNanos, key, record);
                 if ((record.capabilities() & Capability.LOG) != 0) {
                     logs.handleHello(nowNanos, key, ofLogs, outbox);
                 }
@@ -152,6 +157,7 @@ final class FrameDispatcher {
             case Frame.MtuProbe probe -> paths.handle(nowNanos, probe, via, outbox);
             case Frame.CallBack call -> paths.handle(nowNanos, call, via, outbox);
             case Frame.Signal signal -> traversal.handle(nowNanos, signal, key, via, outbox);
+            case Frame.DhtInbox inbox -> dht.handle(nowNanos, key, inbox);
             case Frame.Knock knock -> traversal.handle(nowNanos, knock, neighbour);
             case Frame.Fragment _ -> throw new AssertionError("FrameTransport puts fragments together");
             case Frame.RelayedMessage data ->

@@ -12,11 +12,13 @@ import io.meshd.identity.TunnelPrivateKey;
 import io.meshd.nat.CandidateKind;
 import io.meshd.nat.Paths;
 import io.meshd.nat.mapping.MappedPort;
+import io.meshd.nat.rendezvous.InvitationSlots;
 import io.meshd.node.decisions.DecisionExchange;
 import io.meshd.node.decisions.DecisionPeers;
 import io.meshd.node.decisions.Introductions;
 import io.meshd.node.decisions.KeyRenewals;
 import io.meshd.node.decisions.LogPeers;
+import io.meshd.node.dht.NodeDht;
 import io.meshd.node.diagnosis.PathDiagnosis;
 import io.meshd.node.forwarding.DataPlane;
 import io.meshd.node.forwarding.Destinations;
@@ -28,6 +30,7 @@ import io.meshd.node.guests.Guests;
 import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Contact;
+import io.meshd.protocol.DatagramKind;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
@@ -85,6 +88,7 @@ public final class MeshNode {
     private final Paths paths;
     private final NatTraversal traversal;
     private final Relaying relaying;
+    private final NodeDht dht;
     // Packets.
     private final DataPlane dataPlane;
     private final SlowPath slowPath;
@@ -150,14 +154,18 @@ public final class MeshNode {
                 () -> now);
         this.relaying = new Relaying(own, paths, neighbours, sessions, frameTransport, dataPlane, environment, counters,
                 random);
+        this.dht = new NodeDht(identity, origin,
+                new NodeRendezvousContext(own, neighbours, sessions, traversal, renewals, environment, outbox), guests,
+                outbox,
+                environment, counters, random);
         this.faults = new InputFaults(tunnel, environment, outbox, this::perform);
         this.frames = new FrameDispatcher(tunnel, neighbours, guests, frameTransport, discovery, records, traversal,
                 relaying, introductions, decisions, logs, renewals, tickets, slowPath, faults, environment, counters,
-                contacts, delays);
+                contacts, delays, dht);
         this.events = new EventDispatcher(neighbours, sessions, records, routes, traversal, counters);
-        this.inspection = new NodeInspection(faults, paths, discovery, guests, traversal, neighbours,
+        this.inspection = new NodeInspection(faults, paths, discovery, guests, traversal, neighbours, dht,
                 new PathDiagnosis(own, neighbours, traversal.reachability().endpoints(), traversal.signalling(),
-                        relaying));
+                        relaying, dht));
     }
 
     /**
@@ -236,6 +244,7 @@ public final class MeshNode {
         discovery.follow(now, plan);
         dataPlane.repeater().enable((plan.settings().capabilities() & Capability.REPEATS) != 0);
         traversal.follow(now, plan, outbox);
+        dht.follow(now, plan.dht());
     }
 
     /** Handles a handshake message that a {@code PacketForwarder} accepted. */
@@ -248,13 +257,17 @@ public final class MeshNode {
                 () -> tunnel.handleAdmitted(now, datagram, from, outbox));
     }
 
-    /** Handles a STUN message from a reader thread. */
-    public void stun(long nowNanos, byte[] datagram, Endpoint from) {
-        act(nowNanos, () -> takeStun(datagram, from));
+    /** Handles a message of STUN or of the DHT from a reader thread. */
+    public void plain(long nowNanos, byte[] datagram, Endpoint from) {
+        act(nowNanos, () -> takePlain(datagram, from));
     }
 
-    private void takeStun(byte[] datagram, Endpoint from) {
-        faults.contain(now, "a STUN message", null, () -> traversal.stun(now, datagram, from, outbox));
+    private void takePlain(byte[] datagram, Endpoint from) {
+        if (DatagramKind.of(datagram, 0, datagram.length) == DatagramKind.DHT) {
+            faults.contain(now, "a message of the DHT", null, () -> dht.receive(now, datagram, from));
+        } else {
+            faults.contain(now, "a STUN message", null, () -> traversal.stun(now, datagram, from, outbox));
+        }
     }
 
     /**
@@ -371,6 +384,16 @@ public final class MeshNode {
         act(nowNanos, () -> contacts.expect(now, invited, outbox));
     }
 
+    /** Sets the invitations of one source that newcomers may use through the DHT. */
+    public void inviteThroughDht(long nowNanos, NodeDht.Source source, List<InvitationSlots.Offered> offered) {
+        act(nowNanos, () -> dht.offer(now, source, offered));
+    }
+
+    /** Writes a value to the DHT and reads it back, if the DHT is on; see {@link NodeInspection#dht}. */
+    public void checkDht(long nowNanos) {
+        act(nowNanos, () -> dht.check(now));
+    }
+
     /** Returns the members to name in a new invitation. */
     public List<Contact> contacts() {
         return contacts.forInvitation(own.current());
@@ -399,6 +422,7 @@ public final class MeshNode {
             guests.answer(now, guest, answer, outbox);
             contacts.answer(guest, join, answer, outbox);
             guests.fleets().answer(now, guest, join, answer, outbox);
+            dht.answer(now, join, answer);
         });
     }
 
@@ -491,7 +515,10 @@ public final class MeshNode {
 
     /** Sets the host's own addresses outside the mesh, with the port, best first. */
     public void endpoints(long nowNanos, List<InetSocketAddress> endpoints) {
-        act(nowNanos, () -> announceIf(traversal.endpoints(now, endpoints, outbox)));
+        act(nowNanos, () -> {
+            announceIf(traversal.endpoints(now, endpoints, outbox));
+            dht.endpoints(now, endpoints);
+        });
     }
 
     /** Sets where this host's kernel sends packets. Until then, peers reach only what this node owns or claims. */
@@ -512,7 +539,10 @@ public final class MeshNode {
      * paths must then be proven again.
      */
     public void networkChanged(long nowNanos) {
-        act(nowNanos, () -> traversal.networkChanged(now, outbox));
+        act(nowNanos, () -> {
+            traversal.networkChanged(now, outbox);
+            dht.networkChanged(now);
+        });
     }
 
     /**
@@ -523,6 +553,7 @@ public final class MeshNode {
         tunnel.setWallClockOffsetNanos(epochOffsetNanos);
         logPeers.epochOffsetNanos = epochOffsetNanos;
         delays.epochOffsetNanos = epochOffsetNanos;
+        dht.clockSet(epochOffsetNanos);
         act(nowNanos, () -> discovery.retryNow(now));
     }
 
@@ -628,6 +659,7 @@ public final class MeshNode {
         act(nowNanos, () -> faults.contain(now, "an answer of a name server", null, () -> {
             discovery.resolved(now, host, addresses, error);
             traversal.reachability().resolved(now, host, addresses, outbox);
+            dht.resolved(now, host, addresses);
         }));
     }
 
@@ -689,6 +721,7 @@ public final class MeshNode {
             discovery.handleTimeout(now, outbox);
             relaying.handleTimeout(now, outbox);
             routes.handleTimeout(now);
+            dht.handleTimeout(now);
             announceIf(traversal.handleTimeout(now, outbox));
         });
     }
@@ -700,7 +733,7 @@ public final class MeshNode {
                 renewals.nextDeadlineNanos(), records.nextDeadlineNanos(), discovery.nextDeadlineNanos(),
                 relaying.nextDeadlineNanos(), traversal.nextDeadlineNanos(), traffic.nextDeadlineNanos(),
                 routes.nextDeadlineNanos(), sessions.nextDeadlineNanos(), contacts.nextDeadlineNanos(),
-                tickets.nextDeadlineNanos(), slowPath.nextDeadlineNanos());
+                tickets.nextDeadlineNanos(), slowPath.nextDeadlineNanos(), dht.nextDeadlineNanos());
     }
 
     // Communication between the parts.
@@ -743,7 +776,7 @@ public final class MeshNode {
             case Effect.TakeFrames(long arrivedNanos, Peer from, Endpoint via, Bytes packet) ->
                 takeFrames(arrivedNanos, from, via, packet.toArray());
             case Effect.TakeHandshake(Bytes datagram, Endpoint from) -> takeHandshake(datagram.toArray(), from);
-            case Effect.TakeStun(Bytes datagram, Endpoint from) -> takeStun(datagram.toArray(), from);
+            case Effect.TakePlain(Bytes datagram, Endpoint from) -> takePlain(datagram.toArray(), from);
             case Effect.Stage(Peer to, Bytes packet) -> stage(to, packet.toArray());
             case Effect.Divide(Peer to, Bytes packet) -> divide(to, packet.toArray());
         }

@@ -5,6 +5,8 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.Paths;
 import io.meshd.nat.Signalling;
+import io.meshd.nat.SignallingContext;
+import io.meshd.nat.dht.AddressVote;
 import io.meshd.nat.mapping.MappedPort;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
@@ -31,6 +33,7 @@ final class NatTraversal {
     private final Sessions sessions;
     private final Neighbours neighbours;
     private final Reachability reachability;
+    private final SignallingContext signallingContext;
     private final Signalling signalling;
     private final MappedPorts mappedPorts;
     private final LocalNetwork localNetwork;
@@ -49,8 +52,8 @@ final class NatTraversal {
         this.sessions = sessions;
         this.neighbours = neighbours;
         this.reachability = new Reachability(own, paths, neighbours, counters, random);
-        this.signalling = new Signalling(identity, own.current().epoch(), paths,
-                new NodeSignallingContext(neighbours, reachability.endpoints(), nowNanos),
+        this.signallingContext = new NodeSignallingContext(neighbours, reachability.endpoints(), nowNanos);
+        this.signalling = new Signalling(identity, own.current().epoch(), paths, signallingContext,
                 new ExtraSocketNumbers(environment), random);
         this.mappedPorts = new MappedPorts(neighbours, environment, random);
         this.localNetwork = new LocalNetwork(identity, neighbours, sessions, environment, random);
@@ -148,6 +151,14 @@ final class NatTraversal {
         }
     }
 
+    /** Notes the endpoint at which most nodes of the DHT see this node. */
+    void voted(long nowNanos, AddressVote.Majority outside, boolean isNew) {
+        reachability.voted(nowNanos, outside, isNew);
+        if (isNew) {
+            signalling.ownEndpointsChanged(nowNanos);
+        }
+    }
+
     // Input from peers.
 
     void sessionUp(long nowNanos) {
@@ -226,6 +237,10 @@ final class NatTraversal {
 
     Signalling signalling() {
         return signalling;
+    }
+
+    SignallingContext signallingContext() {
+        return signallingContext;
     }
 
     MappedPorts mappedPorts() {

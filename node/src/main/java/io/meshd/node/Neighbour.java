@@ -318,6 +318,10 @@ public final class Neighbour {
         return helloNanos != Deadlines.NEVER && handshakeNanos != Deadlines.NEVER && helloNanos - handshakeNanos >= 0;
     }
 
+    boolean hasLeft() {
+        return memberState == MemberState.LEFT;
+    }
+
     /** Must be called when its last session has ended. */
     void sessionEnded() {
         hasSentHello = false;

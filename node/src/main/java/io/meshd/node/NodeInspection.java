@@ -12,12 +12,16 @@ import io.meshd.nat.lan.LanLink;
 import io.meshd.nat.mapping.MappedPort;
 import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.nat.relay.ClientChannelView;
+import io.meshd.nat.rendezvous.DhtMemory;
 import io.meshd.nat.stun.StunServerView;
+import io.meshd.node.dht.DhtView;
+import io.meshd.node.dht.NodeDht;
 import io.meshd.node.diagnosis.PathDiagnosis;
 import io.meshd.node.diagnosis.Verdict;
 import io.meshd.node.guests.Guests;
 import io.meshd.node.shaping.LineView;
 import io.meshd.protocol.time.Deadlines;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -36,10 +40,11 @@ public final class NodeInspection {
     private final MappedPorts mappedPorts;
     private final LocalNetwork localNetwork;
     private final Neighbours neighbours;
+    private final NodeDht dht;
     private final PathDiagnosis diagnosis;
 
     NodeInspection(InputFaults faults, Paths paths, PeerDiscovery discovery, Guests guests, NatTraversal traversal,
-            Neighbours neighbours, PathDiagnosis diagnosis) {
+            Neighbours neighbours, NodeDht dht, PathDiagnosis diagnosis) {
         this.faults = faults;
         this.paths = paths;
         this.discovery = discovery;
@@ -48,6 +53,7 @@ public final class NodeInspection {
         this.mappedPorts = traversal.mappedPorts();
         this.localNetwork = traversal.localNetwork();
         this.neighbours = neighbours;
+        this.dht = dht;
         this.diagnosis = diagnosis;
     }
 
@@ -177,6 +183,21 @@ public final class NodeInspection {
         return localNetwork.links();
     }
 
+    /** Returns how the node fares with the DHT; null while that is off. */
+    public @Nullable DhtView dht(long nowNanos) {
+        return dht.view(nowNanos);
+    }
+
+    /** Returns the nodes of the DHT to name in the invitation with this guest; none until they are found. */
+    public List<InetSocketAddress> dhtNodes(PublicKey guest) {
+        return dht.nodes(guest);
+    }
+
+    /** Returns what to remember of the DHT across a restart. */
+    public DhtMemory dhtMemory() {
+        return dht.memory();
+    }
+
     /** Returns the counters of local discovery. */
     public LanCounters lanCounters() {
         return localNetwork.counters();
@@ -191,6 +212,7 @@ public final class NodeInspection {
     public SortedSet<String> unresolvedNames() {
         SortedSet<String> names = new TreeSet<>(discovery.unresolvedNames());
         names.addAll(reachability.unresolved());
+        names.addAll(dht.unresolved());
         return names;
     }
 }

@@ -2,6 +2,7 @@ package io.meshd.node;
 
 import io.meshd.discovery.Seed;
 import io.meshd.identity.HostPort;
+import io.meshd.nat.rendezvous.DhtPlan;
 import io.meshd.trust.policy.AccessPlan;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +18,12 @@ import org.jspecify.annotations.Nullable;
  * @param stunServers   servers that tell this node its endpoints, as its peers do
  * @param allowsSignals whether this node sends its endpoints to others in signals, and probes the endpoints in theirs
  * @param access        the policy of the mesh; null if it allows everything
+ * @param dht           null while the DHT is off
  */
 public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean isOpen, List<Seed> seeds,
-        List<String> seedDomains, List<HostPort> stunServers, boolean allowsSignals, @Nullable AccessPlan access) {
+        List<String> seedDomains, List<HostPort> stunServers, boolean allowsSignals, @Nullable AccessPlan access,
+        @Nullable DhtPlan dht) {
+
     public NodePlan {
         grants = List.copyOf(grants);
         seeds = List.copyOf(seeds);
@@ -30,7 +34,7 @@ public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean is
     /** Creates a plan without a policy. */
     public NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean isOpen, List<Seed> seeds,
             List<String> seedDomains, List<HostPort> stunServers, boolean allowsSignals) {
-        this(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, null);
+        this(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, null, null);
     }
 
     /** Creates a plan with peers, but no seeds or servers. */
@@ -40,11 +44,16 @@ public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean is
 
     /** Returns the same plan with other peers. */
     public NodePlan withGrants(List<PeerGrant> other) {
-        return new NodePlan(settings, other, isOpen, seeds, seedDomains, stunServers, allowsSignals, access);
+        return new NodePlan(settings, other, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, dht);
     }
 
     /** Returns the same plan with another policy. */
     public NodePlan withAccess(@Nullable AccessPlan other) {
-        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, other);
+        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, other, dht);
+    }
+
+    /** Returns the same plan with another use of the DHT. */
+    public NodePlan withDht(@Nullable DhtPlan other) {
+        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, other);
     }
 }

@@ -1,6 +1,7 @@
 package io.meshd.node;
 
 import io.meshd.discovery.KnownPeer;
+import io.meshd.nat.rendezvous.DhtMemory;
 import java.util.List;
 
 /**
@@ -12,10 +13,17 @@ import java.util.List;
  * @param timestampSeconds greatest handshake timestamp (TAI64N label) that an earlier run may have used; 0 for none
  * @param timestampNanos   second part of that label
  * @param knownPeers       the remembered peers
+ * @param dht              what is remembered of the DHT
  */
 public record NodeStartState(long nowNanos, long epochOffsetNanos, long epoch, long timestampSeconds,
-        int timestampNanos, List<KnownPeer> knownPeers) {
+        int timestampNanos, List<KnownPeer> knownPeers, DhtMemory dht) {
     public NodeStartState {
         knownPeers = List.copyOf(knownPeers);
+    }
+
+    /** The state of a node that has never used the DHT. */
+    public NodeStartState(long nowNanos, long epochOffsetNanos, long epoch, long timestampSeconds, int timestampNanos,
+            List<KnownPeer> knownPeers) {
+        this(nowNanos, epochOffsetNanos, epoch, timestampSeconds, timestampNanos, knownPeers, DhtMemory.EMPTY);
     }
 }

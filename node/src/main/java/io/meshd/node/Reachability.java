@@ -4,6 +4,7 @@ import io.meshd.identity.HostPort;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.CandidateKind;
 import io.meshd.nat.Paths;
+import io.meshd.nat.dht.AddressVote;
 import io.meshd.nat.observed.Observer;
 import io.meshd.nat.observed.OwnEndpoint;
 import io.meshd.nat.observed.OwnEndpoints;
@@ -114,6 +115,11 @@ final class Reachability {
             scheduleRecord(nowNanos);
         }
         return isNews;
+    }
+
+    void voted(long nowNanos, AddressVote.Majority outside, boolean isNew) {
+        endpoints.voted(nowNanos, outside, isNew);
+        scheduleRecord(nowNanos);
     }
 
     /** Sets the endpoints that routers say they map to this node. */

@@ -141,8 +141,8 @@ final class SlowPath implements OutboundSink, InboundSink {
     }
 
     @Override
-    public boolean stun(byte[] datagram, Endpoint from) {
-        outbox.add(new Effect.TakeStun(Bytes.copyOf(datagram), from));
+    public boolean plain(byte[] datagram, Endpoint from) {
+        outbox.add(new Effect.TakePlain(Bytes.copyOf(datagram), from));
         return true;
     }
 

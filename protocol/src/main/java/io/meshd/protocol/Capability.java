@@ -35,5 +35,8 @@ public final class Capability {
     /** The node opens relay data frames whose inner ciphertext is not encrypted again. */
     public static final long PARTIAL_ENCRYPTION = 1 << 11;
 
+    /** The node meets peers through the DHT, and wants their {@link Frame.DhtInbox}. */
+    public static final long DHT = 1 << 12;
+
     private Capability() {}
 }

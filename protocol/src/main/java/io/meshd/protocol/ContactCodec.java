@@ -49,7 +49,12 @@ public final class ContactCodec {
         return open(answer, request, request.inviter());
     }
 
-    /** The same for another administrator that serves a reusable invitation. */
+    /** What this frame says, without a check of its signature; null if that is no frame. */
+    public static @Nullable Frame content(Frame.ForwardedAnswer answer) {
+        return decoded(answer.content());
+    }
+
+    /** The answer in this frame, if another administrator that serves a reusable invitation has signed it. */
     public static @Nullable Frame open(Frame.ForwardedAnswer answer, Frame.ForwardedJoin request, PublicKey signer) {
         return signer.verifies(message(ANSWER, request.signature().toArray(), answer.content()),
                 answer.signature()) ? decoded(answer.content()) : null;

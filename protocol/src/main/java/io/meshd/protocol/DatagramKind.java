@@ -21,6 +21,8 @@ public enum DatagramKind {
     DATA,
     /** STUN (RFC 8489 section 5). */
     STUN,
+    /** A bencoded dictionary, as each message of the Mainline DHT is (BEP 5). */
+    DHT,
     /** Anything else: the node drops it. */
     OTHER;
 
@@ -52,7 +54,8 @@ public enum DatagramKind {
             case 2 -> length == RESPONSE_BYTES ? RESPONSE : stunOrOther(buffer, offset, length);
             case 3 -> length == COOKIE_REPLY_BYTES ? COOKIE_REPLY : stunOrOther(buffer, offset, length);
             case 4 -> length >= DATA_BYTES_MIN ? DATA : stunOrOther(buffer, offset, length);
-            default -> stunOrOther(buffer, offset, length);
+            default ->
+                buffer[offset] == 'd' && buffer[offset + length - 1] == 'e' ? DHT : stunOrOther(buffer, offset, length);
         };
     }
 

@@ -484,6 +484,24 @@ public sealed interface Frame {
     /** One ticket, with the seconds since the sender last knew its host to be alive, at most 255. */
     record TicketTold(int ageSeconds, Bytes ticket) implements OfTickets {}
 
+    /**
+     * Says how to call the sender through the DHT.
+     *
+     * @param isAnswer  whether it answers the receiver's own; all others are answered
+     * @param isBlocked whether the DHT does not answer the sender
+     * @param inbox     the secret of the slot that the sender polls; null for a peer that must not know it
+     * @param nodes     some that have answered the sender lately
+     */
+    record DhtInbox(boolean isAnswer, boolean isBlocked, @Nullable SlotSecret inbox,
+            List<InetSocketAddress> nodes) implements Frame {
+
+        public static final int NODES_MAX = 32;
+
+        public DhtInbox {
+            nodes = List.copyOf(nodes);
+        }
+    }
+
     /** A frame of a type that this version does not know, or that is reserved. It is ignored and counted. */
     record Unknown(int type) implements Frame {}
 }

@@ -77,6 +77,7 @@ public final class FrameCodec {
     private static final int TICKET_TOLD = 44;
     private static final int DELAY_PROBE = 45;
     private static final int DELAY_REPORT = 46;
+    private static final int DHT_INBOX = 47;
     private static final int HAS_FORMER = 0x80;
 
     private static final int PADDING = 0;
@@ -149,6 +150,7 @@ public final class FrameCodec {
             case Frame.LossReport _ -> LOSS_REPORT;
             case Frame.DelayProbe _ -> DELAY_PROBE;
             case Frame.DelayReport _ -> DELAY_REPORT;
+            case Frame.DhtInbox _ -> DHT_INBOX;
             case Frame.GuestsExpected _ -> GUESTS_EXPECTED;
             case Frame.GuestsKnown _ -> GUESTS_KNOWN;
             case Frame.ForwardedJoin _ -> FORWARDED_JOIN;
@@ -282,6 +284,7 @@ public final class FrameCodec {
                 writer.i32(session).u8(counters.size());
                 counters.forEach(writer::i64);
             }
+            case Frame.DhtInbox inbox -> SignalCodec.write(inbox, writer);
             case Frame.ForContacts forContacts -> ContactCodec.write(forContacts, writer);
             case Frame.Unknown _ -> throw new AssertionError("has no type to write");
         }
@@ -380,6 +383,7 @@ public final class FrameCodec {
             case LOSS_REPORT -> readLossReport(body);
             case DELAY_PROBE -> new Frame.DelayProbe(body.i32());
             case DELAY_REPORT -> new Frame.DelayReport(body.i32(), body.i64(), body.i32(), body.i64());
+            case DHT_INBOX -> SignalCodec.readInbox(body);
             case GUESTS_EXPECTED -> ContactCodec.readExpected(body);
             case GUESTS_KNOWN -> new Frame.GuestsKnown(body.i32());
             case FORWARDED_JOIN -> ContactCodec.readJoin(body);

@@ -76,7 +76,7 @@ public final class RelayHeader {
     public static boolean isMessage(byte[] buffer, int offset, int length) {
         return switch (DatagramKind.of(buffer, offset, length)) {
             case INITIATION, RESPONSE, COOKIE_REPLY, DATA -> true;
-            case STUN, OTHER -> false;
+            case STUN, DHT, OTHER -> false;
         };
     }
 }

@@ -19,6 +19,9 @@ final class SignalCodec {
     private static final PortSearchMessage.Step[] STEPS = PortSearchMessage.Step.values();
     private static final SignalCandidate.Kind[] KINDS = SignalCandidate.Kind.values();
 
+    private static final int INBOX_ANSWERS = 1;
+    private static final int INBOX_BLOCKED = 1 << 1;
+
     private SignalCodec() {}
 
     static void write(Frame.Signal signal, WireWriter writer) {
@@ -89,5 +92,22 @@ final class SignalCodec {
             }
         }
         return candidates;
+    }
+
+    static void write(Frame.DhtInbox frame, WireWriter writer) {
+        FrameCodec.require(
+                frame.nodes().size() <= Frame.DhtInbox.NODES_MAX
+                        && frame.nodes().stream().allMatch(WireFormat::isSendable),
+                "no nodes of the DHT");
+        SlotSecret inbox = frame.inbox();
+        writer.u8((frame.isAnswer() ? INBOX_ANSWERS : 0) | (frame.isBlocked() ? INBOX_BLOCKED : 0))
+                .u8(inbox == null ? 0 : SlotSecret.BYTES).array(inbox == null ? new byte[0] : inbox.copyOfBytes())
+                .endpoints(frame.nodes());
+    }
+
+    static Frame.DhtInbox readInbox(WireReader body) {
+        int flags = body.u8();
+        return new Frame.DhtInbox((flags & INBOX_ANSWERS) != 0, (flags & INBOX_BLOCKED) != 0,
+                SlotSecret.of(body.array(body.u8())), body.endpoints(Frame.DhtInbox.NODES_MAX));
     }
 }

@@ -4,8 +4,11 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,6 +126,25 @@ public final class WireReader {
             return null;
         }
         return address;
+    }
+
+    /** An address and a port to which a datagram can be sent; null after a fault. */
+    public @Nullable InetSocketAddress endpoint() {
+        IpAddress address = address();
+        InetSocketAddress endpoint = address == null ? null : new InetSocketAddress(address.toInetAddress(), u16());
+        if (endpoint == null || !WireFormat.isSendable(endpoint)) {
+            fail();
+        }
+        return faulty ? null : endpoint;
+    }
+
+    /** A count u8 and as many endpoints. More than {@code most} are a fault. */
+    public List<InetSocketAddress> endpoints(int most) {
+        int count = u8();
+        if (count > most) {
+            fail();
+        }
+        return Stream.generate(this::endpoint).limit(count).filter(Objects::nonNull).toList();
     }
 
     /** A key; after a fault, one that means nothing. */

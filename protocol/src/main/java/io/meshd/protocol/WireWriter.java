@@ -71,8 +71,14 @@ public final class WireWriter {
         return u8(address.isV6() ? WireFormat.FAMILY_V6 : WireFormat.FAMILY_V4).array(address.bytes());
     }
 
-    WireWriter endpoint(InetSocketAddress endpoint) {
+    public WireWriter endpoint(InetSocketAddress endpoint) {
         return address(IpAddress.of(endpoint.getAddress())).u16(endpoint.getPort());
+    }
+
+    public WireWriter endpoints(List<InetSocketAddress> endpoints) {
+        u8(endpoints.size());
+        endpoints.forEach(this::endpoint);
+        return this;
     }
 
     /** Overwrites two bytes that were written before, for a length that is known only afterwards. */

@@ -20,6 +20,7 @@ import io.meshd.trust.replay.Replay;
 import io.meshd.trust.replay.Roster;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
@@ -61,10 +62,19 @@ public final class FleetCommands {
         return (LoggedMesh) Objects.requireNonNull(keeper.meshes.home());
     }
 
-    /** The administrators that answer for each invitation, in their order, by its guest. */
-    Map<PublicKey, List<PublicKey>> served() {
+    /**
+     * A reusable invitation as a node serves it.
+     *
+     * @param inviters the administrators that answer for it, in their order
+     */
+    public record Service(Change.InviteMany terms, PublicKey author, Instant made, List<PublicKey> inviters,
+            boolean isOpen) {}
+
+    /** The invitations by their guests. */
+    Map<PublicKey, Service> served() {
         return all().reversed().stream().sorted(Comparator.comparing(fleet -> end(fleet) != null)).limit(SERVED_MAX)
-                .collect(Collectors.toMap(fleet -> fleet.terms().guest(), this::inviters));
+                .collect(Collectors.toMap(fleet -> fleet.terms().guest(), fleet -> new Service(fleet.terms(),
+                        fleet.made.author(), fleet.created(), inviters(fleet), end(fleet) == null)));
     }
 
     private List<PublicKey> inviters(Fleet fleet) {

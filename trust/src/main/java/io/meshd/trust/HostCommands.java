@@ -11,6 +11,7 @@ import io.meshd.trust.log.Founders;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.policy.Subject;
+import io.meshd.trust.replay.DhtChoice;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Replay;
@@ -126,6 +127,30 @@ public final class HostCommands {
             mesh.decide(new Change.Grant(own.key(), own.prefixes(), own.relay()), local.now());
         }
         return !behind.isEmpty();
+    }
+
+    /** Refuses unless this host may turn the DHT on or off. A host without a mesh may. */
+    public void requireDhtChoice() throws DecisionRefused {
+        if (meshes.home() != null) {
+            new PolicyCommands(keeper, local).requireAdministrator();
+        }
+    }
+
+    /** Turns the DHT on or off for the mesh. Returns whether that is a change. */
+    public boolean useDht(boolean isOn) throws DecisionRefused {
+        requireDhtChoice();
+        if (meshes.home() == null) {
+            Founding.beginOwn(keeper, local);
+        }
+        if (!(meshes.home() instanceof LoggedMesh mesh)) {
+            throw new DecisionRefused("an administrator has an earlier version of meshd: upgrade it first");
+        }
+        DhtChoice before = DhtChoice.of(mesh.replay());
+        // Without a decision, a host goes by its invitation.
+        if (before.isOn() != isOn || before.decided() == null) {
+            mesh.decide(new Change.UseDht(isOn), local.now());
+        }
+        return before.isOn() != isOn;
     }
 
     /** Whether this host decides about that one in the mesh that the operator means. */

@@ -11,6 +11,7 @@ import io.meshd.trust.log.Change;
 import io.meshd.trust.log.Founders;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.log.LogExchange;
+import io.meshd.trust.replay.DhtChoice;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Roster;
@@ -40,12 +41,12 @@ public final class TrustKeeper {
      * @param newName   the name that the administrators have just given this host, or null; see {@link #renamed}
      * @param news      what has changed, for the log
      * @param isWaiting whether {@link #settle} has more to do soon, although nothing changes
-     * @param fleets    the administrators that answer for each reusable invitation, by its guest
+     * @param fleets    the reusable invitations, by their guests
      */
     public record State(TrustMap map, List<LogExchange.Shared> logs, Map<Long, Integer> settled,
             @Nullable String newName,
             List<Warning> warnings, List<String> news, boolean isWaiting, EarlierVersions.Offer earlier,
-            Map<PublicKey, List<PublicKey>> fleets) {
+            Map<PublicKey, FleetCommands.Service> fleets) {
         public State {
             logs = List.copyOf(logs);
             settled = Map.copyOf(settled);
@@ -62,6 +63,8 @@ public final class TrustKeeper {
     final Edits edits;
     private final EphemeralHosts ephemeral;
     private final List<String> news = new ArrayList<>();
+    /** The keys that administrators say they have now, by those that the logs know. */
+    private final Map<PublicKey, PublicKey> announced = new HashMap<>();
     private @Nullable String unsaved;
 
     /** Reads what earlier runs have left. */
@@ -79,6 +82,20 @@ public final class TrustKeeper {
     /** Notes in which log a peer says that it decides; null if in none. */
     public void claimed(PublicKey peer, @Nullable Founders founders) {
         meshes.claimed(peer, founders);
+    }
+
+    /**
+     * Lets the new key of an administrator connect, without any access, so that it can send the decisions that confirm
+     * it. A host that was off may know no other key that is still in use.
+     */
+    public void announced(KeyRenewal statement) {
+        announced.put(statement.former(), statement.next());
+    }
+
+    private List<Facts> announced(LocalTrust local) {
+        announced.entrySet().removeIf(one -> !meshes.isAdministrator(one.getKey()) || local.isUntrusted(one.getKey())
+                || local.isUntrusted(one.getValue()) || meshes.host(one.getValue()) != null);
+        return announced.values().stream().distinct().map(Facts::unknown).toList();
     }
 
     /** The ephemeral hosts as of the last {@link #settle} or {@link #look}. */
@@ -240,8 +257,11 @@ public final class TrustKeeper {
                 .forEach(warnings::add);
         PolicyCommands policy = new PolicyCommands(this, local);
         State state = new State(
-                new TrustMap(output.admitted(), ephemeral.entries(), output.held(), deviceBlocks(), policy.present(),
-                        policy.isAdministrator()),
+                new TrustMap(output.admitted(), ephemeral.entries(),
+                        Stream.concat(output.held().stream(), announced(local).stream()).toList(), deviceBlocks(),
+                        policy.present(),
+                        policy.isAdministrator(),
+                        meshes.home() instanceof LoggedMesh home ? DhtChoice.of(home.replay()) : DhtChoice.NONE),
                 shared(local), meshes.exchanged().stream().collect(Collectors.toMap(mesh -> mesh.log().id(),
                         mesh -> Math.min(mesh.replay().entries().size(), memory.stored(mesh)), Math::min)),
                 newName, warnings, news,
@@ -302,7 +322,8 @@ public final class TrustKeeper {
         Mesh first = meshes.inviting();
         return meshes.exchanged().stream().map(mesh -> new LogExchange.Shared(mesh.log(),
                 Stream.concat(mesh.roster().hosts().stream().filter(host -> host.state() != Roster.State.REMOVED)
-                        .flatMap(host -> Stream.of(host.key(), local.renewals().present(host.key()))),
+                        .flatMap(host -> Stream.of(host.key(), local.renewals().present(host.key()),
+                                announced.getOrDefault(host.key(), host.key()))),
                         mesh.equals(meshes.home()) ? ephemeral.keys() : Stream.empty())
                         .collect(Collectors.toSet()),
                 mesh.equals(first))).toList();

@@ -73,7 +73,7 @@ public final class HandshakeFilter {
                 }
                 yield entry.mayTakeCookie() ? null : DropReason.RATE_LIMITED;
             }
-            case DATA, STUN, OTHER -> DropReason.MALFORMED;
+            case DATA, STUN, DHT, OTHER -> DropReason.MALFORMED;
         };
     }
 
@@ -87,7 +87,7 @@ public final class HandshakeFilter {
             case INITIATION -> cookies.hasValidMac1(buffer, offset, length);
             case RESPONSE -> isOurs(buffer, offset + RESPONSE_RECEIVER_OFFSET);
             case COOKIE_REPLY, DATA -> isOurs(buffer, offset + RECEIVER_OFFSET);
-            case STUN, OTHER -> false;
+            case STUN, DHT, OTHER -> false;
         };
     }
 

@@ -14,6 +14,7 @@ import io.meshd.config.TrustStore;
 import io.meshd.config.TrustWatcher;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.DhtHintFile;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.discovery.Seed;
@@ -32,6 +33,7 @@ import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
+import io.meshd.nat.rendezvous.DhtPlan;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.node.NodePlan;
 import io.meshd.node.NodeSettings;
@@ -41,15 +43,18 @@ import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Warning;
+import io.meshd.protocol.invitation.DhtHint;
 import io.meshd.trust.EphemeralHosts;
 import io.meshd.trust.TrustMap;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
+import io.meshd.trust.replay.DhtChoice;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -75,6 +80,7 @@ public final class ConfigurationSources implements AutoCloseable {
     private final DeviceNames names = new DeviceNames();
 
     private @Nullable TrustWatcher watcher;
+    private volatile boolean isDhtTried;
 
     public ConfigurationSources(Home home, ConfigLoader loader, InstantSource clock) {
         this.home = home;
@@ -181,11 +187,12 @@ public final class ConfigurationSources implements AutoCloseable {
             held.stream().map(PeerGrant::key).filter(Objects::nonNull).forEach(ended::add);
             grants.addAll(expected(setup, trust, ended));
         }
+        DhtPlan dht = dht(config, map.dht(), warnings);
         NodeSettings settings = new NodeSettings(config.node().name(), config.node().networkId(),
                 overlays.stream().map(Overlay::address).toList(),
                 claims(trust, config.tun().deriveFrom(), warnings),
                 config.tun().mtu(),
-                capabilities(config),
+                capabilities(config) | (dht == null ? 0 : Capability.DHT),
                 new RelaySettings(config.policy().allowRelay(), config.relay().serve(), config.relay().maxPeers(),
                         config.relay().maxBytesPerSecond(),
                         config.relay().listenTcp(), config.relay().tcpAddress()));
@@ -193,13 +200,34 @@ public final class ConfigurationSources implements AutoCloseable {
         Parties parties = MeshParties.of(policy, config, self, trust, grants);
         NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),
                 config.nat().stunServers(), config.policy().allowSignalingUpgrade(),
-                MeshParties.access(policy, parties, self, isExit));
+                MeshParties.access(policy, parties, self, isExit), dht);
         return new Snapshot(setup, reading, trust, node, map, parties, overlays,
                 ExitGrants.of(config, setup.store(), ExitGrants.read(home.state().resolve(StateFiles.EXITS))),
                 Stream.concat(warnings.stream().map(Warning::of),
                         PolicyChecks.warnings(map, parties, trust, self, config.names().domain(), clock.instant())
                                 .stream())
                         .toList());
+    }
+
+    /** Sets whether later snapshots use the DHT in any case. An invitation turns it on only if it is reached. */
+    public void tryDht(boolean isTried) {
+        isDhtTried = isTried;
+    }
+
+    /** Null if the DHT is off. Of an invitation and a decision, the later one counts. */
+    private @Nullable DhtPlan dht(Config config, DhtChoice choice, List<String> warnings) {
+        DhtHint hint = null;
+        try {
+            hint = DhtHintFile.read(home);
+        } catch (IOException e) {
+            warnings.add("cannot read how this host was invited: " + FileException.line(e));
+        }
+        Instant decided = choice.decided();
+        boolean isOn = choice.isOn() || isDhtTried || config.nat().dht() == Config.Nat.DhtUse.ALWAYS
+                || (hint != null && (decided == null || hint.madeSeconds() > decided.getEpochSecond()));
+        return isOn && config.dhtRefusal() == null
+                ? new DhtPlan(config.nat().dhtBootstrap(), hint == null ? List.of() : hint.nodes(), choice.seniority())
+                : null;
     }
 
     /**

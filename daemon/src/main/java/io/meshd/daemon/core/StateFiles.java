@@ -16,10 +16,10 @@ import io.meshd.config.files.StateFileReader;
 import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
-import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
+import io.meshd.nat.rendezvous.DhtMemory;
 import io.meshd.netio.exit.InternetAccess;
 import io.meshd.protocol.Decoded;
 import io.meshd.protocol.Endpoint;
@@ -60,6 +60,7 @@ public final class StateFiles {
      */
     private static final String QUERIES = "exit_dns";
     public static final String FORWARDING = "forwarding";
+    private static final String DHT = "dht.json";
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int FILE_BYTES_MAX = 16 << 20;
     /** Membership accepts numbers of runs below this: milliseconds until the year 10889. */
@@ -214,19 +215,13 @@ public final class StateFiles {
         }
         List<InetSocketAddress> addresses = new ArrayList<>();
         for (JsonNode address : entry.path("addresses")) {
-            InetSocketAddress resolved = resolved(address.asText(""));
+            // A name may belong to another host today.
+            InetSocketAddress resolved = HostPort.parseEndpoint(address.asText(""));
             if (resolved != null) {
                 addresses.add(resolved);
             }
         }
         return new KnownPeer(key, addresses, record(entry.path("record").asText("")));
-    }
-
-    /** Accepts addresses only: a name may belong to another host today. */
-    private static @Nullable InetSocketAddress resolved(String text) {
-        HostPort place = HostPort.parse(text).orNull();
-        IpAddress address = place == null ? null : place.address();
-        return place == null || address == null ? null : new InetSocketAddress(address.toInetAddress(), place.port());
     }
 
     private static @Nullable NodeRecord record(String base64) {
@@ -258,6 +253,16 @@ public final class StateFiles {
             keep("known_peers.json", text);
             writtenPeers = text;
         }
+    }
+
+    /** What earlier runs have left for the DHT. */
+    public DhtMemory dht() {
+        String text = read(DHT);
+        return text == null ? DhtMemory.EMPTY : DhtMemoryText.parse(text);
+    }
+
+    void writeDht(DhtMemory memory) {
+        keep(DHT, DhtMemoryText.text(memory));
     }
 
     /** The prefixes that had routes when this was last saved. A daemon that was killed may have left these routes. */

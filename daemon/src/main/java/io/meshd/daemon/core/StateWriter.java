@@ -1,6 +1,7 @@
 package io.meshd.daemon.core;
 
 import io.meshd.discovery.KnownPeer;
+import io.meshd.nat.rendezvous.DhtMemory;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -24,6 +25,7 @@ public final class StateWriter {
             Thread.ofPlatform().name("meshd-state").daemon(true).factory());
     private final Slot<StateFiles.Timestamp> timestamp;
     private final Slot<List<KnownPeer>> peers;
+    private final Slot<DhtMemory> dht;
 
     /** Writes one kind of content. */
     private interface Write<T> {
@@ -71,6 +73,7 @@ public final class StateWriter {
         this.timestamp = new Slot<>("the time of the last handshakes",
                 moment -> this.state.writeTimestamp(moment.seconds(), moment.nanos()));
         this.peers = new Slot<>("the addresses of peers", this.state::writeKnownPeers);
+        this.dht = new Slot<>("the nodes of the DHT", this.state::writeDht);
     }
 
     /** Saves that handshake timestamps up to this one may be used. */
@@ -81,6 +84,10 @@ public final class StateWriter {
     /** Saves the peers and their addresses. */
     public void knownPeers(List<KnownPeer> known) {
         peers.put(known);
+    }
+
+    public void dht(DhtMemory memory) {
+        dht.put(memory);
     }
 
     /** Runs the work of saving the history. */

@@ -258,7 +258,7 @@ final class InboundBatch implements InboundSink {
     }
 
     @Override
-    public boolean stun(byte[] datagram, Endpoint from) {
-        return inbox.offerStun((node, now) -> node.stun(now, datagram, from));
+    public boolean plain(byte[] datagram, Endpoint from) {
+        return inbox.offerStun((node, now) -> node.plain(now, datagram, from));
     }
 }

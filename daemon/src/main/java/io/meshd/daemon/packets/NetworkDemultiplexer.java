@@ -57,16 +57,17 @@ final class NetworkDemultiplexer {
     }
 
     /**
-     * All networks get the answers of STUN servers and the knocks of peers, because only the network that asked
-     * recognises them.
+     * All networks get the answers of STUN servers and of the DHT, and the knocks of peers, because only the network that
+     * asked recognises them.
      */
     private boolean isFor(ReaderThreads.Inbound inbound, int index) {
         if (taken.get(index)) {
             return false;
         }
         int offset = batch.offset(index);
-        if (DatagramKind.of(batch.arena(), offset, batch.length(index)) == DatagramKind.STUN) {
-            return !DatagramKind.isStunRequest(batch.arena(), offset);
+        DatagramKind kind = DatagramKind.of(batch.arena(), offset, batch.length(index));
+        if (kind == DatagramKind.STUN || kind == DatagramKind.DHT) {
+            return kind == DatagramKind.DHT || !DatagramKind.isStunRequest(batch.arena(), offset);
         }
         boolean isExpected = inbound.expects(index);
         if (isExpected) {

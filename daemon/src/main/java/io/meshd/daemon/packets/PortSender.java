@@ -50,10 +50,11 @@ public final class PortSender {
     }
 
     /**
-     * Whether a datagram may also leave by the former port. A STUN server would report the address of that port, and
-     * the node would believe it.
+     * Whether a datagram may also leave by the former port. A STUN server or a node of the DHT would report the address
+     * of that port, and the node would believe it.
      */
     private static boolean isForPeer(byte[] buffer, int offset, int length) {
-        return DatagramKind.of(buffer, offset, length) != DatagramKind.STUN;
+        DatagramKind kind = DatagramKind.of(buffer, offset, length);
+        return kind != DatagramKind.STUN && kind != DatagramKind.DHT;
     }
 }

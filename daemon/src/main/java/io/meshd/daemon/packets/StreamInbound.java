@@ -103,7 +103,7 @@ final class StreamInbound implements InboundSink {
     }
 
     @Override
-    public boolean stun(byte[] datagram, Endpoint from) {
+    public boolean plain(byte[] datagram, Endpoint from) {
         // An answer would contain the address of the TCP connection, which is of no use to anybody.
         return true;
     }

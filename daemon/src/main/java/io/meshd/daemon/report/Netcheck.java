@@ -19,6 +19,7 @@ import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.netio.netlink.RouteType;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
+import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.NetcheckReport;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Endpoint;
@@ -72,7 +73,7 @@ public final class Netcheck {
         this.attempts = attempts;
     }
 
-    public NetcheckReport report(MeshNode node, ReportBuilder reportBuilder) {
+    public NetcheckReport report(MeshNode node, ReportBuilder reportBuilder, DhtReport dht) {
         Map<MappedPort, Boolean> mapped = node.inspection().mappedPorts();
         List<OwnEndpoint> all = node.inspection().ownEndpoints().all(reportBuilder.nowNanos());
         List<OwnEndpoint> seen = node.inspection().ownEndpoints().publicEndpoints(reportBuilder.nowNanos());
@@ -86,7 +87,7 @@ public final class Netcheck {
                         .toList(),
                 neighbours.stream().filter(view -> view.grant().relayCapable()).map(Netcheck::relay).toList(),
                 neighbours.stream().flatMap(view -> path(view, reportBuilder).stream()).toList(),
-                node.inspection().bindingLifetimeNanos() / SECOND_NANOS);
+                node.inspection().bindingLifetimeNanos() / SECOND_NANOS, dht);
     }
 
     private NetcheckReport.Family family(MeshNode node, ReportBuilder reportBuilder, boolean v6, List<OwnEndpoint> all,
@@ -115,6 +116,8 @@ public final class Netcheck {
         return new NetcheckReport.PublicEndpoint(new Endpoint.Direct(own.endpoint()).toString(), own.kind().label(),
                 own.observers().stream().map(observer -> switch (observer) {
                     case Observer.Peer peer -> new NetcheckReport.Observer(reportBuilder.name(peer.key()), "peer");
+                    case Observer.OfDht node ->
+                        new NetcheckReport.Observer(new Endpoint.Direct(node.at()).toString(), "dht");
                     case Observer.StunServer server ->
                         new NetcheckReport.Observer(new Endpoint.Direct(server.at()).toString(), "stun");
                 }).toList(), (reportBuilder.nowNanos() - own.lastNanos()) / SECOND_NANOS);

@@ -7,6 +7,7 @@ import io.meshd.daemon.lan.PortMapper;
 import io.meshd.daemon.metrics.MetricsSnapshot;
 import io.meshd.daemon.packets.Pings;
 import io.meshd.daemon.report.DeviceStatus;
+import io.meshd.daemon.report.DhtStatus;
 import io.meshd.daemon.report.ExitNodes;
 import io.meshd.daemon.report.LastIncrease;
 import io.meshd.daemon.report.MeetingEndpoints;
@@ -22,11 +23,13 @@ import io.meshd.daemon.trust.PolicyHandler;
 import io.meshd.discovery.SeedStatus;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
+import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Suggestion;
 import io.meshd.identity.Trust;
+import io.meshd.nat.AddressScope;
 import io.meshd.nat.mapping.MappedPort;
 import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.node.MeshNode;
@@ -40,6 +43,7 @@ import io.meshd.operator.control.CountersReport;
 import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.DeviceRequest;
 import io.meshd.operator.control.DevicesReport;
+import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.ExitsReport;
 import io.meshd.operator.control.HistoryReport;
 import io.meshd.operator.control.HistoryRequest;
@@ -63,6 +67,7 @@ import io.meshd.operator.control.WatchReport;
 import io.meshd.operator.control.WhyReport;
 import io.meshd.operator.control.server.LogFeed;
 import io.meshd.operator.control.server.NodeControl;
+import io.meshd.protocol.Contact;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.MemberState;
@@ -70,7 +75,9 @@ import io.meshd.protocol.PathClass;
 import io.meshd.protocol.Warning;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Subject;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
+import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -106,6 +113,7 @@ final class ControlHandler implements NodeControl {
     private final RunningDaemon daemon;
     private final NodeThread thread;
     private final DecisionHandler decisions;
+    private final DhtHandler dht;
     private final Pings pings;
     private final EventLog log;
     private final LastIncrease rejected = new LastIncrease();
@@ -115,6 +123,7 @@ final class ControlHandler implements NodeControl {
         this.daemon = daemon;
         this.thread = thread;
         this.decisions = new DecisionHandler(daemon.trust(), thread);
+        this.dht = new DhtHandler(daemon);
         this.pings = pings;
         this.log = log;
         this.clock = clock;
@@ -205,14 +214,16 @@ final class ControlHandler implements NodeControl {
         Overview overview = new OverviewBuilder(reportBuilder, why).build(neighbours, node.routes(),
                 daemon.snapshot().exits(), log.removed().list(), devices,
                 log.present().stream().flatMap(one -> StatusWarnings.ownNetworks(one).stream()).toList());
+        DhtReport ofDht = DhtStatus.of(daemon.snapshot(), node.inspection().dht(reportBuilder.nowNanos()), false);
         List<Warning> warnings = StatusWarnings.of(node, reportBuilder, neighbours, log.present(),
                 Stream.of(StatusWarnings.ownExpiry(daemon.snapshot(), clock.instant()),
-                        daemon.streams().warnings(neighbours), devices().warnings()).flatMap(List::stream).toList());
+                        daemon.streams().warnings(neighbours), devices().warnings(),
+                        DhtStatus.warnings(ofDht, peers.alive() < peers.configured())).flatMap(List::stream).toList());
         return new StatusReport(daemon.program(), daemon.node(),
                 own.publicEndpoints(reportBuilder.nowNanos()).stream()
                         .filter(seen -> !unconfirmed.contains(seen.endpoint()))
                         .map(seen -> new Endpoint.Direct(seen.endpoint()).toString()).toList(),
-                new StatusReport.Nat(own.mapping(), mapped.containsValue(true)), daemon.files(),
+                new StatusReport.Nat(own.mapping(), mapped.containsValue(true), ofDht), daemon.files(),
                 daemon.uptimeSeconds(), peers, new StatusReport.RouteCounts(routes.routes().size(), installed),
                 node.inspection().seedStatus().stream().map(seed -> seed(seed, reportBuilder)).toList(),
                 daemon.ciphers().report(),
@@ -319,6 +330,7 @@ final class ControlHandler implements NodeControl {
             node.refreshEndpoints(reportBuilder.nowNanos());
             return true;
         });
+        dht.beginCheck();
         PortMapper mapper = daemon.port().mapper();
         mapper.look();
         do {
@@ -326,8 +338,9 @@ final class ControlHandler implements NodeControl {
         } while (daemon.nowNanos() - endNanos < 0
                 && (mapper.isAsking()
                         || ask((node, reportBuilder) -> node.inspection().isRefreshingEndpoints())));
+        DhtReport ofDht = dht.awaitCheck();
         Netcheck check = daemon.netcheck();
-        return ask(check::report);
+        return ask((node, reportBuilder) -> check.report(node, reportBuilder, ofDht));
     }
 
     /** The host or address for which a name of the policy stands; else the text itself. */
@@ -490,8 +503,17 @@ final class ControlHandler implements NodeControl {
         List<HostPort> servers = request.stunServers();
         Meeting meeting = servers == null ? null : meeting(servers);
         Set<PublicKey> administrators = daemon.trust().administrators();
-        return daemon.invitations().invite(request, meeting, ownAddresses(),
-                ask((node, _) -> request.isReusable() ? node.contacts(administrators) : node.contacts()));
+        List<InetSocketAddress> own = ownAddresses();
+        List<Contact> contacts = ask(
+                (node, _) -> request.isReusable() ? node.contacts(administrators) : node.contacts());
+        Identity guest = Identity.generate(new SecureRandom());
+        DhtHandler.Inviter inviter = hint -> daemon.invitations().invite(request, guest,
+                new InvitationHandler.Ways(own, contacts, meeting, hint));
+        boolean needsDht = daemon.snapshot().node().dht() != null && meeting == null && request.endpoints().isEmpty()
+                && ask((node, _) -> node.contacts().isEmpty() && node.ownRecord().endpoints().stream()
+                        .noneMatch(at -> at.getAddress() instanceof Inet4Address
+                                && AddressScope.of(at) == AddressScope.GLOBAL));
+        return request.isByDht() || needsDht ? dht.invite(request, guest.publicKey(), inviter) : inviter.invite(null);
     }
 
     private List<InetSocketAddress> ownAddresses() throws ControlException, InterruptedException {

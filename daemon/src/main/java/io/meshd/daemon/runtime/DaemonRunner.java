@@ -2,7 +2,6 @@ package io.meshd.daemon.runtime;
 
 import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigLoader;
-import io.meshd.config.ProxySetting;
 import io.meshd.config.files.Home;
 import io.meshd.daemon.core.HostNetworks;
 import io.meshd.daemon.core.Inbox;
@@ -22,7 +21,6 @@ import io.meshd.operator.control.ControlException;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.invitation.InvitationToken;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -34,7 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Runs a daemon in this process and handles the process's signals. */
 public final class DaemonRunner implements NodeRunner {
@@ -90,9 +87,9 @@ public final class DaemonRunner implements NodeRunner {
     }
 
     @Override
-    public JoinAnswer call(InvitationToken token, Frame.Join question, @Nullable ProxySetting proxy, Duration patience)
+    public JoinAnswer call(InvitationToken token, Frame.Join question, JoinSettings settings)
             throws IOException, InterruptedException {
-        return JoinCalls.call(token, question, proxy, patience);
+        return JoinCalls.call(token, question, settings);
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.meshd.daemon.runtime;
 
 import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigLoader;
-import io.meshd.config.ProxySetting;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
 import io.meshd.daemon.core.Snapshot;
@@ -44,7 +43,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** Runs {@code meshd up --userspace} on a thread of another program. Thread-safe. */
 public final class EmbeddedDaemon implements AutoCloseable {
@@ -194,9 +192,9 @@ public final class EmbeddedDaemon implements AutoCloseable {
         }
 
         @Override
-        public JoinAnswer call(InvitationToken token, Frame.Join question, @Nullable ProxySetting proxy,
-                Duration patience) throws IOException, InterruptedException {
-            return JoinCalls.call(token, question, proxy, patience);
+        public JoinAnswer call(InvitationToken token, Frame.Join question, JoinSettings settings)
+                throws IOException, InterruptedException {
+            return JoinCalls.call(token, question, settings);
         }
 
         @Override

@@ -3,7 +3,9 @@ package io.meshd.daemon.runtime;
 import io.meshd.daemon.core.Faults;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.core.StateFiles;
+import io.meshd.daemon.core.StateWriter;
 import io.meshd.discovery.KnownPeer;
+import io.meshd.nat.rendezvous.DhtMemory;
 import io.meshd.netio.BootClock;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NodeEnvironment;
@@ -24,6 +26,9 @@ final class NodeFactory {
     private final BootClock bootClock;
     private final NodeEnvironment environment;
     private long epoch;
+
+    /** What the latest node has had of the DHT. */
+    private DhtMemory dht = DhtMemory.EMPTY;
     /** The wall clock's time minus that of the node's own clock. */
     private long offsetNanos;
 
@@ -37,6 +42,7 @@ final class NodeFactory {
     /** Creates the node for the start of the daemon. */
     MeshNode first(Snapshot snapshot) {
         epoch = state.nextEpoch(clock.millis());
+        dht = state.dht();
         return make(snapshot, snapshot.node(), state.timestamp(), state.knownPeers());
     }
 
@@ -75,9 +81,18 @@ final class NodeFactory {
             List<KnownPeer> known) {
         long now = bootClock.bootNanos();
         offsetNanos = TimeUnit.MILLISECONDS.toNanos(clock.millis()) - now;
-        NodeStartState origin = new NodeStartState(now, offsetNanos, epoch, reserved.seconds(), reserved.nanos(),
-                known);
+        NodeStartState origin = new NodeStartState(now, offsetNanos, epoch, reserved.seconds(), reserved.nanos(), known,
+                dht);
         return new MeshNode(snapshot.identity(), plan, origin, new SecureRandom(), environment);
+    }
+
+    /** Saves what the node has of the DHT, if that has changed, and keeps it for its successor. Node thread. */
+    void rememberDht(MeshNode node, StateWriter writer) {
+        DhtMemory present = node.inspection().dhtMemory();
+        if (!present.equals(dht)) {
+            dht = present;
+            writer.dht(present);
+        }
     }
 
     /** Tells the node when the wall clock was set, which happens soon after a boot with a wrong clock. Node thread. */

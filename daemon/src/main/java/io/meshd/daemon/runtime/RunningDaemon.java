@@ -319,6 +319,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         overload.check(now, node.inspection().isOverloaded());
         context.notifier().nodeLives(now, () -> ReportBuilder.line(node.neighbours(now)));
         nodeFactory.followClock(node, now);
+        nodeFactory.rememberDht(node, memory);
         lookup.startLookups(node);
         control.countRejected(node, now);
         if (history.isDue(now)) {
@@ -350,6 +351,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private void remember(MeshNode node) {
         lastKnown = node.knownPeers();
         memory.knownPeers(lastKnown);
+        nodeFactory.rememberDht(node, memory);
     }
 
     /** Tells the peers that this node leaves, and waits until that is done or has taken too long. */
@@ -400,6 +402,12 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     /** Reports what a reload would change. */
     ReloadReport plan(PlanRequest request) throws ControlException, InterruptedException {
         return updates.plan(request);
+    }
+
+    /** Has the node use the DHT although nobody has decided that, or ends that. See {@link ConfigurationSources#tryDht}. */
+    void tryDht(boolean isTried) {
+        context.sources().tryDht(isTried);
+        updates.loadSoon();
     }
 
     // Access to the parts.

@@ -150,6 +150,10 @@ public final class DecisionHandler {
             return new DecideReport(List.of(),
                     trust.command((keeper, local) -> new HostCommands(keeper, local).claim()), null, null);
         }
+        if (request.action() == DecideRequest.Action.DHT_ON || request.action() == DecideRequest.Action.DHT_OFF) {
+            return new DecideReport(List.of(), trust.command((keeper, local) -> new HostCommands(keeper, local)
+                    .useDht(request.action() == DecideRequest.Action.DHT_ON)), null, delivery());
+        }
         if (request.action() == DecideRequest.Action.LEAVE) {
             return new DecideReport(List.of(), trust.command((keeper, _) -> keeper.ephemeral().leave()), null, null);
         }

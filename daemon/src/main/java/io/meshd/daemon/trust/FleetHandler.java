@@ -9,6 +9,7 @@ import io.meshd.operator.control.InviteRequest;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Invitation;
+import io.meshd.protocol.invitation.DhtHint;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.protocol.invitation.Reuse;
 import io.meshd.trust.DecisionRefused;
@@ -41,19 +42,19 @@ final class FleetHandler {
 
     /** Makes the token, and signs the invitation into the log. {@code members} are those that newcomers may call. */
     InvitationToken invite(Snapshot now, InviteRequest request, Invitation invitation, Identity guest,
-            List<Contact> members, List<String> groups) throws DecisionRefused {
+            List<Contact> members, List<String> groups, @Nullable DhtHint dht) throws DecisionRefused {
         Mesh home = keeper.meshes().home();
         List<Contact> others = members.stream()
                 .filter(one -> home != null && home.roster().administrators().contains(one.key()))
                 .limit(Reuse.OTHERS_MAX)
                 .toList();
         InvitationToken token = InvitationToken
-                .issue(now.identity(), guest, invitation, new Reuse(request.isEphemeral(), others))
+                .issue(now.identity(), guest, invitation, new Reuse(request.isEphemeral(), others), dht)
                 .through(now.identity(),
                         members.stream().filter(one -> !others.contains(one)).limit(Contact.CONTACTS_MAX).toList());
         commands.invite(new Change.InviteMany(guest.publicKey(), Instant.ofEpochSecond(invitation.expiresSeconds()),
                 request.uses(), request.isEphemeral(), request.relay(), request.trustSeconds(), groups,
-                token.byInviter().stream().map(Invitation::inviter).toList()));
+                token.byInviter().stream().map(Invitation::inviter).toList(), dht != null));
         return token;
     }
 

@@ -18,7 +18,9 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.observed.OwnEndpoint;
+import io.meshd.nat.rendezvous.InvitationSlots;
 import io.meshd.node.MeshNode;
+import io.meshd.node.dht.NodeDht;
 import io.meshd.operator.control.AdmitReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.InvitationsReport;
@@ -31,6 +33,7 @@ import io.meshd.protocol.JoinRefusal;
 import io.meshd.protocol.JoinStatement;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.invitation.DhtHint;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.protocol.invitation.MeetingAnswer;
 import io.meshd.trust.Admission;
@@ -129,6 +132,16 @@ public final class InvitationHandler {
         boolean _ = inbox.offer((node, now) -> node.invite(now, guests));
         Map<PublicKey, Duration> unexpired = invitations.unexpired(clock.instant());
         boolean _ = inbox.offer((node, now) -> node.inviteThroughContacts(now, unexpired));
+        offerInDht();
+    }
+
+    private void offerInDht() {
+        Instant moment = clock.instant();
+        List<InvitationSlots.Offered> offered = invitations.byDht(moment).stream()
+                .map(one -> new InvitationSlots.Offered(one.guest(),
+                        one.created().getEpochSecond(), one.expires().getEpochSecond(), one.isOpen(moment)))
+                .toList();
+        inbox.change((node, now) -> node.inviteThroughDht(now, NodeDht.Source.SINGLE, offered));
     }
 
     /** Takes over what the log says about open invitations, which a restored backup does not know. */
@@ -184,35 +197,45 @@ public final class InvitationHandler {
     /** Creates an invitation without contacts. */
     public InviteReport invite(InviteRequest request, @Nullable Meeting meeting, List<InetSocketAddress> ownAddresses)
             throws ControlException {
-        return invite(request, meeting, ownAddresses, List.of());
+        return invite(request, Identity.generate(new SecureRandom()), new Ways(ownAddresses, List.of(), meeting, null));
     }
 
-    /** Creates an invitation, and saves it before anybody can use it. */
-    public synchronized InviteReport invite(InviteRequest request, @Nullable Meeting meeting,
-            List<InetSocketAddress> ownAddresses, List<Contact> contacts) throws ControlException {
+    /** How the newcomer can reach this host. {@code meeting} and {@code dht} are null if they are not used. */
+    public record Ways(List<InetSocketAddress> ownAddresses, List<Contact> contacts, @Nullable Meeting meeting,
+            @Nullable DhtHint dht) {}
+
+    /** Creates an invitation with a new {@code guest}, and saves it before anybody can use it. */
+    public synchronized InviteReport invite(InviteRequest request, Identity guest, Ways ways) throws ControlException {
         return trust.command((keeper, local) -> {
             Mesh mesh = keeper.meshes().home();
+
             // Other members would not admit the newcomer that they forward.
-            List<Contact> following = contacts.stream()
+            List<Contact> following = ways.contacts.stream()
                     .filter(contact -> mesh != null && mesh.roster().administrators().contains(local.host().key())
                             && mesh.roster().is(contact.key(), Roster.State.IN))
                     .toList();
             Snapshot now = snapshot.get();
-            Identity guest = Identity.generate(new SecureRandom());
             try {
-                Invitation invitation = InvitationText.of(now, request, meeting, ownAddresses, guest.publicKey(),
+                Invitation invitation = InvitationText.of(now, request, ways.meeting, ways.ownAddresses,
+                        guest.publicKey(),
                         local.now());
                 // Only an existing directory is watched. With it, this node trusts a newcomer before the newcomer's
                 // daemon connects.
                 AtomicFile.makeDirectory(home.admittedTrust(), home.access());
-                if (request.isReusable()) {
-                    return InvitationText.report(new FleetHandler(keeper, local).invite(now, request, invitation, guest,
-                            following, trust.groupsFor(guest.publicKey(), null, request.groups(), local)),
-                            request.trustSeconds());
+                InviteReport report = request.isReusable()
+                        ? InvitationText.report(
+                                new FleetHandler(keeper, local).invite(now, request, invitation, guest, following,
+                                        trust.groupsFor(guest.publicKey(), null, request.groups(), local), ways.dht),
+                                request.trustSeconds())
+                        : InvitationText.report(
+                                InvitationToken.issue(now.identity(), guest, invitation, null, ways.dht)
+                                        .through(now.identity(), following),
+                                inviteOne(request, invitation, ways.dht != null, keeper, local));
+                if (request.isByDht() && new PolicyCommands(keeper, local).isAdministrator()) {
+                    boolean _ = new HostCommands(keeper, local).useDht(true);
                 }
-                InvitationToken token = InvitationToken.issue(now.identity(), guest, invitation);
-                int trustSeconds = inviteOne(request, invitation, keeper, local);
-                return InvitationText.report(token.through(now.identity(), following), trustSeconds);
+                return report;
+
             } finally {
                 guest.destroy();
             }
@@ -220,7 +243,8 @@ public final class InvitationHandler {
     }
 
     /** Returns for how long the newcomer is admitted; 0 for no end. */
-    private int inviteOne(InviteRequest request, Invitation invitation, TrustKeeper keeper, LocalTrust local)
+    private int inviteOne(InviteRequest request, Invitation invitation, boolean isByDht, TrustKeeper keeper,
+            LocalTrust local)
             throws ControlException, DecisionRefused, IOException {
         Snapshot now = snapshot.get();
         PublicKey guest = invitation.guest();
@@ -248,7 +272,7 @@ public final class InvitationHandler {
 
         try {
             invitations.add(new Invited(guest, invitation.name(), request.prefixes(), request.relay(), made, expires,
-                    null, null, trustSeconds), made);
+                    null, null, trustSeconds, isByDht), made);
         } catch (IOException e) {
             throw failed("cannot save the invitation", e);
         }
@@ -398,6 +422,7 @@ public final class InvitationHandler {
             return true;
         });
         resolve(one.guest());
+        offerInDht();
         return InvitationsReport.of(List.of(Objects.requireNonNull(invitations.of(one.guest()))), now);
     }
 
@@ -590,6 +615,7 @@ public final class InvitationHandler {
         resolve(invited.guest());
         if (invited.use() == null) {
             invitations.use(invited, new Invited.Use(entry.key(), entry.name(), clock.instant()));
+            offerInDht();
         }
         return new Frame.Welcome(entry.name(), entry.prefixes(), entry.relay(),
                 founders == null ? Bytes.EMPTY : founders.encode());

@@ -2,8 +2,10 @@ package io.meshd.daemon.trust;
 
 import io.meshd.config.ProxySetting;
 import io.meshd.operator.cli.common.JoinAnswer;
+import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
+import io.meshd.protocol.invitation.DhtHint;
 import io.meshd.protocol.invitation.InvitationToken;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,17 +19,20 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Asks an inviter directly and through each of its contacts, by one {@link JoinSocket} and thread for each. */
+/** Asks an inviter directly, through each of its contacts and through the DHT, by one socket and thread for each. */
 public final class JoinCalls {
     /** An inviter that can be reached answers first, so that the newcomer learns its address and needs no contact. */
     private static final Duration CONTACTS_AFTER = Duration.ofMillis(500);
 
     private JoinCalls() {}
 
-    /** Returns the first answer, or the inviter's silence. */
-    public static JoinAnswer call(InvitationToken token, Frame.Join question, @Nullable ProxySetting proxy,
-            Duration patience)
+    /** Returns the first answer, or else the silence of the DHT if that was asked, or that of the inviter. */
+    public static JoinAnswer call(InvitationToken token, Frame.Join question, NodeRunner.JoinSettings settings)
             throws IOException, InterruptedException {
+        ProxySetting proxy = settings.proxy();
+        Duration patience = settings.patience();
+        DhtHint hint = settings.dhtPatience().isZero() ? null : token.dht();
+
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             try {
                 CompletionService<JoinAnswer> calls = new ExecutorCompletionService<>(threads);
@@ -38,13 +43,20 @@ public final class JoinCalls {
                         return call(token, contact, question, proxy, patience.minus(CONTACTS_AFTER));
                     });
                 }
-                for (int i = 0; i <= token.contacts().size(); i++) {
+                Future<JoinAnswer> last = hint == null ? direct : calls.submit(() -> {
+                    TimeUnit.MILLISECONDS.sleep(CONTACTS_AFTER.toMillis());
+                    try (DhtJoinSocket socket = new DhtJoinSocket(token, hint, question, settings.dhtBootstrap(),
+                            InstantSource.system())) {
+                        return socket.call(settings.dhtPatience());
+                    }
+                });
+                for (int i = 0; i <= token.contacts().size() + (hint == null ? 0 : 1); i++) {
                     JoinAnswer answer = calls.take().get();
-                    if (!(answer instanceof JoinAnswer.Silence)) {
+                    if (answer instanceof JoinAnswer.Welcome || answer instanceof JoinAnswer.Refused) {
                         return answer;
                     }
                 }
-                return direct.get();
+                return last.get();
             } catch (ExecutionException e) {
                 if (e.getCause() instanceof IOException cause) {
                     throw cause;

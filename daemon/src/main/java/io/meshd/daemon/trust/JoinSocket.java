@@ -129,7 +129,7 @@ final class JoinSocket implements AutoCloseable, JoinClient.Outlet {
         Endpoint.Direct from = call.answeredFrom();
         return switch (call.answer()) {
             case Frame.Welcome welcome when from != null ->
-                new JoinAnswer.Welcome(welcome, place(from), contact, call.inviter());
+                new JoinAnswer.Welcome(welcome, place(from), contact, call.inviter(), List.of());
             case Frame.JoinRefused refusal -> new JoinAnswer.Refused(refusal);
             case null, default -> new JoinAnswer.Silence(call.isHeard(), streams.problem());
         };

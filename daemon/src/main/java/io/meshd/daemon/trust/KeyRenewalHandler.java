@@ -123,6 +123,7 @@ public final class KeyRenewalHandler {
         }
         if (trust.isAdministrator(former)) {
             // The administrators must have the new key first. The peer repeats the statement.
+            trust.announced(renewal);
             return;
         }
         keys.add(renewal, trust.isAdministrator(renewal.next()));

@@ -17,12 +17,15 @@ import io.meshd.daemon.core.Snapshot;
 import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
+import io.meshd.nat.rendezvous.InvitationSlots;
 import io.meshd.node.MeshNode;
+import io.meshd.node.dht.NodeDht;
 import io.meshd.node.guests.FleetGuests;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Introduction;
+import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Warning;
 import io.meshd.trust.DecisionRefused;
@@ -49,6 +52,7 @@ import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Roster;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -271,6 +275,11 @@ public final class TrustService implements Part {
         hear(new Heard(peer, Founders.class), () -> keeper.claimed(peer, founders));
     }
 
+    /** See {@link TrustKeeper#announced}. */
+    void announced(KeyRenewal statement) {
+        hear(new Heard(statement.former(), KeyRenewal.class), () -> keeper.announced(statement));
+    }
+
     public void heard(DecisionStore.View decisions) {
         hear(DecisionStore.class, () -> keeper.earlier().heard(decisions));
     }
@@ -356,15 +365,24 @@ public final class TrustService implements Part {
         List<LogExchange.Shared> logs = state.logs();
         TicketExchange.Shared tickets = keeper.ephemeral().shared();
         Map<PublicKey, FleetGuests.Served> served = new HashMap<>();
-        state.fleets().forEach((guest, inviters) -> {
+        state.fleets().forEach((guest, fleet) -> {
             FleetGuests.Served known = fleets.get(guest);
-            served.put(guest, new FleetGuests.Served(inviters,
+            served.put(guest, new FleetGuests.Served(fleet.author(), fleet.inviters(),
                     known == null ? FleetGuests.Served.sessionKeysOf(guest) : known.sessionKeys()));
         });
+        PublicKey self = snapshot.get().identity().publicKey();
+        List<InvitationSlots.Offered> byDht = state.fleets().values().stream()
+                .filter(fleet -> fleet.terms().isByDht() && fleet.inviters().contains(self))
+                .filter(fleet -> fleet.isOpen() || clock.instant().isBefore(fleet.made().plus(Duration.ofDays(1))))
+                .map(fleet -> new InvitationSlots.Offered(fleet.terms().guest(), fleet.made().getEpochSecond(),
+                        fleet.terms().expires().getEpochSecond(), fleet.isOpen()))
+                .toList();
+
         fleets = served;
         inbox.change((node, now) -> {
             node.shareLogs(now, logs);
             node.serveFleets(now, served, tickets);
+            node.inviteThroughDht(now, NodeDht.Source.REUSABLE, byDht);
             if (offer != null) {
                 node.offer(now, offer);
             }

@@ -12,6 +12,7 @@ import io.meshd.identity.TrustEntry;
 import io.meshd.trust.Facts;
 import io.meshd.trust.TrustMap;
 import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.replay.DhtChoice;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +43,7 @@ final class MapGrantsTest {
         TrustMap map = new TrustMap(null, List.of(),
                 List.of(new Facts(alpha.publicKey(), "alpha", List.of(), false, null),
                         new Facts(beta.publicKey(), "beta", prefixes("10.42.1.0/24"), true, null)),
-                Map.of(), MeshPolicy.NONE, false);
+                Map.of(), MeshPolicy.NONE, false, DhtChoice.NONE);
 
         assertThat(MapGrants.held(map, trust)).singleElement().satisfies(grant -> {
             assertThat(grant.key()).isEqualTo(beta.publicKey());

@@ -507,7 +507,8 @@ final class TrustServiceTest {
     @Test
     void keyOfAGuestIsRefused() throws Exception {
         service.invitations(
-                List.of(new Invited(beta.publicKey(), "", List.of(), false, NOW, NOW.plusSeconds(60), null, null, 0)));
+                List.of(new Invited(beta.publicKey(), "", List.of(), false, NOW, NOW.plusSeconds(60), null, null, 0,
+                        false)));
         hear(alpha, says(alpha, beta, "beta"));
         assertThat(files()).containsExactly(file("alpha"));
         assertThat(log.warnings()).singleElement().asString().contains("its key belongs to an invitation");

@@ -260,6 +260,16 @@ public final class LabHost {
         Files.writeString(Files.createDirectories(etc()).resolve("resolv.conf"), text + "\n");
     }
 
+    /** Gives the host a hosts file of its own, with these lines besides that for localhost. */
+    void hosts(String lines) throws IOException {
+        Files.writeString(Files.createDirectories(etc()).resolve("hosts"), "127.0.0.1 localhost\n" + lines + "\n");
+    }
+
+    /** Makes the lab route a range of addresses to this host. */
+    void announce(String range) {
+        Objects.requireNonNull(network).announce(range, address);
+    }
+
     /** Gives the host a default route and a hosts file of its own, as most hosts have them. */
     public void makeOrdinary() {
         run("sh", "-ec", """

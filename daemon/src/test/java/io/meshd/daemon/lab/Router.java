@@ -27,7 +27,7 @@ public final class Router {
     private final Lab lab;
     private final LabHost machine;
     private final Switch outside;
-    private final int number;
+    private int number;
     private final Switch inside;
     private final NetworkImpairment impairment;
     private final List<String> forwards = new ArrayList<>();
@@ -182,6 +182,17 @@ public final class Router {
     public void restart() {
         machine.run("conntrack", "-F").orThrow();
         translate();
+    }
+
+    /** Restarts with another outer IPv4 address, as many home routers do each night. */
+    public void renumber() {
+        String before = address();
+        number = outside.nextNumber();
+        machine.run("sh", "-ec", "ip addr del %s/24 dev wan; ip addr add %s/24 dev wan; ip route replace %s via %s"
+                .formatted(before, address(), outside.isOutside() ? Lab.RANGE_V4 : "default", outside.gateway4()))
+                .orThrow();
+        translate();
+        restart();
     }
 
     private void translate() {

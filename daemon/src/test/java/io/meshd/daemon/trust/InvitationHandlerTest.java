@@ -612,7 +612,8 @@ final class InvitationHandlerTest {
     @Test
     void timeOfAnAdmissionBeginsWhenTheHostJoins() throws Exception {
         InvitationToken token = invite(invitationHandler(),
-                new InviteRequest(null, List.of(), false, 3_600, List.of(), null, 86_400, List.of(), 1, false, false));
+                new InviteRequest(null, List.of(), false, 3_600, List.of(), null, 86_400, List.of(), 1, false, false,
+                        false));
         Identity beta = someone();
         now = now.plusSeconds(60);
         assertThat(bring(invitationHandler(), token, beta, "beta")).isEqualTo(welcome("beta", false));

@@ -131,7 +131,8 @@ final class SimulatedOfficeHosts implements OfficeHosts {
                                     new Facts(machines.install(machine), machine, List.of(), false, null).entry())));
             case INVITE_FLEET ->
                 type(HQ, (keeper, local) -> new FleetCommands(keeper, local).invite(new Change.InviteMany(
-                        newKey(), later, Change.InviteMany.ANY, false, false, 0, List.of("ci"), List.of(key(HQ)))));
+                        newKey(), later, Change.InviteMany.ANY, false, false, 0, List.of("ci"), List.of(key(HQ)),
+                        false)));
             case JOIN_FLEET -> machines.welcome(HQ, machine, machines.type(HQ, (keeper, local) -> {
                 FleetCommands fleets = new FleetCommands(keeper, local);
                 return Founders.decode(((Frame.Welcome) fleets.admit(fleets.all().getFirst(),

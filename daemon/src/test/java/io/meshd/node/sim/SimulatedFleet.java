@@ -4,6 +4,7 @@ import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.core.TrustOnDisk;
+import io.meshd.daemon.trust.InvitationHandler;
 import io.meshd.daemon.trust.TrustService;
 import io.meshd.identity.Identity;
 import io.meshd.node.NodeSettings;
@@ -114,8 +115,10 @@ final class SimulatedFleet implements AutoCloseable {
     InvitationToken invite(SimulatedHost by, int uses, boolean isEphemeral) throws ControlException {
         String text = disk(by).invitationHandler().invite(
                 new InviteRequest(null, List.of(), false, 86_400, List.of(), null, 0, List.of("fleet"), uses,
-                        isEphemeral, false),
-                null, by.addresses(), by.node().contacts(disk(by).trustService().administrators())).token();
+                        isEphemeral, false, false),
+                Identity.generate(network.random), new InvitationHandler.Ways(by.addresses(),
+                        by.node().contacts(disk(by).trustService().administrators()), null, null))
+                .token();
         spread(by);
         return ((InvitationToken.Genuine) InvitationToken.read(text)).token();
     }

@@ -1,13 +1,13 @@
 package io.meshd.node.sim;
 
-import java.util.Arrays;
-import io.meshd.protocol.Endpoint;
-import io.meshd.node.forwarding.InboundSink;
 import io.meshd.daemon.core.Inbox;
-import org.jspecify.annotations.Nullable;
+import io.meshd.node.forwarding.InboundSink;
 import io.meshd.node.forwarding.OutboundSink;
+import io.meshd.protocol.Endpoint;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.Tunnel;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /** The reader thread of a {@link SimulatedDaemon}: decrypts, forwards as a relay, and fills the inbox. */
 final class SimulatedReader implements InboundSink {
@@ -70,8 +70,8 @@ final class SimulatedReader implements InboundSink {
     }
 
     @Override
-    public boolean stun(byte[] datagram, Endpoint from) {
-        return inbox.offerStun((node, now) -> node.stun(now, datagram, from));
+    public boolean plain(byte[] datagram, Endpoint from) {
+        return inbox.offerStun((node, now) -> node.plain(now, datagram, from));
     }
 
     private void transmit(@Nullable Endpoint to, byte[] datagram, int trafficClass) {

@@ -11,6 +11,9 @@ public sealed interface Observer {
     /** A peer that answered a probe inside a session. */
     record Peer(PublicKey key, InetSocketAddress at) implements Observer {}
 
+    /** A node of the DHT that agrees with most others. */
+    record OfDht(InetSocketAddress at) implements Observer {}
+
     /**
      * A STUN server.
      *

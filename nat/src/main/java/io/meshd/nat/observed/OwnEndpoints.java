@@ -2,6 +2,7 @@ package io.meshd.nat.observed;
 
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.CandidateKind;
+import io.meshd.nat.dht.AddressVote;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.time.Deadlines;
@@ -126,6 +127,20 @@ public final class OwnEndpoints {
             nat.conclude(nowNanos, ofFamily(isV6(self)), local.keySet());
         }
         return isNews;
+    }
+
+    /**
+     * Records what most nodes of the DHT see, in place of their earlier reports. If that is new, then what others saw
+     * before is out of date.
+     */
+    public void voted(long nowNanos, AddressVote.Majority outside, boolean isNew) {
+        boolean v6 = outside.address() instanceof Inet6Address;
+        observations.values().removeIf(seen -> isV6(seen.self()) == v6 && (seen.observer() instanceof Observer.OfDht
+                || (isNew && AddressScope.of(seen.self()) == AddressScope.GLOBAL
+                        && seen.lastNanos() - outside.sinceNanos() < 0
+                        && !(seen.self().getAddress().equals(outside.address())
+                                && seen.self().getPort() == outside.port()))));
+        outside.witnesses().forEach(one -> observed(nowNanos, new Observer.OfDht(one.node()), one.self()));
     }
 
     private Collection<Observation> ofFamily(boolean v6) {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells peers which nodes have a new key, so that a host that was away learns it from any member. Node thread.
@@ -169,6 +170,11 @@ public final class KeyRenewals {
 
     public long nextDeadlineNanos() {
         return repeatNanos;
+    }
+
+    /** The statement by which a node gave up this key; null if none is known. */
+    public @Nullable KeyRenewal of(PublicKey former) {
+        return known.get(former);
     }
 
     /** Whether a peer has said that it knows the new key of the node with this former one. */

@@ -12,6 +12,7 @@ import io.meshd.node.Neighbour;
 import io.meshd.node.Neighbours;
 import io.meshd.node.OwnRecord;
 import io.meshd.node.Relaying;
+import io.meshd.node.dht.NodeDht;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
@@ -46,10 +47,12 @@ public final class PathDiagnosis {
     private final OwnEndpoints endpoints;
     private final Signalling signalling;
     private final RelayDiagnosis relayDiagnosis;
+    private final DhtDiagnosis dhtDiagnosis;
     private final Relaying relaying;
 
     public PathDiagnosis(OwnRecord own, Neighbours neighbours, OwnEndpoints endpoints, Signalling signalling,
-            Relaying relaying) {
+            Relaying relaying, NodeDht dht) {
+        this.dhtDiagnosis = new DhtDiagnosis(dht, endpoints);
         this.own = own;
         this.neighbours = neighbours;
         this.endpoints = endpoints;
@@ -70,6 +73,12 @@ public final class PathDiagnosis {
 
     /** Explains how a neighbour is reached. {@code state} is its state in membership. */
     public Verdict about(long nowNanos, Neighbour peer, MemberState state) {
+        Verdict verdict = byPaths(nowNanos, peer, state);
+        PublicKey key = peer.key();
+        return key == null || peer.framesOnly ? verdict : dhtDiagnosis.amend(nowNanos, peer, key, verdict);
+    }
+
+    private Verdict byPaths(long nowNanos, Neighbour peer, MemberState state) {
         PeerPaths paths = peer.paths;
         if (paths == null) {
             return stock(nowNanos, peer);

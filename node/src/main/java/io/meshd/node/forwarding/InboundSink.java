@@ -52,8 +52,8 @@ public interface InboundSink {
     OutboundSink onward();
 
     /**
-     * Takes a STUN message for the node thread; the array then belongs to the sink. Returns false when the sink has no
-     * room for it.
+     * Takes a message of STUN or of the DHT for the node thread; the array then belongs to the sink. Returns false when
+     * the sink has no room for it.
      */
-    boolean stun(byte[] datagram, Endpoint from);
+    boolean plain(byte[] datagram, Endpoint from);
 }

@@ -1,6 +1,7 @@
 package io.meshd.node.forwarding;
 
 import io.meshd.identity.IpAddress;
+import io.meshd.nat.dht.Krpc;
 import io.meshd.nat.stun.StunCodec;
 import io.meshd.node.Counters;
 import io.meshd.node.Neighbour;
@@ -207,7 +208,11 @@ public final class PacketForwarder {
                 yield false;
             }
             case STUN -> {
-                stun(buffer, offset, length, from, sink);
+                plain(buffer, offset, length, StunCodec.MESSAGE_BYTES_MAX, from, sink);
+                yield false;
+            }
+            case DHT -> {
+                plain(buffer, offset, length, Krpc.MESSAGE_BYTES_MAX, from, sink);
                 yield false;
             }
             case OTHER -> {
@@ -217,11 +222,11 @@ public final class PacketForwarder {
         };
     }
 
-    private void stun(byte[] buffer, int offset, int length, Endpoint from, InboundSink sink) {
-        if (length > StunCodec.MESSAGE_BYTES_MAX) {
+    private void plain(byte[] buffer, int offset, int length, int lengthMax, Endpoint from, InboundSink sink) {
+        if (length > lengthMax) {
             counters.dropped(DropReason.MALFORMED);
         } else {
-            countLost(sink.stun(Arrays.copyOfRange(buffer, offset, offset + length), from));
+            countLost(sink.plain(Arrays.copyOfRange(buffer, offset, offset + length), from));
         }
     }
 

@@ -54,16 +54,23 @@ public final class FleetGuests {
     /**
      * A reusable invitation.
      *
+     * @param author      the administrator that has made it
      * @param inviters    the administrators that answer for it, in order
      * @param sessionKeys those of its newcomers
      */
-    public record Served(List<PublicKey> inviters, Set<TunnelKey> sessionKeys) {
+    public record Served(PublicKey author, List<PublicKey> inviters, Set<TunnelKey> sessionKeys) {
         /** Takes some milliseconds. */
         public static Set<TunnelKey> sessionKeysOf(PublicKey guest) {
             return IntStream.range(0, Reuse.SESSION_KEYS)
                     .mapToObj(number -> Reuse.sessionKey(guest, number).publicKey())
                     .collect(Collectors.toUnmodifiableSet());
         }
+    }
+
+    /** Takes the answer to a request that came neither in a session nor from a member. */
+    public interface Recipient {
+
+        void answered(long nowNanos, Frame.ForwardedJoin request, Frame.ForwardedAnswer answer);
     }
 
     /** A verified request, with those who wait for its answer. */
@@ -73,6 +80,8 @@ public final class FleetGuests {
         final long untilNanos;
         final Set<PublicKey> members = new LinkedHashSet<>();
         final Map<TunnelKey, Endpoint> sessions = new LinkedHashMap<>();
+        @Nullable
+        Recipient recipient;
 
         Request(Frame.ForwardedJoin frame, Frame.Join join, long nowNanos) {
             this.frame = frame;
@@ -166,6 +175,18 @@ public final class FleetGuests {
         return true;
     }
 
+    /** Handles a request from the DHT. Returns false if it concerns no reusable invitation. */
+    public boolean handle(long nowNanos, Frame.ForwardedJoin unaddressed, Recipient recipient, Outbox outbox) {
+        Served invitation = served.get(unaddressed.guest());
+        if (invitation != null) {
+            take(nowNanos,
+                    new Frame.ForwardedJoin(invitation.author, unaddressed.guest(), unaddressed.content(),
+                            unaddressed.signature()),
+                    request -> request.recipient = recipient, outbox);
+        }
+        return invitation != null;
+    }
+
     /** The answer may take long. Meanwhile a newcomer must keep its session, and a member its administrator. */
     private static Frame confirmation(Frame.ForwardedJoin request) {
         return new Frame.ForwardedAnswer(request.guest(), Bytes.EMPTY, UNSIGNED);
@@ -237,6 +258,9 @@ public final class FleetGuests {
     private void deliver(long nowNanos, Request request, Frame.ForwardedAnswer answer, Outbox outbox) {
         requests.remove(request.join.newcomer());
         request.members.forEach(member -> outbox.send(member, answer));
+        if (request.recipient != null) {
+            request.recipient.answered(nowNanos, request.frame, answer);
+        }
         request.sessions.forEach((key, via) -> {
             UntrustedPeers.UntrustedPeer<TokenBucket> session = present.of(key);
             if (session != null) {

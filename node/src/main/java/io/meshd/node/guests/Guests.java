@@ -164,7 +164,7 @@ public final class Guests implements UnknownInitiators {
     }
 
     /** Returns whether a newcomer that may be admitted has signed this request, and counts it if not. */
-    boolean isSound(PublicKey guest, Frame.Join join) {
+    public boolean isSound(PublicKey guest, Frame.Join join) {
         if (isGuest(join.newcomer()) || KeyCheck.weakness(join.newcomer()) != null
                 || !JoinStatement.verify(join, guest, own.current().node())) {
             counters.claimsNotTrusted.increment();

@@ -131,7 +131,7 @@ public final class JoinClient {
             case RESPONSE, COOKIE_REPLY -> tunnel.handle(nowNanos, datagram, from, false, sink);
             case DATA -> open(nowNanos, datagram, from);
             // Nobody has a reason to contact this port, so nobody gets an answer.
-            case INITIATION, STUN, OTHER -> {}
+            case INITIATION, STUN, DHT, OTHER -> {}
         }
         tunnel.collect(nowNanos, sink);
     }

@@ -23,6 +23,9 @@ final class AmplificationCheck {
      * new endpoints become known.
      */
     private static final int HANDSHAKES_MAX = 15;
+
+    /** A peer that answers through the DHT gets a further initiation at once. */
+    private static final int COPIES = 5;
     /** For each peer: its whole allowance of probes to unproven addresses, all sent to this one. */
     private static final int PROBES_MAX = 60;
     /** A STUN request is sent at 0, 0.5, 1.5 and 3.5 s. Two requests fit if one ended when the next began. */
@@ -68,8 +71,11 @@ final class AmplificationCheck {
     void sent(long nowNanos, Datagram datagram, boolean isInhabited) {
         Bytes payload = datagram.payload();
         DatagramKind kind = DatagramKind.of(payload.toArray(), 0, payload.length());
-        if (kind == DatagramKind.INITIATION
-                && initiations.add(Bytes.copyOf(payload.toArray(), MAC1_AT, MAC_BYTES))) {
+        if (kind == DatagramKind.DHT) {
+            // SimulatedDht counts these.
+            return;
+        }
+        if (kind == DatagramKind.INITIATION && initiations.add(Bytes.copyOf(payload.toArray(), MAC1_AT, MAC_BYTES))) {
             int inWindow = add(begun, nowNanos);
             // One for each peer, and one more for a peer that was trusted again meanwhile.
             Invariants.require(inWindow <= 2 * Math.max(1, host.grants().size()),
@@ -106,7 +112,8 @@ final class AmplificationCheck {
             boolean isSearch = !host.addresses().contains(datagram.from());
             int inWindow = add((isSearch ? searches : handshakes)
                     .computeIfAbsent(datagram.to(), _ -> new ArrayDeque<>()), nowNanos);
-            Invariants.require(inWindow <= (isSearch ? SEARCH_MAX : peers * HANDSHAKES_MAX),
+            Invariants.require(
+                    inWindow <= (isSearch ? SEARCH_MAX : peers * HANDSHAKES_MAX + (host.usesDht() ? COPIES : 0)),
                     where + ": " + inWindow + " initiations in 5 s");
         }
     }

@@ -17,7 +17,7 @@ final class NatBox implements Station {
     private final SimulatedNetwork network;
     private final Segment outside;
     private final Segment inside;
-    private final InetAddress address;
+    private InetAddress address;
     private final InetAddress gatewayAddress;
     private final NatTable table;
     private final Set<InetAddress> refusedAddresses = new HashSet<>();
@@ -113,6 +113,14 @@ final class NatBox implements Station {
     void restart() {
         network.note(name, "restarts");
         table.forget();
+    }
+
+    /** The provider gives the box another address, and it forgets its flows. */
+    void renumber() {
+        outside.detach(address, this);
+        address = outside.v4(outside.nextNumber()).getAddress();
+        outside.attach(address, this);
+        restart();
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.meshd.node.sim;
 
 import io.meshd.discovery.KnownPeer;
+import io.meshd.nat.rendezvous.DhtMemory;
 import java.util.List;
 
 /** The data that survives a crash, because the daemon writes it to its state directory. */
@@ -12,6 +13,7 @@ final class SimulatedDisk {
     /** Second part of that bound. */
     int timestampNanos;
     List<KnownPeer> knownPeers = List.of();
+    DhtMemory dht = DhtMemory.EMPTY;
 
     /**
      * Returns the number of a new run. It is greater than all before, and the time in milliseconds if the clock allows.

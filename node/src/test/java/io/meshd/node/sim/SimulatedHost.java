@@ -13,6 +13,7 @@ import io.meshd.identity.TrafficOptions;
 import io.meshd.nat.PathCounters;
 import io.meshd.nat.lan.LanLink;
 import io.meshd.nat.mapping.MappedPort;
+import io.meshd.nat.rendezvous.DhtPlan;
 import io.meshd.node.InputFault;
 import io.meshd.node.LanEvent;
 import io.meshd.node.MeshNode;
@@ -30,6 +31,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Introduction;
+import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.ip.IpPacket;
@@ -89,6 +91,9 @@ final class SimulatedHost implements NodeEnvironment, Station {
     private final Map<PublicKey, SimulatedHost> trusted = new LinkedHashMap<>();
     private final List<Seed> seeds = new ArrayList<>();
     private List<HostPort> stunServers = List.of();
+    private @Nullable DhtPlan dht;
+    private Function<String, List<InetAddress>> nameServer = _ -> List.of();
+    private Consumer<KeyRenewal> renewalJudge = _ -> {};
     /** The ports of the extra sockets, by socket number. */
     private final Map<Integer, Integer> extras = new LinkedHashMap<>();
     private int extrasMade;
@@ -141,6 +146,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
     private long sessionsMade;
     private final Set<PublicKey> removedBy = new HashSet<>();
     private long housekeeping;
+    private long bytes;
 
     SimulatedHost(SimulatedNetwork network, String name, Segment segment, SplittableRandom random) {
         this.network = network;
@@ -248,7 +254,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
                 (relaying.serves() ? Capability.RELAY : 0) | (relaying.allowed() ? 0 : Capability.NO_RELAYED)
                         | (signals ? 0 : Capability.NO_SIGNALS) | (exchangesDecisions ? Capability.DECISIONS : 0)
                         | Capability.SHAPES | (repeats ? Capability.REPEATS : 0)
-                        | (opensPartial ? Capability.PARTIAL_ENCRYPTION : 0),
+                        | (opensPartial ? Capability.PARTIAL_ENCRYPTION : 0) | (dht == null ? 0 : Capability.DHT),
                 relaying));
     }
 
@@ -293,11 +299,33 @@ final class SimulatedHost implements NodeEnvironment, Station {
     }
 
     private NodePlan plan() {
-        return new NodePlan(settings, List.copyOf(grants.values()), open, seeds, List.of(), stunServers, signals);
+        return new NodePlan(settings, List.copyOf(grants.values()), open, seeds, List.of(), stunServers, signals)
+                .withDht(dht);
     }
 
     private void applyPlan() {
         turn(running -> running.apply(clockNanos(), plan()));
+    }
+
+    /** Turns the DHT on, or off with null. The name server answers for its bootstrap nodes. */
+    void useDht(@Nullable DhtPlan plan, Function<String, List<InetAddress>> names) {
+        dht = plan;
+        nameServer = names;
+        relaying(settings.relay());
+    }
+
+    boolean usesDht() {
+        return dht != null;
+    }
+
+    /** Sets the code that judges the new keys of peers. */
+    void renewalJudge(Consumer<KeyRenewal> judge) {
+        renewalJudge = judge;
+    }
+
+    @Override
+    public void keyRenewed(KeyRenewal renewal) {
+        network.in(SimulatedNetwork.MILLI, () -> renewalJudge.accept(renewal));
     }
 
     /** Sets the STUN servers. */
@@ -399,7 +427,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
         leaving = false;
         MeshNode fresh = new MeshNode(identity, plan(),
                 new NodeStartState(clockNanos(), wallNanos() - clockNanos(), epoch, disk.timestampSeconds,
-                        disk.timestampNanos, disk.knownPeers),
+                        disk.timestampNanos, disk.knownPeers, disk.dht),
                 new SplittableRandom(random.nextLong()), this);
         node = fresh;
         process = processes == null ? null : processes.apply(fresh);
@@ -408,6 +436,20 @@ final class SimulatedHost implements NodeEnvironment, Station {
         reportAddresses();
         reportRoutes();
         saveLater(run);
+        if (dht != null) {
+            resolveLater(run);
+        }
+    }
+
+    private void resolveLater(int ofRun) {
+        network.in(SimulatedNetwork.SECOND, () -> {
+            MeshNode running = node;
+            if (running != null && run == ofRun) {
+                running.inspection().unresolvedNames()
+                        .forEach(host -> turn(_ -> running.resolved(clockNanos(), host, nameServer.apply(host), null)));
+                resolveLater(ofRun);
+            }
+        });
     }
 
     private void saveLater(int ofRun) {
@@ -415,6 +457,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
             MeshNode running = node;
             if (running != null && run == ofRun) {
                 disk.knownPeers = running.knownPeers();
+                disk.dht = running.inspection().dhtMemory();
                 saveLater(ofRun);
             }
         });
@@ -456,6 +499,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
             }
             network.note(name, "ends");
             disk.knownPeers = running.knownPeers();
+            disk.dht = running.inspection().dhtMemory();
             running.shutdown();
             node = null;
             extras.clear();
@@ -603,7 +647,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
         return clockOriginNanos + network.nowNanos();
     }
 
-    private long wallNanos() {
+    long wallNanos() {
         return SimulatedNetwork.WALL_NANOS + wallSkewNanos + network.nowNanos();
     }
 
@@ -692,6 +736,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
             return;
         }
         network.note(name, "receives", datagram);
+        bytes += datagram.packetBytes();
         network.invariants.heard(this, datagram);
         Endpoint.Direct from = new Endpoint.Direct(datagram.from(), socket);
         if (process == null) {
@@ -805,6 +850,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
             if (own.getAddress() instanceof Inet6Address == v6) {
                 Datagram sent = new Datagram(own, to, Bytes.copyOf(datagram), trafficClass);
                 housekeeping += isHousekeeping(datagram) ? 1 : 0;
+                bytes += sent.packetBytes();
                 network.invariants.sent(this, sent);
                 if (isUdpBlocked) {
                     return;
@@ -1119,7 +1165,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
         return switch (DatagramKind.of(datagram, 0, datagram.length)) {
             case INITIATION, RESPONSE, COOKIE_REPLY -> true;
             case DATA -> datagram.length == DatagramKind.DATA_BYTES_MIN;
-            case STUN -> false;
+            case STUN, DHT -> false;
             case OTHER -> throw new AssertionError("a node sends nothing of that kind");
         };
     }
@@ -1134,6 +1180,11 @@ final class SimulatedHost implements NodeEnvironment, Station {
     }
 
     // Queries for tests.
+
+    /** Returns all that it has sent and received over UDP, with IP headers. */
+    long bytes() {
+        return bytes;
+    }
 
     NeighbourView view(SimulatedHost other) {
         return node().neighbours(clockNanos()).stream().filter(view -> view.grant().isNode(other.key))

@@ -13,6 +13,7 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,7 @@ final class SimulatedNetwork {
     private final Map<Direction, SimulatedLink> links = new LinkedHashMap<>();
     private final PriorityQueue<Happening> agenda = new PriorityQueue<>();
     private final Map<InetSocketAddress, Consumer<Datagram>> strangers = new HashMap<>();
+    private Predicate<Datagram> elsewhere = _ -> false;
     private LinkConditions conditions = LinkConditions.CLEAN;
     private Consumer<Datagram> wiretap = _ -> {};
     private Consumer<Bytes> listener = _ -> {};
@@ -195,6 +197,11 @@ final class SimulatedNetwork {
         strangers.put(address, stranger);
     }
 
+    /** Offers each datagram that reaches the internet to a receiver with many addresses, which says if it takes it. */
+    void attach(Predicate<Datagram> receiver) {
+        elsewhere = receiver;
+    }
+
     /** Creates a home network behind a new box. Many homes use the same private addresses. */
     NatBox nat(String name, NatBoxBehaviour behaviour) {
         return nat(name, behaviour, internet);
@@ -296,6 +303,9 @@ final class SimulatedNetwork {
             gateway = at.gateway;
         }
         wiretap.accept(passed);
+        if (at == internet && elsewhere.test(passed)) {
+            return;
+        }
         Consumer<Datagram> stranger = strangers.get(passed.to());
         if (stranger != null) {
             Datagram arriving = passed;

@@ -9,6 +9,7 @@ import io.meshd.operator.cli.daemon.DownCommand;
 import io.meshd.operator.cli.daemon.PlanCommand;
 import io.meshd.operator.cli.daemon.ReloadCommand;
 import io.meshd.operator.cli.daemon.UpCommand;
+import io.meshd.operator.cli.join.DhtCommand;
 import io.meshd.operator.cli.join.IdentityCommand;
 import io.meshd.operator.cli.join.InviteCancelCommand;
 import io.meshd.operator.cli.join.InviteCommand;
@@ -78,6 +79,7 @@ final class Commands {
         commands.addAll(AdminCommand.commands());
         commands.add(new ConfirmCommand());
         commands.add(new DecisionsCommand());
+        commands.addAll(DhtCommand.commands());
         commands.add(new ClaimCommand(runner));
         commands.add(new ExitCommand());
         commands.addAll(PortCommand.commands());

@@ -19,6 +19,9 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
     /** Longest time for a test of the network. */
     Duration LOOK_MAX = Duration.ofSeconds(3);
 
+    /** The same if it needs the DHT. */
+    Duration DHT_LOOK_MAX = Duration.ofSeconds(35);
+
     /** The command on the socket. */
     String command();
 
@@ -92,7 +95,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
 
         @Override
         public Duration ownTime() {
-            return this == NETCHECK ? LOOK_MAX : Duration.ZERO;
+            return this == NETCHECK ? DHT_LOOK_MAX : Duration.ZERO;
         }
     }
 

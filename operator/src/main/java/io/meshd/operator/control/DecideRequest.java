@@ -40,6 +40,9 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
         CLAIM,
         /** Tells the members that this host leaves, if it is ephemeral. */
         LEAVE,
+        /** Turns the DHT on for the mesh. */
+        DHT_ON,
+        DHT_OFF,
         /** Waits a moment for members to confirm that they have this host's decisions. */
         AWAIT
     }
@@ -49,7 +52,7 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
         if (switch (action) {
             case CHANGE, SHARE -> entry == null;
             case REMOVE, REVIEW, ADMIT -> entry == null && host == null;
-            case CONFIRM, CLAIM, LEAVE, AWAIT -> false;
+            case CONFIRM, CLAIM, LEAVE, DHT_ON, DHT_OFF, AWAIT -> false;
         }) {
             throw new IllegalArgumentException("this action needs \"host\", or \"name\" and \"entry\"");
         }

@@ -25,10 +25,12 @@ import org.jspecify.annotations.Nullable;
  * @param uses           how many hosts it admits, of ephemeral ones at a time; 0 for any number
  * @param isEphemeral    whether they vanish when they are no longer heard
  * @param replaces       whether the host with this name is removed, and the newcomer gets its groups, rules and names
+ * @param isByDht        whether the newcomer may ask through the DHT, which this turns on
  */
 public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolean relay, long expiresSeconds,
         List<HostPort> endpoints, @Nullable List<HostPort> stunServers, int trustSeconds,
-        List<String> groups, int uses, boolean isEphemeral, boolean replaces) implements ControlRequest {
+        List<String> groups, int uses, boolean isEphemeral, boolean replaces,
+        boolean isByDht) implements ControlRequest {
     /** A shorter invitation would expire before it is typed. */
     public static final long EXPIRES_SECONDS_MIN = 10;
     /** An invitation that is unused for longer has probably been forgotten. */
@@ -67,6 +69,7 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
         require(uses >= 0, "an invitation cannot have a negative number of uses");
         require((uses == 1 && !isEphemeral) || (name == null && prefixes.isEmpty() && stunServers == null),
                 "an invitation for several hosts cannot have --name, --prefix or --meet");
+        require(!isByDht || stunServers == null, "an invitation through the DHT needs no --meet");
         require(!replaces || name != null, "a replacement needs the name of a host");
         require(!isEphemeral || !relay, "an ephemeral host cannot be a relay");
     }
@@ -74,7 +77,7 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
     /** Creates a request for a newcomer that can reach this node. */
     public InviteRequest(@Nullable String name, List<Prefix> prefixes, boolean relay, long expiresSeconds,
             List<HostPort> endpoints) {
-        this(name, prefixes, relay, expiresSeconds, endpoints, null, 0, List.of(), 1, false, false);
+        this(name, prefixes, relay, expiresSeconds, endpoints, null, 0, List.of(), 1, false, false, false);
     }
 
     public boolean isReusable() {
@@ -87,7 +90,7 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
                 arguments.places("endpoints"),
                 arguments.has("stun_servers") ? arguments.places("stun_servers") : null,
                 arguments.number("trust_seconds", 0), arguments.names("groups"), arguments.number("uses", 1),
-                arguments.flag("ephemeral"), arguments.flag("replace"));
+                arguments.flag("ephemeral"), arguments.flag("replace"), arguments.flag("dht"));
     }
 
     @Override
@@ -118,16 +121,19 @@ public record InviteRequest(@Nullable String name, List<Prefix> prefixes, boolea
         if (replaces) {
             arguments.put("replace", true);
         }
+        if (isByDht) {
+            arguments.put("dht", true);
+        }
         if (stunServers != null) {
             arguments.put("stun_servers", Arguments.texts(stunServers));
         }
         return arguments;
     }
 
-    /** A new invitation waits for the router's answer. */
+    /** A new invitation waits for the router's answer, and perhaps for the DHT. */
     @Override
     public Duration ownTime() {
-        return LOOK_MAX;
+        return DHT_LOOK_MAX;
     }
 
     private static void require(boolean holds, String rule) {

@@ -14,9 +14,11 @@ import org.jspecify.annotations.Nullable;
  * @param relays                 the peers that are marked as relays
  * @param paths                  the paths in use
  * @param bindingLifetimeSeconds shortest time for which NATs and firewalls are known to keep an idle path
+ * @param dht                    null if an earlier version of the daemon reports
  */
 public record NetcheckReport(List<Family> families, List<PublicEndpoint> publicEndpoints, PortMapping portMapping,
-        List<StunServer> stunServers, List<Relay> relays, List<Path> paths, long bindingLifetimeSeconds) {
+        List<StunServer> stunServers, List<Relay> relays, List<Path> paths, long bindingLifetimeSeconds,
+        @Nullable DhtReport dht) {
     public NetcheckReport {
         families = List.copyOf(families);
         publicEndpoints = List.copyOf(publicEndpoints);
@@ -78,7 +80,7 @@ public record NetcheckReport(List<Family> families, List<PublicEndpoint> publicE
      * A peer or server that sees this node.
      *
      * @param name a peer's name, or a server's address and port
-     * @param kind "peer" or "stun"
+     * @param kind "peer", "stun" or "dht"
      */
     public record Observer(String name, String kind) {}
 

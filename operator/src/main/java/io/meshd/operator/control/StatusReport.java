@@ -147,8 +147,9 @@ public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node no
      *
      * @param mapping    its mapping behaviour
      * @param portMapped whether it forwards a port to this node on request
+     * @param dht        null if an earlier version of the daemon reports
      */
-    public record Nat(MappingBehaviour mapping, boolean portMapped) {}
+    public record Nat(MappingBehaviour mapping, boolean portMapped, @Nullable DhtReport dht) {}
 
     /**
      * Numbers of peers.

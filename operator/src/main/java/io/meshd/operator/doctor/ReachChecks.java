@@ -1,5 +1,6 @@
 package io.meshd.operator.doctor;
 
+import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.NetcheckReport;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.SnapshotReport;
@@ -36,6 +37,7 @@ final class ReachChecks {
         nat(netcheck);
         relays(netcheck);
         servers(netcheck);
+        dht(netcheck.dht());
         mappings(netcheck);
         sizes(netcheck);
     }
@@ -110,6 +112,19 @@ final class ReachChecks {
         findings.passUnlessFound(Topic.STUN, look.stunServers().isEmpty()
                 ? "none configured, and none needed if a peer can be reached"
                 : "all that have an address answer");
+    }
+
+    private void dht(@Nullable DhtReport dht) {
+        DhtReport.Check check = dht == null ? null : dht.check();
+        if (dht == null || check == null) {
+            findings.pass(Topic.DHT, dht == null ? "off" : dht.meaning());
+        } else if (check.readBack()) {
+            findings.pass(Topic.DHT, "a value was written and read back");
+        } else {
+            findings.warn(Topic.DHT, dht.state() == DhtReport.State.UNREACHED
+                    ? "the DHT is " + dht.meaning()
+                    : "the DHT did not give a value back, so lost peers may stay lost", "meshd netcheck");
+        }
     }
 
     private void mappings(NetcheckReport look) {

@@ -109,6 +109,8 @@ public enum Topic {
     RELAYS,
     /** Public STUN servers answer. */
     STUN,
+    /** The DHT stores a value and gives it back, if it is on. */
+    DHT,
     /** The addresses that the router maps are public. */
     PORT_MAPPING,
     /** Paths carry packets of 1280 bytes. */

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.IdentityStore;
 import io.meshd.config.KnownPeers;
-import io.meshd.config.ProxySetting;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.CrashingDisk;
@@ -23,7 +22,6 @@ import io.meshd.protocol.invitation.InvitationToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -32,7 +30,6 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -83,8 +80,7 @@ final class KilledCommandTest {
         }
 
         @Override
-        public JoinAnswer call(InvitationToken token, Frame.Join question, @Nullable ProxySetting proxy,
-                Duration patience) {
+        public JoinAnswer call(InvitationToken token, Frame.Join question, JoinSettings settings) {
             return new JoinAnswer.Welcome(new Frame.Welcome("beta", GRANTED, false), PLACE);
         }
     }

@@ -67,7 +67,10 @@ public final class FakeNode implements NodeControl {
         return new StatusReport(new StatusReport.Program("0.1.0", StatusReport.Phase.RUNNING, 4711),
                 new StatusReport.Node("alpha", "home-net", "a".repeat(52), "mesh0", List.of("10.42.0.1/24"), "mesh",
                         false, 51821, null, false),
-                List.of("198.51.100.1:51821"), new StatusReport.Nat(MappingBehaviour.ENDPOINT_INDEPENDENT, true),
+                List.of("198.51.100.1:51821"),
+                new StatusReport.Nat(MappingBehaviour.ENDPOINT_INDEPENDENT, true,
+                        new DhtReport(DhtReport.State.REACHED, "reached", List.of("198.51.100.1:51821"), 24, 70_000,
+                                null)),
                 new StatusReport.Files(null, config), 93_784, new StatusReport.PeerCounts(3, 2, 1, 1, 0, 0),
                 new StatusReport.RouteCounts(2, 1),
                 List.of(new StatusReport.Seed("option", "203.0.113.9:51821", "beta", "connected", THEN, null)),
@@ -342,7 +345,9 @@ public final class FakeNode implements NodeControl {
                         null)),
                 List.of(new NetcheckReport.Relay("beta", true, null, 12.5),
                         new NetcheckReport.Relay("delta", false, "relay.serve is false there", null)),
-                List.of(new NetcheckReport.Path("beta", "203.0.113.9:51821", 1420)), 45);
+                List.of(new NetcheckReport.Path("beta", "203.0.113.9:51821", 1420)), 45,
+                new DhtReport(DhtReport.State.REACHED, "reached", List.of("198.51.100.1:51821"), 24, 70_000,
+                        new DhtReport.Check(8, true, 1_200)));
     }
 
     /** The explanation for every peer. */

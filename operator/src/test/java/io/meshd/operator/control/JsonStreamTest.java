@@ -76,7 +76,7 @@ final class JsonStreamTest {
         List<ControlRequest> requests = new ArrayList<>(List.of(ControlRequest.Simple.values()));
         List<HostPort> places = List.of(HostPort.parse("stun.example:3478").orThrow());
         requests.addAll(List.of(new ControlRequest.Why("beta"), new ControlRequest.CancelInvitation("abc", true),
-                new InviteRequest(null, List.of(), false, 60, List.of(), null, 0, List.of("ci"), 0, true, false),
+                new InviteRequest(null, List.of(), false, 60, List.of(), null, 0, List.of("ci"), 0, true, false, false),
                 new AdministratorRequest(AdministratorRequest.Action.LIST, null, null),
                 new AdministratorRequest(AdministratorRequest.Action.ADD, "beta", "abcde"),
                 new ControlRequest.Meet(places), new ControlRequest.Admit("line"),
@@ -84,7 +84,7 @@ final class JsonStreamTest {
                 new PingRequest("beta", 3, 200, 500, 7),
                 new LogRequest(7, Config.Level.WARN, true), new PlanRequest("/a", null, null, "10.42.0.1"),
                 new InviteRequest("beta", List.of(Prefix.parse("10.42.1.0/24").orThrow()), true, 60, places, places,
-                        86_400, List.of("staff"), 1, false, true),
+                        86_400, List.of("staff"), 1, false, true, false),
                 new InviteRequest(null, List.of(), false, 60, List.of())));
         for (ControlRequest request : requests) {
             assertThat(ControlRequest.parse(JsonStream.request(request))).isEqualTo(request);

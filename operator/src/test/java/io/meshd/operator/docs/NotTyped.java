@@ -47,8 +47,8 @@ public final class NotTyped {
                     "sudo podman exec meshd meshd status")),
             "DemoIT runs the demo; the others build meshd and run this test",
             Map.of("README.md", Set.of("mvn -DskipTests package", "sudo ./meshd demo", "sudo ./test")),
-            "each waits for the other; MeetIT types both, with STUN servers of its own",
-            Map.of("docs/relays.md", Set.of(
+            "need a DHT or STUN servers; DhtIT and MeetIT type them, with their own",
+            Map.of("docs/relays.md", Set.of("sudo meshd invite --dht", "sudo meshd join meshd://BWk2pQe…",
                     "sudo meshd invite --meet --stun stun.example.org:3478 --stun stun.example.net:3478",
                     "sudo meshd join meshd://AbQx7mT…")),
             "do not end by themselves; ObservabilityIT reads the first lines, and WebIT opens the address",

@@ -152,7 +152,7 @@ final class HealthyNode {
                 "endpoint_independent", 0, List.of(), "everybody reaches it");
         return new NetcheckReport(List.of(new NetcheckReport.Family("ipv4", usable, null, List.of(), true, null, null,
                 nat)), List.of(), new NetcheckReport.PortMapping(true, mappings, List.of()), servers, relays,
-                List.of(new NetcheckReport.Path("beta", "203.0.113.9:51821", mtu)), 45);
+                List.of(new NetcheckReport.Path("beta", "203.0.113.9:51821", mtu)), 45, null);
     }
 
     List<Check> examine() {
@@ -172,7 +172,7 @@ final class HealthyNode {
         StatusReport status = new StatusReport(new StatusReport.Program(version, StatusReport.Phase.RUNNING, 4711),
                 new StatusReport.Node("alpha", "home-net", peerId, device, List.of("10.42.0.1/24"), "mesh", false,
                         port, null, false),
-                publicEndpoints, new StatusReport.Nat(mapping, mapped), new StatusReport.Files(null, null), 60,
+                publicEndpoints, new StatusReport.Nat(mapping, mapped, null), new StatusReport.Files(null, null), 60,
                 new StatusReport.PeerCounts(1, alive, 1, 0, 0, 0), new StatusReport.RouteCounts(1, 1), seeds,
                 ciphers, warnings.stream().map(Warning::text).toList(), warnings, null, List.of(),
                 new Overview(List.of(), List.of(), null, offers, List.of()));

@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>version u8, secret 32, inviter 32, expires u64, flags u8 (1: the newcomer is a relay, 2: the inviter is), network,
  * inviter's name, newcomer's name (length u8 and characters each), ranges, the inviter's prefixes, the newcomer's
  * prefixes (count u8; family u8, address, length u8), endpoints as in {@link HostPortCodec}, in versions 2
- * and 3 a {@link Meeting}, in version 4 a {@link Reuse}, and the inviter's signature over {@value #SIGNATURE_DOMAIN} and
- * all before it. The secret is the seed of the guest's identity. A token has exactly one valid text, so every change to
+ * and 3 a {@link Meeting}, in versions 4 and 6 a {@link Reuse}, in versions 5 and 6 a {@link DhtHint}, and the inviter's
+ * signature over {@value #SIGNATURE_DOMAIN} and all before it.
+ * The secret is the seed of the guest's identity. A token has exactly one valid text, so every change to
  * it is detected.
  *
  * <p>A slash and base64url of the signed {@link Contact}s may follow. Earlier versions stop reading at the slash.
@@ -54,6 +55,8 @@ public final class InvitationToken {
     /** The version of tokens with a meeting whose inviter understands only answers without a proof. */
     private static final int UNPROVEN_MEETING_VERSION = 2;
     private static final int REUSABLE_VERSION = 4;
+    private static final int DHT_VERSION = 5;
+    private static final int REUSABLE_DHT_VERSION = 6;
     /** A higher first byte is damage, not a later version. */
     private static final int VERSION_MAX = 15;
     /** A token of any version has a secret, a key and a signature. */
@@ -72,10 +75,12 @@ public final class InvitationToken {
     private final int version;
     private final List<Contact> contacts;
     private final @Nullable Reuse reuse;
+    private final @Nullable DhtHint dht;
 
     private InvitationToken(Invitation invitation, Identity guest, String text, int version, @Nullable Reuse reuse,
-            List<Contact> contacts) {
+            @Nullable DhtHint dht, List<Contact> contacts) {
         this.reuse = reuse;
+        this.dht = dht;
         this.contacts = List.copyOf(contacts);
         this.invitation = invitation;
         this.guest = guest;
@@ -116,17 +121,28 @@ public final class InvitationToken {
     /** The same; {@code reuse} is null for an invitation that admits one host. No other can have a meeting. */
     public static InvitationToken issue(Identity inviter, Identity guest, Invitation invitation,
             @Nullable Reuse reuse) {
+        return issue(inviter, guest, invitation, reuse, null);
+    }
+
+    /** The same; {@code dht} is null unless the newcomer may ask through the DHT. Then it needs no meeting. */
+    public static InvitationToken issue(Identity inviter, Identity guest, Invitation invitation, @Nullable Reuse reuse,
+            @Nullable DhtHint dht) {
         if (!inviter.publicKey().equals(invitation.inviter()) || !guest.publicKey().equals(invitation.guest())) {
             throw new IllegalArgumentException("an invitation of other keys");
         }
         byte[] secret = guest.copyOfSeed();
-        int version = reuse != null ? REUSABLE_VERSION : invitation.meeting() == null ? VERSION : MEETING_VERSION;
+        int version = dht != null
+                ? reuse != null ? REUSABLE_DHT_VERSION : DHT_VERSION
+                : reuse != null ? REUSABLE_VERSION : invitation.meeting() == null ? VERSION : MEETING_VERSION;
         WireWriter writer = new WireWriter(TYPICAL_BYTES);
         writer.u8(version).array(secret);
         Arrays.fill(secret, (byte) 0);
         write(invitation, writer);
         if (reuse != null) {
             reuse.write(writer);
+        }
+        if (dht != null) {
+            dht.write(writer);
         }
         byte[] body = writer.toArray();
         byte[] message = signedMessage(body, body.length);
@@ -139,7 +155,7 @@ public final class InvitationToken {
         if (text.length() > LENGTH_MAX) {
             throw new IllegalArgumentException("an invitation of " + text.length() + " characters: give it less");
         }
-        return new InvitationToken(invitation, guest, text, version, reuse, List.of());
+        return new InvitationToken(invitation, guest, text, version, reuse, dht, List.of());
     }
 
     /** This new token with as many of these contacts as fit. One with a meeting needs none. Both share the secret. */
@@ -151,7 +167,7 @@ public final class InvitationToken {
                 .encodeToString(ContactCodec.signed(inviter, invitation.guest(), all));
         return longer.length() > LENGTH_MAX || all.size() > Contact.CONTACTS_MAX
                 ? through(inviter, all.subList(0, all.size() - 1))
-                : new InvitationToken(invitation, guest, longer, version, reuse, all);
+                : new InvitationToken(invitation, guest, longer, version, reuse, dht, all);
     }
 
     private static void write(Invitation invitation, WireWriter writer) {
@@ -194,7 +210,7 @@ public final class InvitationToken {
     private static Reading read(MailedLine line) {
         byte[] bytes = line.bytes();
         try {
-            if (bytes.length > BYTES_MIN && bytes[0] > REUSABLE_VERSION && bytes[0] <= VERSION_MAX) {
+            if (bytes.length > BYTES_MIN && bytes[0] > REUSABLE_DHT_VERSION && bytes[0] <= VERSION_MAX) {
                 return new OfLaterVersion();
             }
             InvitationToken token = read(bytes, line);
@@ -217,7 +233,7 @@ public final class InvitationToken {
             List<Contact> read = signed == null ? null : ContactCodec.verified(signed, invitation);
             if (read != null) {
                 return new Genuine(
-                        new InvitationToken(invitation, guest, SCHEME + letters.substring(0, end), version, reuse,
+                        new InvitationToken(invitation, guest, SCHEME + letters.substring(0, end), version, reuse, dht,
                                 read));
             }
         }
@@ -243,14 +259,15 @@ public final class InvitationToken {
         WireReader reader = new WireReader(whole, 0, whole.length);
         int version = reader.u8();
         byte[] secret = reader.array(Identity.SEED_BYTES);
-        if (version == 0 || version > REUSABLE_VERSION || reader.isFaulty()) {
+        if (version == 0 || version > REUSABLE_DHT_VERSION || reader.isFaulty()) {
             return null;
         }
         Identity guest = Identity.ofSeed(secret);
         Arrays.fill(secret, (byte) 0);
         Invitation invitation = readInvitation(reader, guest.publicKey(),
-                version != VERSION && version != REUSABLE_VERSION);
-        Reuse reuse = version == REUSABLE_VERSION ? Reuse.read(reader) : null;
+                version == MEETING_VERSION || version == UNPROVEN_MEETING_VERSION);
+        Reuse reuse = version == REUSABLE_VERSION || version == REUSABLE_DHT_VERSION ? Reuse.read(reader) : null;
+        DhtHint dht = version >= DHT_VERSION ? DhtHint.read(reader) : null;
         int signed = whole.length - reader.remaining();
         Bytes signature = reader.bytes(Identity.SIGNATURE_BYTES);
         byte[] message = signedMessage(whole, signed);
@@ -264,7 +281,7 @@ public final class InvitationToken {
             guest.destroy();
             return null;
         }
-        return new InvitationToken(invitation, guest, SCHEME + text, version, reuse, List.of());
+        return new InvitationToken(invitation, guest, SCHEME + text, version, reuse, dht, List.of());
     }
 
     private static @Nullable Invitation readInvitation(WireReader reader, PublicKey guest, boolean meets) {
@@ -304,6 +321,11 @@ public final class InvitationToken {
     /** Null if the invitation admits one host. */
     public @Nullable Reuse reuse() {
         return reuse;
+    }
+
+    /** Null unless the newcomer may ask through the DHT. */
+    public @Nullable DhtHint dht() {
+        return dht;
     }
 
     /** The invitation as each host sees it whose answer counts, first as its author does. */

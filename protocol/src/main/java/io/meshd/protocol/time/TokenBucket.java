@@ -40,6 +40,11 @@ public final class TokenBucket {
         return true;
     }
 
+    /** Whether {@link #take} would succeed. */
+    public synchronized boolean hasToken(long nowNanos) {
+        return creditNanos(nowNanos) >= costNanos;
+    }
+
     /** Whether the bucket is full, so that a new one would behave the same. */
     public synchronized boolean isFull(long nowNanos) {
         return creditNanos(nowNanos) == burstNanos;

@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +46,21 @@ class InvitationTokenTest {
             assertThat(read.guest().publicKey()).isEqualTo(issued.invitation().guest());
             assertThat(read.guest()).isEqualTo(issued.guest());
             assertThat(read.text()).isEqualTo(issued.text());
+        });
+    }
+
+    @Test
+    void nodesOfTheDhtComeWithIt() {
+        Property.forAll(20, random -> {
+            Identity inviter = Identity.generate(random);
+            Identity guest = Identity.generate(random);
+            DhtHint hint = new DhtHint(random.nextInt(Integer.MAX_VALUE),
+                    List.of(Objects.requireNonNull(HostPort.parseEndpoint("198.51.100.7:6881"))));
+            Reuse reuse = random.nextBoolean() ? null : new Reuse(false, List.of());
+            InvitationToken read = genuine(InvitationToken.issue(inviter, guest,
+                    Samples.invitation(random, inviter.publicKey(), guest.publicKey()), reuse, hint).text());
+            assertThat(read.dht()).isEqualTo(hint);
+            assertThat(read.reuse()).isEqualTo(reuse);
         });
     }
 
@@ -86,7 +102,7 @@ class InvitationTokenTest {
         assertThat(InvitationToken.read(InvitationToken.SCHEME + "A".repeat(10_000)))
                 .isInstanceOf(InvitationToken.Altered.class);
         byte[] later = new byte[200];
-        later[0] = 5;
+        later[0] = 7;
         assertThat(InvitationToken.read(InvitationToken.SCHEME
                 + Base64.getUrlEncoder().withoutPadding().encodeToString(later)))
                 .isInstanceOf(InvitationToken.OfLaterVersion.class);

@@ -75,9 +75,10 @@ public sealed interface Change {
      * @param uses         how many hosts it admits, of ephemeral ones at a time; {@link #ANY} for no limit
      * @param trustSeconds for how long each is admitted; 0 for no end
      * @param inviters     the administrators that its token names. The first one that is reached admits a host
+     * @param isByDht      whether they also wait for requests in the DHT
      */
     record InviteMany(PublicKey guest, Instant expires, int uses, boolean isEphemeral, boolean relay, int trustSeconds,
-            List<String> groups, List<PublicKey> inviters) implements Change {
+            List<String> groups, List<PublicKey> inviters, boolean isByDht) implements Change {
         public static final int ANY = 0;
 
         public InviteMany {
@@ -164,6 +165,9 @@ public sealed interface Change {
      * an invitation.
      */
     record Succeed(PublicKey former, PublicKey next) implements Change {}
+
+    /** Says whether the hosts of the mesh find each other through the DHT. */
+    record UseDht(boolean isOn) implements Change {}
 
     /**
      * A kind of a later version. It is stored and passed on.

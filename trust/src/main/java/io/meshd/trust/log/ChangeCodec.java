@@ -34,6 +34,7 @@ final class ChangeCodec {
     private static final int INVITE_MANY = 13;
     private static final int CANCEL_MANY = 14;
     private static final int SUCCEED = 15;
+    private static final int USE_DHT = 16;
 
     /** The only flag that all kinds have. */
     private static final int CRITICAL = 1;
@@ -48,7 +49,9 @@ final class ChangeCodec {
     private static final int RESTATED = 1 << 3;
     private static final int OF_FILE = 1 << 4;
     private static final int EPHEMERAL = 1 << 2;
+    private static final int BY_DHT = 1 << 3;
     private static final int REMOVES_HOSTS = 1 << 1;
+    private static final int ON = 1 << 1;
 
     private static final long NEVER = -1;
     /** The end of the year 9999: RFC 3339 has no form for later times. */
@@ -82,7 +85,8 @@ final class ChangeCodec {
             }
             case Change.InviteMany invite -> {
                 writer.u8(INVITE_MANY)
-                        .u8(flag(invite.relay(), RELAY) | flag(invite.isEphemeral(), EPHEMERAL | CRITICAL))
+                        .u8(flag(invite.relay(), RELAY) | flag(invite.isEphemeral(), EPHEMERAL | CRITICAL)
+                                | flag(invite.isByDht(), BY_DHT))
                         .key(invite.guest()).i64(millis(invite.expires())).i32(invite.uses()).i32(invite.trustSeconds())
                         .u8(invite.groups().size());
                 invite.groups().forEach(writer::shortText);
@@ -92,6 +96,7 @@ final class ChangeCodec {
             }
             case Change.CancelMany(PublicKey guest, boolean removesHosts) ->
                 writer.u8(CANCEL_MANY).u8(flag(removesHosts, REMOVES_HOSTS)).key(guest);
+            case Change.UseDht(boolean isOn) -> writer.u8(USE_DHT).u8(flag(isOn, ON));
             case Change.Withdraw _ -> writer.u8(WITHDRAW).u8(0);
             case Change.Amend amend -> write(amend, writer.u8(AMEND));
             case Change.Succeed(PublicKey former, PublicKey next) -> writer.u8(SUCCEED).u8(0).key(former).key(next);
@@ -136,6 +141,7 @@ final class ChangeCodec {
                 yield new Change.Vote(proposal, (flags & ASKED) == 0 ? null : kept, reader.bytes(reader.u8()));
             }
             case INVITE_MANY, CANCEL_MANY, SUCCEED -> ofLaterKind(kind, flags, reader.array(reader.remaining()));
+            case USE_DHT -> new Change.UseDht((flags & ON) != 0);
             case WITHDRAW -> new Change.Withdraw();
             case AMEND -> amend(flags, reader);
             default -> new Change.Unknown(kind, (flags & CRITICAL) != 0, reader.bytes(reader.remaining()));
@@ -161,7 +167,7 @@ final class ChangeCodec {
             default -> new Change.InviteMany(reader.key(), Objects.requireNonNullElse(time(reader), Instant.EPOCH),
                     reader.i32() & Integer.MAX_VALUE, (flags & EPHEMERAL) != 0, (flags & RELAY) != 0,
                     reader.i32() & Integer.MAX_VALUE, Stream.generate(() -> name(reader)).limit(reader.u8()).toList(),
-                    Stream.generate(reader::key).limit(reader.u8()).toList());
+                    Stream.generate(reader::key).limit(reader.u8()).toList(), (flags & BY_DHT) != 0);
         };
         return reader.isFaulty() ? new Change.Unknown(kind, false, Bytes.copyOf(body)) : change;
     }

@@ -61,6 +61,8 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
                     + (invite.groups().isEmpty() ? "" : " in " + String.join(", ", invite.groups())));
             case Change.CancelMany(PublicKey guest, boolean removesHosts) -> new DecisionSummary("cancel", null,
                     "cancelled " + invitation(guest) + (removesHosts ? ", and removed its hosts" : ""));
+            case Change.UseDht(boolean isOn) ->
+                new DecisionSummary("dht", null, "turned the DHT " + (isOn ? "on" : "off"));
             case Change.Withdraw _ -> new DecisionSummary("withdraw", null, "withdrew its votes");
             case Change.Amend amend -> of(amend, names);
             case Change.Succeed(PublicKey former, PublicKey next) -> new DecisionSummary("succeed", null,

@@ -81,7 +81,8 @@ final class SimulatedOffice {
                 StoryMachine.BEGINNING.plus(StoryMachine.years(50)), step.uses(), false, false, 0, List.of(GROUP),
                 home == null
                         ? List.of(local.host().key())
-                        : home.roster().administrators().stream().sorted().toList()));
+                        : home.roster().administrators().stream().sorted().toList(),
+                false));
         guests.put(step.number(), guest);
     }
 

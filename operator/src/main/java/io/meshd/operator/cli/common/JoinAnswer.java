@@ -4,6 +4,8 @@ import io.meshd.identity.HostPort;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
+import java.net.InetSocketAddress;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The result of contacting an inviter. */
@@ -11,15 +13,16 @@ public sealed interface JoinAnswer {
     /**
      * The inviter admitted the newcomer.
      *
-     * @param at      the endpoint from which the answer came
+     * @param at      the endpoint from which the answer came; null if it came through the DHT
      * @param contact the member at that endpoint; null if it is the author of the invitation
      * @param by      the administrator that has admitted the newcomer; null for that author
+     * @param nodes   those of the DHT that the newcomer has found
      */
-    record Welcome(Frame.Welcome welcome, HostPort at, @Nullable Contact contact,
-            @Nullable PublicKey by) implements JoinAnswer {
+    record Welcome(Frame.Welcome welcome, @Nullable HostPort at, @Nullable Contact contact, @Nullable PublicKey by,
+            List<InetSocketAddress> nodes) implements JoinAnswer {
         /** Creates an answer from the inviter itself. */
         public Welcome(Frame.Welcome welcome, HostPort at) {
-            this(welcome, at, null, null);
+            this(welcome, at, null, null, List.of());
         }
 
         /** The inviter's endpoint; null if it is not known. */
@@ -44,4 +47,12 @@ public sealed interface JoinAnswer {
             this(shookHands, null);
         }
     }
+
+    /**
+     * No answer came in time, also not through the DHT.
+     *
+     * @param isReached   whether nodes of the DHT have answered
+     * @param isWrittenTo whether an administrator has written there within the last hours
+     */
+    record DhtSilence(boolean isReached, boolean isWrittenTo) implements JoinAnswer {}
 }

@@ -4,6 +4,7 @@ import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.ProxySetting;
 import io.meshd.config.files.Home;
+import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.protocol.Frame;
@@ -35,10 +36,9 @@ public interface NodeRunner {
      * without a network gets no answer.
      *
      * @param question the request of the newcomer
-     * @param proxy    the HTTP proxy to try if UDP is blocked; null for the one in the environment
-     * @param patience how long to try
      */
-    default JoinAnswer call(InvitationToken token, Frame.Join question, @Nullable ProxySetting proxy, Duration patience)
+    default JoinAnswer call(InvitationToken token, Frame.Join question, JoinSettings settings)
+
             throws IOException, InterruptedException {
         return new JoinAnswer.Silence(false);
     }
@@ -63,4 +63,14 @@ public interface NodeRunner {
     default List<Prefix> hostNetworks(Collection<IpAddress> own) {
         return List.of();
     }
+
+    /**
+     * How to contact an inviter.
+     *
+     * @param proxy       the HTTP proxy to try if UDP is blocked; null for the one in the environment
+     * @param patience    how long to try its addresses and contacts
+     * @param dhtPatience how long to try the DHT, if the invitation allows that; zero for not at all
+     */
+    record JoinSettings(@Nullable ProxySetting proxy, Duration patience, Duration dhtPatience,
+            List<HostPort> dhtBootstrap) {}
 }

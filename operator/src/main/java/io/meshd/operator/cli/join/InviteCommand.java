@@ -52,6 +52,7 @@ public final class InviteCommand implements Command {
     private static final String OUT = "out";
     private static final String MEET = "meet";
     private static final String STUN = "stun";
+    private static final String DHT = "dht";
     private static final int DAY_SECONDS = 86_400;
 
     @Override
@@ -66,8 +67,9 @@ public final class InviteCommand implements Command {
                         "A second invitation for a name gets the rules of the first. A machine that takes the place of",
                         "another gets its groups, rules and names only with --replace, which removes the other at once.",
                         "",
-                        "Use --meet if neither host can reach the other, because both are behind NATs. `meshd join`",
-                        "then prints a line. Type it here, where this command waits for it.")
+                        "Use --dht if the other host cannot reach this one or any member. It turns on BitTorrent's DHT",
+                        "for the mesh, as `meshd dht on` does. With --meet instead, `meshd join` prints a line to type",
+                        "here, and the hosts lose each other when an address changes.")
                 .reporting()
                 .with(CommandSpec.value(NAME, "N", "name of the new host; default: its own"),
                         CommandSpec.value(REPLACE, "NAME", "remove this host, and give its place to the new one"),
@@ -84,7 +86,8 @@ public final class InviteCommand implements Command {
                         CommandSpec.values(ENDPOINT, "HOST:PORT",
                                 "another address where this host can be reached"),
                         CommandSpec.value(OUT, "FILE", "write the line to FILE, readable only by its owner"),
-                        CommandSpec.flag(MEET, "invite a host that cannot reach this one"),
+                        CommandSpec.flag(DHT, "meet the new host through BitTorrent's DHT"),
+                        CommandSpec.flag(MEET, "meet it by a second line, without the DHT"),
                         CommandSpec.values(STUN, "HOST:PORT",
                                 "with --meet: public STUN server, best two of them"))
                 .example("sudo meshd invite", "valid for a day")
@@ -94,7 +97,7 @@ public final class InviteCommand implements Command {
                 .example("sudo meshd invite --replace nas",
                         "for a reinstalled nas, which keeps groups, rules and names")
                 .example("sudo meshd invite --uses 20 --group servers", "for twenty machines from one template")
-                .example("sudo meshd invite --meet --stun stun.example.org:3478", "for a host behind another NAT");
+                .example("sudo meshd invite --dht", "for a host behind another NAT");
     }
 
     @Override
@@ -124,6 +127,12 @@ public final class InviteCommand implements Command {
         if (request.isReusable() && inviters.isEmpty()) {
             throw CommandException.failed("the running daemon is of an earlier version, and has made an invitation for "
                     + "one host: restart it, and run: meshd invite cancel " + report.id());
+        }
+        boolean isByDht = LocalInvitation.isByDht(report.token());
+        if (request.isByDht() && !isByDht) {
+            throw CommandException
+                    .failed("the running daemon is of an earlier version, and has made an invitation without "
+                            + "the DHT: restart it, and run: meshd invite cancel " + report.id());
         }
         if (out != null) {
             AtomicFile.write(out, report.token() + "\n", Access.SECRET);
@@ -156,13 +165,21 @@ public final class InviteCommand implements Command {
         String places = LocalInvitation.places(report.token());
         if (places != null) {
             invocation.note("only a host in the same local network can join with it, because this host knows no other "
-                    + "address than " + places + ". For others, forward the UDP port on the router and add --endpoint "
+                    + "address than " + places
+                    + ". For others, add --dht: the hosts then find each other through BitTorrent's DHT, "
+                    + "and a company's firewall will see BitTorrent. Or forward the UDP port on the router and "
+                    + "add --endpoint "
                     + "HOST:PORT, or add --meet");
+        }
+        if (request.isByDht()) {
+            invocation.note(DhtCommand.WHAT_IT_MEANS);
         }
         String contacts = LocalInvitation.contacts(report.token());
         if (request.isReusable()) {
             invocation.note("hosts can join while " + String.join(" or ", inviters) + " is online");
             Delivery _ = new MeshDecisions(invocation).await();
+        } else if (isByDht) {
+            invocation.note("keep this host online until the other host has joined: its request comes through the DHT");
         } else if (contacts != null) {
             invocation.note("keep this host online until the other host has joined: its request comes here through "
                     + contacts);
@@ -223,7 +240,7 @@ public final class InviteCommand implements Command {
         try {
             return new InviteRequest(name, prefixes, invocation.has(RELAY), seconds(invocation), endpoints,
                     invocation.has(MEET) ? servers : null, trustSeconds(invocation), invocation.words(GROUP),
-                    uses(invocation), invocation.has(EPHEMERAL), invocation.has(REPLACE));
+                    uses(invocation), invocation.has(EPHEMERAL), invocation.has(REPLACE), invocation.has(DHT));
         } catch (IllegalArgumentException e) {
             throw invocation.usage(String.valueOf(e.getMessage()));
         }

@@ -4,6 +4,7 @@ import io.meshd.config.ConfigException;
 import io.meshd.config.PresentMesh;
 import io.meshd.config.Setup;
 import io.meshd.config.StoredTrust;
+import io.meshd.config.files.DhtHintFile;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.JoinAnswer;
@@ -83,7 +84,7 @@ public final class JoinAtStart implements UpCommand.Joiner {
             throw e;
         }
         try {
-            JoinAnswer answer = command.call(token, joining, isMember ? MEMBER_PATIENCE : null);
+            JoinAnswer answer = command.call(invocation, token, joining, isMember ? MEMBER_PATIENCE : null);
             if (isMember && !isNews(answer, invocation.config().node().name())) {
                 return null;
             }
@@ -110,7 +111,7 @@ public final class JoinAtStart implements UpCommand.Joiner {
         return switch (answer) {
             case JoinAnswer.Welcome welcome -> !welcome.welcome().name().equals(name);
             case JoinAnswer.Refused refused -> refused.refusal().reason() == JoinRefusal.REVOKED;
-            case JoinAnswer.Silence _ -> false;
+            case JoinAnswer.Silence _,JoinAnswer.DhtSilence _ -> false;
         };
     }
 
@@ -118,6 +119,8 @@ public final class JoinAtStart implements UpCommand.Joiner {
     public void await(Invocation invocation)
             throws CommandException, ControlException, IOException, InterruptedException {
         new JoinedDaemon(invocation, new Supervisor(), "this host has started", "")
-                .awaitReadiness(JoinCommand.DECISIONS_MAX);
+                .awaitReadiness(DhtHintFile.read(invocation.home()) == null
+                        ? JoinCommand.DECISIONS_MAX
+                        : DhtJoining.MEETING_MAX);
     }
 }

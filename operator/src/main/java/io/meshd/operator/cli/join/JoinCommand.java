@@ -1,5 +1,6 @@
 package io.meshd.operator.cli.join;
 
+import io.meshd.config.Config;
 import io.meshd.config.ConfigException;
 import io.meshd.config.PresentMesh;
 import io.meshd.config.files.Home;
@@ -28,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +40,8 @@ public final class JoinCommand implements Command {
     private static final String MERGE = "merge";
     private static final String NO_INTRODUCER = "no-introducer";
     /**
-     * Time limit for the whole command, unless both hosts are behind NATs and {@link MeetingCommands} connects them, or
-     * the daemon starts slowly, or the decisions are late.
+     * Time limit for the whole command, unless the DHT or {@link MeetingCommands} connects the hosts, or the daemon
+     * starts slowly, or the decisions are late.
      */
     private static final Duration TIME_MAX = Duration.ofSeconds(20);
     static final Duration DECISIONS_MAX = Duration.ofSeconds(30);
@@ -119,13 +121,17 @@ public final class JoinCommand implements Command {
                 Frame.Join question = joining.question(token);
                 JoinAnswer.Welcome welcome = meeting != null
                         ? MeetingCommands.welcome(invitation, meeting.places().getFirst(), joining.name())
-                        : ask(token, joining);
+                        : welcome(token, call(invocation, token, joining, null));
                 joining = writeGrants(token, joining, welcome);
                 JoinedDaemon daemon = new JoinedDaemon(invocation);
                 long begunNanos = System.nanoTime();
                 String started = daemon.bringUp();
                 long readyNanos = System.nanoTime();
                 endNanos += Math.max(0, readyNanos + ANSWER_MIN.toNanos() + (readyNanos - begunNanos) - endNanos);
+                if (welcome.at() == null) {
+                    invocation.note(joining.inviterName() + " has admitted this host; connecting");
+                    endNanos = readyNanos + DhtJoining.MEETING_MAX.toNanos();
+                }
                 if (meeting != null) {
                     new MeetingCommands(invocation).answer(joining, token, question, meeting);
                     endNanos = System.nanoTime() + MeetingCommands.TIME_MAX.toNanos();
@@ -166,16 +172,14 @@ public final class JoinCommand implements Command {
                 runner);
     }
 
-    JoinAnswer.Welcome ask(InvitationToken token, Joining joining)
-            throws CommandException, IOException, InterruptedException {
-        return welcome(token, call(token, joining, null));
-    }
-
-    /** {@code patience} is null for as long as a newcomer needs. */
-    JoinAnswer call(InvitationToken token, Joining joining, @Nullable Duration patience)
+    /** {@code patience} is null for as long as a newcomer needs. Any other is too short for the DHT. */
+    JoinAnswer call(Invocation invocation, InvitationToken token, Joining joining, @Nullable Duration patience)
             throws IOException, InterruptedException {
-        return runner.call(token, joining.question(token), joining.proxy(),
-                Objects.requireNonNullElse(patience, token.reuse() == null ? CONTACT_MAX : REUSABLE_CONTACT_MAX));
+        Config config = joining.config();
+        return runner.call(token, joining.question(token), new NodeRunner.JoinSettings(config.nat().proxy(),
+                Objects.requireNonNullElse(patience, token.reuse() == null ? CONTACT_MAX : REUSABLE_CONTACT_MAX),
+                patience == null ? DhtJoining.patience(invocation, token, config) : Duration.ZERO,
+                config.nat().dhtBootstrap()));
     }
 
     /** Writes configuration and trust. The administrator that has answered is the inviter of the result. */
@@ -185,9 +189,11 @@ public final class JoinCommand implements Command {
         Joining joining = asking.by(
                 token.byInviter().stream().filter(one -> one.inviter().equals(answer.by())).findFirst().orElse(made));
         Contact called = Objects.requireNonNullElseGet(answer.contact(), () -> new Contact(made.inviter(),
-                made.inviterName(), made.inviterPrefixes(), made.inviterRelays(), List.of(answer.at())));
+                made.inviterName(), made.inviterPrefixes(), made.inviterRelays(),
+                List.of(Optional.ofNullable(answer.at()).orElseGet(made.endpoints()::getFirst))));
+        DhtJoining.remember(joining.home(), token, answer);
         joining.writeGrants(new JoinAnswer.Welcome(answer.welcome(), answer.at(),
-                called.key().equals(joining.invitation().inviter()) ? null : called, answer.by()));
+                called.key().equals(joining.invitation().inviter()) ? null : called, answer.by(), answer.nodes()));
         return joining;
     }
 
@@ -207,6 +213,7 @@ public final class JoinCommand implements Command {
             case JoinAnswer.Refused(Frame.JoinRefused(JoinRefusal reason, String detail)) ->
                 throw CommandException.failed(inviter + " refused this invitation, because " + text(reason, invitation)
                         + (detail.isEmpty() ? "" : " (" + detail + ")"));
+            case JoinAnswer.DhtSilence silence -> throw DhtJoining.failure(token, silence);
             case JoinAnswer.Silence silence when token.reuse() != null && silence.shookHands() ->
                 throw CommandException.failed("the mesh was reached, but no administrator answered: check that "
                         + String.join(" or ", token.byInviter().stream().map(Invitation::inviterName).toList())
@@ -224,7 +231,7 @@ public final class JoinCommand implements Command {
                                 + (contacts != null || LocalInvitation.places(invitation) == null
                                         ? ""
                                         : ". Only hosts in the same local network reach this address: for others, "
-                                                + "`meshd invite` needs --endpoint HOST:PORT or --meet")
+                                                + "`meshd invite` needs --dht or --endpoint HOST:PORT")
                                 + (tcpProblem == null ? "" : ". Over TCP: " + tcpProblem)
                                 + (SudoEnvironment.hidesProxy(System.getenv())
                                         ? ". Sudo hides your HTTPS_PROXY, and the service does not have it either: set "

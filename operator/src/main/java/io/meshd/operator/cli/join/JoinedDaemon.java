@@ -12,17 +12,20 @@ import io.meshd.operator.cli.daemon.UpCommand;
 import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.NotRunningException;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.Readiness;
 import io.meshd.operator.control.ReloadReport;
 import io.meshd.operator.control.StatusReport;
+import io.meshd.operator.control.WhyReport;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Starts or reloads the daemon of a host that has just joined, and waits until the inviter has answered it. */
 final class JoinedDaemon {
@@ -30,6 +33,9 @@ final class JoinedDaemon {
     /** Only units of another type than notify are started before the daemon is ready. */
     private static final Duration READY_MAX = Duration.ofSeconds(60);
     /** On an overloaded host, the first answers of a new daemon take longer than a request may. */
+    private static final int LOOKS_PER_VERDICT = 100;
+    private static final String HARD_NAT = "hard_nat";
+    private static final String HARD_NATS = "hard_nats";
     private static final int SLOW_REQUESTS_MAX = 4;
 
     private final Invocation invocation;
@@ -151,8 +157,15 @@ final class JoinedDaemon {
      */
     List<String> awaitAnswer(PublicKey peer, String name, String done, long endNanos)
             throws CommandException, ControlException, IOException, InterruptedException {
-        while (!isThere(peer, done)) {
-            if (System.nanoTime() - endNanos > 0) {
+        for (int look = 1; !isThere(peer, done); look++) {
+            boolean isLate = System.nanoTime() - endNanos > 0;
+            WhyReport.Verdict verdict = isLate || look % LOOKS_PER_VERDICT == 0 ? verdict(peer) : null;
+            if (verdict != null && verdict.cause().startsWith(HARD_NAT)
+                    && (isLate || verdict.cause().equals(HARD_NATS))) {
+                throw CommandException
+                        .failed(done + ", but cannot connect. " + verdict.text() + " " + verdict.remedy());
+            }
+            if (isLate) {
                 throw CommandException.failed(done + ", but " + name
                         + " has not answered yet: see `meshd why " + name + "` and `meshd doctor`");
             }
@@ -192,6 +205,19 @@ final class JoinedDaemon {
         }
         if (!found.missing().isEmpty()) {
             invocation.note("no answer yet from " + MeshDecisions.names(found.missing()));
+        }
+    }
+
+    /** What the DHT has shown of the way to a peer; null if this host does not use it. */
+    private WhyReport.@Nullable Verdict verdict(PublicKey peer) throws CommandException, IOException {
+        try {
+            DhtReport dht = invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).nat().dht();
+            WhyReport why = dht == null || dht.state() != DhtReport.State.REACHED
+                    ? null
+                    : invocation.daemon().ask(new ControlRequest.Why(peer.peerId()), WhyReport.class);
+            return why == null || !why.relays().isEmpty() ? null : why.verdict();
+        } catch (ControlException | SocketTimeoutException _) {
+            return null;
         }
     }
 

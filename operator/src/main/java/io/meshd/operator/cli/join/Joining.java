@@ -8,7 +8,6 @@ import io.meshd.config.IdentityStore;
 import io.meshd.config.InterfaceAddress;
 import io.meshd.config.Origin;
 import io.meshd.config.PresentMesh;
-import io.meshd.config.ProxySetting;
 import io.meshd.config.RenewedKeys;
 import io.meshd.config.Revocations;
 import io.meshd.config.Setup;
@@ -265,10 +264,12 @@ final class Joining {
         return token.join(identity, name, isNameChosen);
     }
 
-    /** The configured HTTP proxy, or null. */
-    @Nullable
-    ProxySetting proxy() {
-        return config.nat().proxy();
+    Config config() {
+        return config;
+    }
+
+    Home home() {
+        return home;
     }
 
     /** The name of the inviter on this host. */
@@ -387,7 +388,7 @@ final class Joining {
     }
 
     /** Trusts the member that forwarded the answer, because the daemon finds the inviter only through it. */
-    private void trustContact(Contact contact, HostPort seed, Admission admission) throws IOException {
+    private void trustContact(Contact contact, @Nullable HostPort seed, Admission admission) throws IOException {
         List<Prefix> derived = ranges().of(contact.key()).stream().map(Prefix::host).toList();
         List<Prefix> prefixes = derived.containsAll(contact.prefixes()) ? List.of() : contact.prefixes();
         Admission.Verdict verdict = admission.judge(new Admission.Wanted(contact.key(), contact.name(),
@@ -398,7 +399,8 @@ final class Joining {
         } else if (TrustFiles.member(trusted, contact.key()) == null) {
             invocation.note("this host reaches " + inviterName + " only through " + contact.name()
                     + ", which it does not trust. To change that, run: "
-                    + TrustLine.of(contact.key(), contact.name(), prefixes, contact.relay()) + " --seed " + seed);
+                    + TrustLine.of(contact.key(), contact.name(), prefixes, contact.relay())
+                    + (seed == null ? "" : " --seed " + seed));
         }
     }
 

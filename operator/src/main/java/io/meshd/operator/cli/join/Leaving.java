@@ -15,6 +15,7 @@ import io.meshd.config.TrustStore;
 import io.meshd.config.WrittenKeys;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.DhtHintFile;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.PidFile;
 import io.meshd.config.files.StateFileReader;
@@ -67,7 +68,7 @@ final class Leaving {
     /** What the daemon remembers of a mesh. */
     private static final List<String> MEMORIES = List.of("known_peers.json", "known_peers", "invitations.json",
             "introduced", "last_trusted", "recovery", "renewed_keys", InternetAccess.BOOT_FILE,
-            "exit_dns", "tickets", HistoryFile.NAME);
+            "exit_dns", "tickets", "dht.json", DhtHintFile.NAME, HistoryFile.NAME);
     /** What the daemon remembers of its key. */
     private static final List<String> OF_KEY = List.of("epoch", "timestamp");
     /** The daemon reads trust files again within 4 s. */

@@ -18,7 +18,12 @@ final class LocalInvitation {
 
     /** Returns the addresses in a token if all are of local networks; else null. */
     static @Nullable String places(String text) {
-        return read(text, token -> token.contacts().isEmpty() ? places(token.invitation()) : null);
+        return read(text,
+                token -> token.contacts().isEmpty() && token.dht() == null ? places(token.invitation()) : null);
+    }
+
+    static boolean isByDht(String text) {
+        return read(text, InvitationToken::dht) != null;
     }
 
     /** Returns the names of the contacts in a token; null if it has none. */

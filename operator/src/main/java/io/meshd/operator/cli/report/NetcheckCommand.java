@@ -12,6 +12,7 @@ import io.meshd.operator.cli.common.TextTable;
 import io.meshd.operator.cli.common.Texts;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.NetcheckReport;
 import java.io.IOException;
 import java.util.stream.Collectors;
@@ -21,8 +22,8 @@ public final class NetcheckCommand implements Command {
     @Override
     public CommandSpec spec() {
         return CommandSpec.of("netcheck", "Test the network now: addresses, NAT, port mapping, relays.")
-                .saying("The daemon asks STUN servers, peers and routers, and waits up to three seconds for their "
-                        + "answers.")
+                .saying("The daemon asks STUN servers, peers and routers, and waits up to three seconds for their answers.",
+                        "If the DHT is on, it also writes a value there and reads it back, which can take half a minute.")
                 .reporting()
                 .example("meshd netcheck", "how other hosts can reach this one")
                 .example("meshd netcheck --json", "the same as JSON");
@@ -60,6 +61,10 @@ public final class NetcheckCommand implements Command {
                 server.error() == null ? Texts.ms(server.rttMs()) : server.error()));
         text.append(orNobody(servers, report.stunServers().isEmpty(), "none configured: peers tell where they see this "
                 + "host"));
+        DhtReport dht = report.dht();
+        if (dht != null) {
+            text.append(title("DHT", paint)).append(dht(dht));
+        }
         text.append(title("RELAYS", paint));
         TextTable relays = new TextTable();
         report.relays().forEach(relay -> relays.row("  " + relay.relay(), relay.usable() ? "usable" : "not usable",
@@ -72,6 +77,27 @@ public final class NetcheckCommand implements Command {
         report.paths().forEach(path -> paths.row("  " + path.peer(), path.path(), "packets of up to "
                 + Texts.count(path.mtuBytes(), "byte")));
         return text.append(orNobody(paths, report.paths().isEmpty(), "no session")).toString();
+    }
+
+    private static String dht(DhtReport dht) {
+        DhtReport.Check check = dht.check();
+        if (check == null) {
+            return "  " + dht.meaning()
+                    + (dht.state() == DhtReport.State.OFF
+                            ? ": `meshd dht on` lets hosts find each other without a public one"
+                            : "")
+                    + "\n";
+        }
+        return "  " + dht.meaning() + "\n  " + (check.readBack()
+                ? "a value was written to " + Texts.count(check.written(), "node") + " and read back in "
+                        + Texts.ms((double) check.tookMs())
+                : check.written() == 0
+                        ? "no value could be written"
+                        : "a value was written to " + Texts.count(check.written(), "node")
+                                + ", but not read back: try again")
+                + "\n  " + Texts.count(dht.nodes(), "node") + " remembered, " + Texts.bytes(dht.bytes())
+                + " sent and received"
+                + (dht.outside().isEmpty() ? "" : "; they see this host at " + Texts.list(dht.outside())) + "\n";
     }
 
     private static String title(String text, Paint paint) {

@@ -6,6 +6,7 @@ import io.meshd.operator.cli.common.LineBreaks;
 import io.meshd.operator.cli.common.Paint;
 import io.meshd.operator.cli.common.TextTable;
 import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.RoutesReport;
 import io.meshd.operator.control.SessionsReport;
@@ -15,6 +16,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Formats the reports of the daemon as text. */
@@ -48,6 +50,7 @@ final class ReportText {
                 .row("public", Texts.list(report.publicEndpoints()))
                 .row("nat", Texts.constant(report.nat().mapping()).replace('_', ' ')
                         + (report.nat().portMapped() ? ", port mapped" : ""))
+                .row("dht", Optional.ofNullable(report.nat().dht()).map(DhtReport::meaning).orElse("-"))
                 .row("peers", peers.alive() + " alive of " + peers.configured() + " trusted: " + peers.direct()
                         + " direct, " + peers.signalingThenDirect() + " punched, " + peers.relay() + " by relay"
                         + (peers.kernel() == 0 ? "" : "; " + peers.kernel() + " carried by the kernel"))

@@ -8,6 +8,7 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.NetcheckReport;
 import io.meshd.operator.plan.ComparedSetup;
 import java.io.IOException;
@@ -76,7 +77,15 @@ record NodeEndpoint(String hostPort, @Nullable String reachabilityWarning) {
     static @Nullable NodeEndpoint seen(NetcheckReport report, int port, String option) {
         Seen best = report.publicEndpoints().stream().flatMap(one -> seen(report, one).stream())
                 .min(Comparator.comparing(Seen::reach).thenComparing(one -> one.address.isV6())).orElse(null);
-        return best == null ? null : new NodeEndpoint(best.hostPort, reachabilityWarning(best, port, option));
+        return best == null
+                ? null
+                : new NodeEndpoint(best.hostPort, withDht(reachabilityWarning(best, port, option), report.dht()));
+    }
+
+    private static @Nullable String withDht(@Nullable String warning, @Nullable DhtReport dht) {
+        return warning == null || dht == null || dht.state() == DhtReport.State.OFF
+                ? warning
+                : warning + ". A WireGuard device cannot use the DHT: it needs a host that it can reach";
     }
 
     private static Optional<Seen> seen(NetcheckReport report, NetcheckReport.PublicEndpoint one) {

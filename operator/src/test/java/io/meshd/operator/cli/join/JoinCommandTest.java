@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.IdentityStore;
-import io.meshd.config.ProxySetting;
 import io.meshd.config.files.Home;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
@@ -30,7 +29,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -39,7 +37,6 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,8 +75,7 @@ final class JoinCommandTest {
         }
 
         @Override
-        public JoinAnswer call(InvitationToken token, Frame.Join question, @Nullable ProxySetting proxy,
-                Duration patience) {
+        public JoinAnswer call(InvitationToken token, Frame.Join question, JoinSettings settings) {
             calls++;
             heardName = question.name();
             isChosen = question.isChosen();
@@ -132,7 +128,8 @@ final class JoinCommandTest {
 
     private void welcomesThroughRelay() {
         inviter.answer = new JoinAnswer.Welcome(new Frame.Welcome("beta", List.of(GRANTED), false), PLACE,
-                new Contact(Identity.generate(random).publicKey(), "relay", List.of(), true, List.of(PLACE)), null);
+                new Contact(Identity.generate(random).publicKey(), "relay", List.of(), true, List.of(PLACE)), null,
+                List.of());
     }
 
     @Test

@@ -165,7 +165,8 @@ final class LeaveCommandTest {
         SplittableRandom random = new SplittableRandom(1);
         Instant then = Instant.parse("2026-11-21T11:00:00Z");
         Invitations.of(home).add(new Invited(Identity.generate(random).publicKey(), "", List.of(), false, then,
-                then.plusSeconds(60), null, new Invited.Use(Identity.generate(random).publicKey(), "beta", then), 0),
+                then.plusSeconds(60), null, new Invited.Use(Identity.generate(random).publicKey(), "beta", then), 0,
+                false),
                 then);
 
         assertThat(leave(shell, "--yes").done().err()).contains("may be their only administrator");

@@ -33,7 +33,7 @@ final class NodeEndpointTest {
         return NodeEndpoint.seen(new NetcheckReport(List.of(family("ipv4", filtering), family("ipv6", "unknown")),
                 List.of(seen), new NetcheckReport.PortMapping(true, mappings, List.of()), List.of(), List.of(),
                 List.of(),
-                120), 51_821, "endpoint");
+                120, null), 51_821, "endpoint");
     }
 
     private static String reachabilityWarning(String filtering, NetcheckReport.PublicEndpoint... seen) {

@@ -1,0 +1,48 @@
+package io.meshd.config.files;
+
+import io.meshd.identity.HostPort;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.invitation.DhtHint;
+import java.io.IOException;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps in {@code state/dht_invitation} that this host has joined through the DHT, which it must use before it has the
+ * decisions of its mesh. The first line is the time of the invitation, and each further one a node.
+ */
+public final class DhtHintFile {
+
+    public static final String NAME = "dht_invitation";
+
+    private static final int FILE_BYTES_MAX = 1 << 16;
+
+    private DhtHintFile() {}
+
+    public static void write(Home home, DhtHint hint) throws IOException {
+        AtomicFile.makeDirectory(home.state(), Access.SECRET);
+        AtomicFile.write(home.state().resolve(NAME),
+                Stream.concat(Stream.of(Instant.ofEpochSecond(hint.madeSeconds())),
+                        hint.nodes().stream().map(Endpoint.Direct::new))
+                        .map(line -> line + "\n").collect(Collectors.joining()),
+                Access.SECRET);
+    }
+
+    /** Null if there is no such file, or it cannot be understood. */
+    public static @Nullable DhtHint read(Home home) throws IOException {
+        String text = StateFileReader.text(home.state().resolve(NAME), FILE_BYTES_MAX);
+        if (text == null) {
+            return null;
+        }
+        try {
+            return new DhtHint(Instant.parse(text.lines().findFirst().orElse("").strip()).getEpochSecond(),
+                    text.lines().skip(1).flatMap(line -> Stream.ofNullable(HostPort.parseEndpoint(line.strip())))
+                            .toList());
+        } catch (DateTimeException _) {
+            return null;
+        }
+    }
+}

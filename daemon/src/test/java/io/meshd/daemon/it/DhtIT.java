@@ -1,0 +1,122 @@
+package io.meshd.daemon.it;
+
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.daemon.lab.DhtSwarm;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.NatKind;
+import io.meshd.daemon.lab.Router;
+import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.Needs;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Homes behind routers that map no port, with no other host than the nodes of libtorrent. */
+@NeedsLab
+@Needs({"conntrack", "python3-libtorrent"})
+class DhtIT {
+    private static final System.Logger LOG = System.getLogger(DhtIT.class.getName());
+    private static final Duration JOINING = Duration.ofMinutes(3);
+    private static final Duration MEETING = Duration.ofMinutes(2);
+
+    @AutoClose
+    private final Lab lab = Lab.open("203.0.113.");
+    private final DhtSwarm swarm = new DhtSwarm(lab.host("dht"));
+    private final Map<MeshdHost, Router> routers = new HashMap<>();
+
+    private MeshdHost home(String name, NatKind kind) throws IOException {
+        Router router = lab.router("r" + name, kind);
+        MeshdHost host = new MeshdHost(swarm.knownTo(router.host(name)), "");
+        routers.put(host, router);
+        return host;
+    }
+
+    private static SystemCommands.Result type(MeshdHost host, String line) {
+        return host.host().run(JOINING, host.command(line.split(" ", -1)).toArray(String[]::new));
+    }
+
+    private static void timed(String what, Runnable step) {
+        long begun = System.nanoTime();
+        step.run();
+        LOG.log(System.Logger.Level.INFO, "{0}: {1} s", what, Duration.ofNanos(System.nanoTime() - begun).toSeconds());
+    }
+
+    private void join(MeshdHost inviter, MeshdHost newcomer, String options) {
+        inviter.up();
+        String token = type(inviter, "invite --dht").orThrow().out().strip();
+        swarm.killBootstrapNode();
+        timed("join", () -> type(newcomer, "join " + token + options).orThrow());
+    }
+
+    private static void awaitMeeting(String what, MeshdHost from, MeshdHost to) {
+        timed(what, () -> await(MEETING, () -> type(from, "why " + to.name()).out() + type(to, "status").out(),
+                () -> assertThat(from.echo(to)).isNotNull()));
+    }
+
+    private void renumber(MeshdHost... hosts) {
+        Stream.of(hosts).map(routers::get).forEach(Router::renumber);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PORT_RESTRICTED, PORT_RESTRICTED", "SYMMETRIC_RANDOM, PORT_RESTRICTED", "UNFILTERED, UNFILTERED"})
+    void twoHomesJoinAndFindEachOtherAgain(NatKind first, NatKind second) throws IOException {
+        MeshdHost alpha = home("alpha", first);
+        MeshdHost beta = home("beta", second);
+        join(alpha, beta, "");
+        assertSucceeds(beta.ping(alpha.overlay(false)));
+
+        renumber(alpha);
+        awaitMeeting("one new address", beta, alpha);
+        renumber(alpha, beta);
+        awaitMeeting("two new addresses", beta, alpha);
+        List.of(alpha, beta).forEach(MeshdHost::kill9);
+        renumber(alpha, beta);
+        List.of(alpha, beta).forEach(MeshdHost::up);
+        awaitMeeting("a power cut", beta, alpha);
+        assertSucceeds(beta.ping(alpha.overlay(false)));
+    }
+
+    @Test
+    void laptopInUserSpaceReturnsFromAHotelAfterItsAdministratorGotANewKey() throws IOException {
+        MeshdHost alpha = home("alpha", NatKind.PORT_RESTRICTED);
+        MeshdHost laptop = home("laptop", NatKind.PORT_RESTRICTED);
+        join(alpha, laptop, " --userspace");
+        assertThat(type(alpha, "netcheck").out()).contains("and read back", routers.get(alpha).address());
+        assertThat(type(alpha, "peer add phone").err()).contains("cannot use the DHT");
+
+        type(laptop, "down").orThrow();
+        type(alpha, "identity renew --force").orThrow();
+        laptop.host().moveTo(lab.router("hotel", NatKind.PORT_RESTRICTED));
+        renumber(alpha);
+        laptop.up();
+        awaitMeeting("a new key", laptop, alpha);
+
+        type(alpha, "dht off").orThrow();
+        await(MEETING, () -> assertThat(laptop.json("status").at("/nat/dht/state").asText()).isEqualTo("off"));
+    }
+
+    @Test
+    void twoHardNatsAreToldThatTheyNeedARelay() throws IOException {
+        MeshdHost alpha = home("alpha", NatKind.SYMMETRIC_RANDOM);
+        MeshdHost beta = home("beta", NatKind.SYMMETRIC_RANDOM);
+        alpha.up();
+        assertThat(type(alpha, "invite").err()).contains("--dht", "firewall will see BitTorrent");
+
+        SystemCommands.Result joined = type(beta, "join " + type(alpha, "invite --dht").orThrow().out().strip());
+
+        assertFails(joined);
+        assertThat(joined.err()).contains("Both NATs", "relay");
+    }
+}

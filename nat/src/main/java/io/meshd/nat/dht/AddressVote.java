@@ -1,0 +1,101 @@
+package io.meshd.nat.dht;
+
+import io.meshd.identity.Bytes;
+import io.meshd.nat.AddressScope;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Finds this host's outside endpoint from what the nodes of one DHT report, of which some lie. */
+public final class AddressVote {
+
+    /** All reports of this time count, and the latest {@link #COUNTED_MIN} in any case. */
+    private static final long RECENT_NANOS = 15_000_000_000L;
+    private static final int COUNTED_MIN = 9;
+    private static final int COUNTED_MAX = 64;
+
+    /** An older report says nothing about the NAT's present mapping. */
+    private static final long VALID_NANOS = 120_000_000_000L;
+
+    /** Fewer reports decide nothing. */
+    private static final int MAJORITY_MIN = 4;
+
+    /** Two observers show how a NAT maps. */
+    private static final int WITNESSES = 2;
+
+    /** A node says that it sees this host at an endpoint. */
+    public record Sighting(InetSocketAddress node, InetSocketAddress self, long atNanos) {}
+
+    /**
+     * What most nodes agree on.
+     *
+     * @param port       0 if the NAT uses another one for each node
+     * @param witnesses  the latest reports that agree
+     * @param sinceNanos when the first of all such reports came
+     */
+    public record Majority(InetAddress address, int port, List<Sighting> witnesses, long sinceNanos) {
+
+        /** Whether both name the same endpoint. */
+        public boolean agreesWith(Majority other) {
+            return address.equals(other.address) && port == other.port;
+        }
+    }
+
+    /** The latest of each subnet, the oldest first. */
+    private final SequencedMap<Bytes, Sighting> sightings = new LinkedHashMap<>();
+
+    void add(long nowNanos, InetSocketAddress node, InetSocketAddress self) {
+        if (AddressScope.of(self) == AddressScope.GLOBAL) {
+            sightings.putLast(DhtNode.subnet(node), new Sighting(node, self, nowNanos));
+        }
+        if (sightings.size() > COUNTED_MAX) {
+            sightings.pollFirstEntry();
+        }
+    }
+
+    void clear() {
+        sightings.clear();
+    }
+
+    /** Null unless two thirds agree on the address, and either two thirds or at most one third on a port. */
+    @Nullable
+    Majority majority(long nowNanos) {
+        List<Sighting> counted = new ArrayList<>();
+        for (Sighting one : sightings.sequencedValues().reversed()) {
+            if (nowNanos - one.atNanos <= (counted.size() < COUNTED_MIN ? VALID_NANOS : RECENT_NANOS)) {
+                counted.add(one);
+            }
+        }
+        List<Sighting> ofAddress = largestGroup(counted, one -> one.self.getAddress());
+        if (ofAddress.size() < MAJORITY_MIN || 3 * ofAddress.size() < 2 * counted.size()) {
+            return null;
+        }
+        InetAddress address = ofAddress.getFirst().self.getAddress();
+        List<Sighting> ofPort = largestGroup(ofAddress, one -> one.self.getPort());
+        if (3 * ofPort.size() >= 2 * ofAddress.size()) {
+            return new Majority(address, ofPort.getFirst().self.getPort(), ofPort.stream().limit(WITNESSES).toList(),
+                    ofPort.getLast().atNanos);
+        }
+        Set<Integer> ports = new HashSet<>();
+        return 3 * ofPort.size() > ofAddress.size()
+                ? null
+                : new Majority(address, 0,
+                        ofAddress.stream().filter(one -> ports.add(one.self.getPort())).limit(WITNESSES).toList(),
+                        ofAddress.getLast().atNanos);
+    }
+
+    private static List<Sighting> largestGroup(List<Sighting> all, Function<Sighting, Object> key) {
+        return all.stream().collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList())).values()
+                .stream()
+                .max(Comparator.comparingInt(List::size)).orElse(List.of());
+    }
+}

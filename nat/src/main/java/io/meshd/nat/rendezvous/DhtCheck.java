@@ -1,0 +1,80 @@
+package io.meshd.nat.rendezvous;
+
+import io.meshd.identity.Bytes;
+import io.meshd.nat.dht.DhtBudget;
+import io.meshd.nat.dht.DhtClient;
+import io.meshd.nat.dht.DhtSlot;
+import io.meshd.nat.dht.SlotKey;
+import io.meshd.protocol.SlotSecret;
+import io.meshd.protocol.time.Deadlines;
+import java.util.List;
+import java.util.Objects;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Writes a random value to the DHT, and reads it back by a lookup of its own, as another host would. */
+public final class DhtCheck {
+
+    private static final long SECOND = 1_000_000_000L;
+
+    /** Two lookups of a slow DHT. */
+    public static final long TIME_MAX_NANOS = 30 * SECOND;
+
+    /** Nodes that answer do so within this time, also if names must be looked up first. */
+    private static final long SILENT_NANOS = 8 * SECOND;
+
+    private static final long TICK_NANOS = SECOND / 10;
+
+    /**
+     * The result.
+     *
+     * @param written how many nodes have taken the value
+     */
+    public record Checked(int written, boolean isReadBack, long tookNanos) {}
+
+    private final DhtClient client;
+    private final SlotKey key;
+    private final DhtSlot.Pace pace = new DhtSlot.Pace(SECOND, TIME_MAX_NANOS, true, new DhtBudget(1, 1));
+    private final DhtSlot writer;
+    private final long begunNanos;
+    private @Nullable DhtSlot reader;
+    private boolean isReadBack;
+    private long tickNanos;
+    private @Nullable Checked result;
+
+    public DhtCheck(long nowNanos, DhtClient client, RandomGenerator random) {
+        this.client = client;
+        this.key = new SlotKey(SlotSecret.generate(random), 0);
+        this.writer = client.open(nowNanos, key, pace, (_, _) -> {});
+        this.begunNanos = nowNanos;
+        this.tickNanos = nowNanos;
+        writer.write(nowNanos, List.of(Bytes.copyOf(new byte[1])), _ -> true);
+    }
+
+    /** Must be followed by that of the {@link DhtClient}. */
+    public void handleTimeout(long nowNanos) {
+        if (!Deadlines.isDue(tickNanos, nowNanos)) {
+            return;
+        }
+        tickNanos = nowNanos + TICK_NANOS;
+        if (reader == null && !writer.isLooking() && 2 * writer.written() > writer.nodes().size()) {
+            reader = client.open(nowNanos, key, pace, (_, _) -> isReadBack = true);
+        }
+        long tookNanos = nowNanos - begunNanos;
+        if (isReadBack || tookNanos >= (client.isReached() ? TIME_MAX_NANOS : SILENT_NANOS)) {
+            result = new Checked(writer.written(), isReadBack, tookNanos);
+            tickNanos = Deadlines.NEVER;
+            Stream.of(writer, reader).filter(Objects::nonNull).forEach(DhtSlot::close);
+        }
+    }
+
+    public long nextDeadlineNanos() {
+        return tickNanos;
+    }
+
+    /** Null until the check has ended. */
+    public @Nullable Checked result() {
+        return result;
+    }
+}

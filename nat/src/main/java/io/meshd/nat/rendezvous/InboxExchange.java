@@ -1,0 +1,123 @@
+package io.meshd.nat.rendezvous;
+
+import io.meshd.identity.PublicKey;
+import io.meshd.nat.dht.DhtClient;
+import io.meshd.nat.dht.DhtFamily;
+import io.meshd.protocol.Frame;
+import io.meshd.protocol.time.Deadlines;
+import java.net.InetSocketAddress;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Tells peers in their sessions where this host's inbox is, and some nodes of the DHT, and takes the same from them. */
+final class InboxExchange {
+
+    private static final long SECOND = 1_000_000_000L;
+
+    /** A peer that has answered is told again with its first session after this time, so that its nodes stay fresh. */
+    private static final long AGAIN_NANOS = 1_800 * SECOND;
+
+    /** A host passes nodes on only if it has used the DHT itself within this time. */
+    private static final long USED_NANOS = 3 * 3_600 * SECOND;
+
+    private static final int NODES_OF_FAMILY = 12;
+
+    /** An exchange that was not answered is repeated after this time. */
+    private static final long REPEAT_NANOS = 2 * SECOND;
+    private static final int TIMES_MAX = 3;
+
+    private final DhtClient client;
+    private final InboxSecrets secrets;
+    private final RendezvousContext context;
+
+    /** When each peer confirmed what this host has to say now. */
+    private final Map<PublicKey, Long> confirmed = new HashMap<>();
+
+    /** How often each peer is still told. */
+    private final Map<PublicKey, Integer> waiting = new LinkedHashMap<>();
+    private final Set<PublicKey> blocked = new HashSet<>();
+    private long repeatNanos = Deadlines.NEVER;
+    private boolean isBlocked;
+    private boolean hasNodes;
+
+    InboxExchange(DhtClient client, InboxSecrets secrets, RendezvousContext context) {
+        this.client = client;
+        this.secrets = secrets;
+        this.context = context;
+    }
+
+    /** Whether a peer has said that the DHT does not answer it. */
+    boolean isBlocked(PublicKey peer) {
+        return blocked.contains(peer);
+    }
+
+    /** A session with a peer that uses the DHT has begun. */
+    void greet(long nowNanos, PublicKey peer) {
+        Long atNanos = confirmed.get(peer);
+        if (atNanos == null || nowNanos - atNanos >= AGAIN_NANOS) {
+            waiting.put(peer, TIMES_MAX);
+        }
+    }
+
+    /** Tells all peers, because there is news. */
+    void tellAll(Collection<RendezvousContext.Member> members) {
+        confirmed.clear();
+        members.stream().filter(one -> one.isPresent() && one.usesDht())
+                .forEach(one -> waiting.put(one.key(), TIMES_MAX));
+    }
+
+    /** Must be called about once a second. {@code isBlockedNow} says whether the DHT has long been silent. */
+    void update(long nowNanos, Map<PublicKey, RendezvousContext.Member> members, boolean isBlockedNow) {
+        Stream.of(confirmed.keySet(), waiting.keySet(), blocked).forEach(keys -> keys.retainAll(members.keySet()));
+        boolean hasNodesNow = !nodes(nowNanos).isEmpty();
+        if (isBlocked != isBlockedNow || (hasNodesNow && !hasNodes)) {
+            tellAll(members.values());
+        }
+        isBlocked = isBlockedNow;
+        hasNodes = hasNodesNow;
+        if (!waiting.isEmpty() && (repeatNanos == Deadlines.NEVER || Deadlines.isDue(repeatNanos, nowNanos))) {
+            repeatNanos = nowNanos + REPEAT_NANOS;
+            waiting.keySet().forEach(peer -> tell(nowNanos, peer, false));
+            waiting.replaceAll((_, times) -> times - 1);
+            waiting.values().removeIf(times -> times == 0);
+        }
+    }
+
+    private void tell(long nowNanos, PublicKey peer, boolean isAnswer) {
+        context.tell(nowNanos, peer, new Frame.DhtInbox(isAnswer, isBlocked, secrets.ownFor(peer), nodes(nowNanos)));
+    }
+
+    private List<InetSocketAddress> nodes(long nowNanos) {
+        return client.families().stream().filter(family -> hasUsed(family, nowNanos))
+                .flatMap(family -> family.nodes().reversed().stream().limit(NODES_OF_FAMILY)).toList();
+    }
+
+    private static boolean hasUsed(DhtFamily family, long nowNanos) {
+        return family.isReached() && nowNanos - family.repliedNanos() < USED_NANOS;
+    }
+
+    void handle(long nowNanos, long wallSeconds, PublicKey peer, Frame.DhtInbox frame) {
+        secrets.told(peer, frame.inbox(), wallSeconds);
+        if (frame.isBlocked()) {
+            blocked.add(peer);
+        } else {
+            blocked.remove(peer);
+        }
+        // A peer must not displace the nodes that this host has found itself.
+        if (frame.inbox() != null && secrets.ownFor(peer) != null && nodes(nowNanos).isEmpty()) {
+            client.remember(frame.nodes());
+        }
+        if (frame.isAnswer()) {
+            confirmed.put(peer, nowNanos);
+            waiting.remove(peer);
+        } else {
+            tell(nowNanos, peer, true);
+        }
+    }
+}

@@ -1,0 +1,372 @@
+package io.meshd.nat.rendezvous;
+
+import io.meshd.identity.Identity;
+import io.meshd.identity.PublicKey;
+import io.meshd.nat.dht.AddressVote;
+import io.meshd.nat.dht.DhtClient;
+import io.meshd.nat.dht.DhtFamily;
+import io.meshd.protocol.Frame;
+import io.meshd.protocol.SlotSecret;
+import io.meshd.protocol.time.Deadlines;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds absent peers through the DHT, and lets them find this host. Exists only while the DHT is on.
+ *
+ * <p>Has no clock or socket of its own; one thread owns it. A call proves no path. It only gives addresses to the node,
+ * which tries handshakes there.
+ */
+public final class Rendezvous {
+
+    private static final long SECOND = 1_000_000_000L;
+    private static final long TICK_NANOS = SECOND;
+
+    /** After a start or a move, known addresses and the local network get this time first. */
+    private static final long GRACE_NANOS = 2 * SECOND;
+
+    /** For this time after a peer was lost, it has probably moved, or this host has. */
+    private static final long LOST_NANOS = 300 * SECOND;
+
+    /** A newcomer's daemon has started within this time. */
+    private static final long EXPECTED_NANOS = 180 * SECOND;
+
+    /** After a silence of this length, peers take this host's place, and it has probably missed calls. */
+    private static final long BLOCKED_NANOS = 30 * SECOND;
+
+    /** The nodes agree on the outside endpoint within this time, if they ever do. */
+    private static final long VOTE_NANOS = 15 * SECOND;
+
+    /** A member in the local network is reached within this time after others have named it. */
+    private static final long UNSEEN_NANOS = 5 * SECOND;
+
+    /** How often an outside endpoint that stays the same is passed on. */
+    private static final long CONFIRM_NANOS = 60 * SECOND;
+
+    private final PublicKey self;
+    private final long epoch;
+    private final RendezvousContext context;
+    private final RandomGenerator random;
+    private final DhtClient client;
+    private final InboxSecrets secrets;
+    private final InboxExchange exchange;
+    private final CallSlots slots;
+    private final CallAgenda agenda = new CallAgenda();
+    private final Map<PublicKey, Dialogue> dialogues = new LinkedHashMap<>();
+    private final Map<PublicKey, Long> lost = new HashMap<>();
+    private final Map<PublicKey, Long> expected = new LinkedHashMap<>();
+    private final Map<DhtFamily, Voted> voted = new HashMap<>();
+
+    private Map<PublicKey, RendezvousContext.Member> members = Map.of();
+    private Watchers watchers;
+    private long wallOffsetNanos;
+    private int calls;
+    private boolean isWatching;
+    private long tickNanos;
+    private long graceUntilNanos;
+    private long silentSinceNanos = Deadlines.NEVER;
+    /** Since when no peer sees this host from outside, although one should. */
+    private long unseenSinceNanos = Deadlines.NEVER;
+
+    /** When the outside endpoint last came into doubt. */
+    private long doubtedNanos = Deadlines.NEVER;
+
+    /** Whether this host must call all absent peers as soon as it can. */
+    private boolean hasMoved = true;
+
+    /** {@code toldNanos} is {@link Deadlines#NEVER} if the node must be told at once. */
+    private record Voted(AddressVote.Majority outside, long toldNanos) {}
+
+    /**
+     * Starts without a slot.
+     *
+     * @param epoch           the number of this run of the daemon
+     * @param wallOffsetNanos what to add to {@code nowNanos} for nanoseconds since 1970
+     */
+    public Rendezvous(long nowNanos, Identity identity, long epoch, long wallOffsetNanos, DhtMemory memory,
+            DhtClient client, RendezvousContext context, RandomGenerator random) {
+        this.self = identity.publicKey();
+        this.epoch = epoch;
+        this.wallOffsetNanos = wallOffsetNanos;
+        this.context = context;
+        this.random = random;
+        this.client = client;
+        this.secrets = new InboxSecrets(identity, memory, random);
+        this.exchange = new InboxExchange(client, secrets, context);
+        this.slots = new CallSlots(client, secrets, context, new Calls(), random);
+        this.watchers = new Watchers(self, List.of());
+        this.tickNanos = nowNanos;
+        this.graceUntilNanos = nowNanos + GRACE_NANOS;
+        // The DHT may be turned off and on again within a run, and the numbers of calls must go on growing.
+        this.calls = Math.clamp((wallSeconds(nowNanos) * 1_000 - epoch) / 100, 0, Integer.MAX_VALUE / 2);
+        client.remember(memory.nodes());
+    }
+
+    // Input.
+
+    /** Must be called at the start, and whenever trust has changed. */
+    public void trust(long nowNanos, List<PublicKey> seniority) {
+        watchers = new Watchers(self, seniority);
+        Set<PublicKey> before = members.keySet();
+        look(nowNanos);
+        Stream.of(dialogues, lost).forEach(map -> map.keySet().retainAll(members.keySet()));
+        boolean isNewInbox = secrets.trust(members.values());
+        if (isNewInbox) {
+            slots.closeInbox();
+            slots.leaveInboxes();
+            hasMoved = true;
+        }
+        if (isNewInbox || before.isEmpty()) {
+            exchange.tellAll(members.values());
+        }
+        // A host that has just joined or has a new key may wait in the slot of the pair.
+        if (!before.containsAll(members.keySet()) && isAlone()) {
+            hasMoved = true;
+            // The new key of an administrator has no grants until this host has its decisions.
+            members.values().stream()
+                    .filter(one -> !before.isEmpty() && !before.contains(one.key()) && !one.isLasting())
+                    .forEach(one -> lost.put(one.key(), nowNanos));
+        }
+        tickNanos = nowNanos;
+    }
+
+    /** Must be called when this host has other addresses or routes, or has slept. */
+    public void networkChanged(long nowNanos) {
+        voted.replaceAll((_, last) -> new Voted(last.outside, Deadlines.NEVER));
+        doubtedNanos = nowNanos;
+        graceUntilNanos = nowNanos + GRACE_NANOS;
+        hasMoved = true;
+    }
+
+    /** Must be called when the wall clock was set. */
+    public void clockSet(long offsetNanos) {
+        hasMoved |= Math.abs(offsetNanos - wallOffsetNanos) > LOST_NANOS;
+        wallOffsetNanos = offsetNanos;
+    }
+
+    /** Looks for a newcomer that was admitted through the DHT, as soon as it is trusted. */
+    public void expect(long nowNanos, PublicKey newcomer) {
+        expected.put(newcomer, nowNanos + EXPECTED_NANOS);
+    }
+
+    /** Handles the hello of a peer that uses the DHT. */
+    public void handleHello(long nowNanos, PublicKey peer) {
+        exchange.greet(nowNanos, peer);
+    }
+
+    public void handle(long nowNanos, PublicKey peer, Frame.DhtInbox frame) {
+        exchange.handle(nowNanos, wallSeconds(nowNanos), peer, frame);
+    }
+
+    /** Must be followed by that of the {@link DhtClient}. */
+    public void handleTimeout(long nowNanos) {
+        if (!Deadlines.isDue(tickNanos, nowNanos)) {
+            return;
+        }
+        look(nowNanos);
+        client.families().forEach(family -> followVote(nowNanos, family));
+        boolean isBlocked = followSilence(nowNanos);
+        exchange.update(nowNanos, members, isBlocked);
+        List<PublicKey> absent = absent();
+        if (Deadlines.isDue(graceUntilNanos, nowNanos)) {
+            watch(nowNanos, absent);
+        }
+        for (PublicKey peer : absent) {
+            Dialogue dialogue = dialogues.get(peer);
+            if (dialogue != null && dialogue.follow(nowNanos)) {
+                agenda.call(nowNanos, peer);
+            }
+        }
+        // A call with the former address would send the peer there, and waste its port search.
+        boolean isSure = doubtedNanos == Deadlines.NEVER || nowNanos - doubtedNanos > VOTE_NANOS
+                || client.families().getFirst().outside(nowNanos) != null;
+        slots.update(nowNanos, members.keySet(), Set.copyOf(absent), isSure);
+        tickNanos = nowNanos + (slots.isCalling() ? TICK_NANOS / 4 : TICK_NANOS);
+    }
+
+    public long nextDeadlineNanos() {
+        return tickNanos;
+    }
+
+    // What the host has noticed.
+
+    /** Finds the peers that have come and gone. */
+    private void look(long nowNanos) {
+        Map<PublicKey, RendezvousContext.Member> before = members;
+        members = new LinkedHashMap<>();
+        for (RendezvousContext.Member member : context.members(nowNanos)) {
+            members.put(member.key(), member);
+            RendezvousContext.Member was = before.get(member.key());
+            boolean wasPresent = was != null && was.isPresent();
+            if (member.isPresent()) {
+                secrets.seen(member.key(), wallSeconds(nowNanos));
+                lost.remove(member.key());
+                expected.remove(member.key());
+                if (!wasPresent && dialogues.containsKey(member.key())) {
+                    dialogues.get(member.key()).met();
+                }
+            } else if (wasPresent && !member.hasLeft() && member.usesDht()) {
+                lost.put(member.key(), nowNanos);
+                agenda.call(nowNanos, member.key());
+                client.forgetOutside();
+                doubtedNanos = nowNanos;
+                slots.alert(nowNanos);
+            }
+        }
+        lost.values().removeIf(atNanos -> nowNanos - atNanos > LOST_NANOS);
+        expected.values().removeIf(untilNanos -> Deadlines.isDue(untilNanos, nowNanos));
+    }
+
+    private void followVote(long nowNanos, DhtFamily family) {
+        AddressVote.Majority outside = family.outside(nowNanos);
+        Voted last = voted.get(family);
+        if (outside == null) {
+            return;
+        }
+        boolean isOther = last != null && !last.outside.agreesWith(outside);
+        boolean isNew = last == null || isOther || last.toldNanos == Deadlines.NEVER;
+        // After a change of the network, this host has called its peers already.
+        hasMoved |= last != null && isOther && last.toldNanos != Deadlines.NEVER;
+        if (last == null || isNew || nowNanos - last.toldNanos >= CONFIRM_NANOS) {
+            voted.put(family, new Voted(outside, nowNanos));
+            context.voted(nowNanos, outside, isNew);
+        }
+    }
+
+    /** Returns whether the DHT has been silent for long. */
+    private boolean followSilence(long nowNanos) {
+        boolean wasBlocked = silentSinceNanos != Deadlines.NEVER && nowNanos - silentSinceNanos >= BLOCKED_NANOS;
+        if (client.isReached()) {
+            hasMoved |= silentSinceNanos != Deadlines.NEVER;
+            silentSinceNanos = Deadlines.NEVER;
+        } else if (client.isSilent() && silentSinceNanos == Deadlines.NEVER) {
+            silentSinceNanos = nowNanos;
+        }
+        return wasBlocked && !client.isReached();
+    }
+
+    private boolean isAlone() {
+        return members.values().stream().noneMatch(RendezvousContext.Member::isPresent);
+    }
+
+    /** The absent peers that the DHT can bring back, those first that most likely watch their inboxes. */
+    private List<PublicKey> absent() {
+        List<PublicKey> absent = members.values().stream()
+                .filter(one -> !one.isPresent() && (one.usesDht() || expected.containsKey(one.key()))
+                        && (one.isLasting() || lost.containsKey(one.key()) || expected.containsKey(one.key())))
+                .map(RendezvousContext.Member::key).toList();
+        Set<PublicKey> lastSeen = absent.size() > 1 ? secrets.lastSeen() : Set.of();
+        return absent.stream()
+                .sorted(Comparator.comparing((PublicKey key) -> !lastSeen.contains(key))
+                        .thenComparing(watchers.order()))
+                .toList();
+    }
+
+    // What it does about that.
+
+    private void watch(long nowNanos, List<PublicKey> absent) {
+        boolean wasWatching = isWatching;
+        boolean wasUnseen = unseenSinceNanos != Deadlines.NEVER;
+        unseenSinceNanos = context.isPublic() || !Watchers.lacksObserver(members.values())
+                ? Deadlines.NEVER
+                : wasUnseen ? unseenSinceNanos : nowNanos;
+        boolean isUnseen = unseenSinceNanos != Deadlines.NEVER && nowNanos - unseenSinceNanos >= UNSEEN_NANOS;
+        isWatching = isUnseen || watchers.includesThisHost(members.values(), context.isPublic(), exchange::isBlocked);
+        boolean isAlone = isAlone();
+        if (isWatching) {
+            slots.watch(nowNanos, wallSeconds(nowNanos), isUnseen || !absent.isEmpty());
+        } else if (wasWatching) {
+            slots.closeInbox();
+        }
+        if (hasMoved && (!isWatching || absent.isEmpty() || client.isReached())) {
+            hasMoved = false;
+            if (isWatching && !absent.isEmpty()) {
+                agenda.callAll(nowNanos, absent,
+                        peer -> isAlone || lost.containsKey(peer) || secrets.inbox(peer) == null);
+                slots.alert(nowNanos);
+            }
+        }
+        agenda.retain(nowNanos, attempt -> absent.contains(attempt.peer())
+                && (attempt.purpose() == CallAgenda.Purpose.LIKELY
+                        ? isWatching || lost.containsKey(attempt.peer())
+                        : isAlone || lost.containsKey(attempt.peer())));
+        if (client.isReached()) {
+            call(nowNanos, absent, isAlone);
+        }
+    }
+
+    private void call(long nowNanos, List<PublicKey> absent, boolean isAlone) {
+        for (PublicKey newcomer : expected.keySet()) {
+            if (absent.contains(newcomer) && !slots.isCalling(newcomer) && slots.hasRoom(nowNanos)) {
+                attempt(nowNanos, new CallAgenda.Attempt(newcomer, true, 0, CallAgenda.Purpose.LIKELY, nowNanos));
+            }
+        }
+        while (isWatching && slots.hasRoom(nowNanos)) {
+            CallAgenda.Attempt due = agenda.takeDue(nowNanos);
+            due = due == null ? agenda.takeVisit(nowNanos, absent, isAlone) : due;
+            if (due == null) {
+                return;
+            }
+            attempt(nowNanos, due);
+        }
+    }
+
+    private void attempt(long nowNanos, CallAgenda.Attempt attempt) {
+        if (slots.call(nowNanos, wallSeconds(nowNanos), attempt) && attempt.days() == 0) {
+            agenda.visited(nowNanos, attempt.peer());
+        }
+    }
+
+    private long wallSeconds(long nowNanos) {
+        return Math.floorDiv(nowNanos + wallOffsetNanos, SECOND);
+    }
+
+    private final class Calls implements CallSlots.Owner {
+
+        @Override
+        public @Nullable Dialogue dialogue(PublicKey peer) {
+            List<DhtMemory.Pair> pairs = secrets.pairs(peer);
+            return pairs.isEmpty()
+                    ? null
+                    : dialogues.computeIfAbsent(peer,
+                            _ -> new Dialogue(peer, pairs.getLast(), epoch, () -> ++calls, context, random));
+        }
+
+        @Override
+        public void called(long nowNanos, PublicKey peer, Call call, boolean isInPairSlot) {
+            SlotSecret inbox = call.inbox();
+            if (inbox != null) {
+                secrets.called(peer, inbox);
+            }
+            CallView view = view(peer);
+            if (isInPairSlot && view != null && !view.isFresh() && view.knowsInbox()) {
+                agenda.call(nowNanos, peer);
+            }
+            tickNanos = nowNanos;
+        }
+    }
+
+    // Queries.
+
+    /** Whether this host is one of those that use the DHT for their mesh. */
+    public boolean isWatching() {
+        return isWatching;
+    }
+
+    /** Null for a peer that is not trusted. */
+    public @Nullable CallView view(PublicKey peer) {
+        Dialogue dialogue = new Calls().dialogue(peer);
+        return dialogue == null ? null : dialogue.view(slots.isCalling(peer), secrets.inbox(peer) != null);
+    }
+
+    public DhtMemory memory() {
+        return secrets.memory(client.nodes());
+    }
+}

@@ -1,0 +1,64 @@
+package io.meshd.nat.rendezvous;
+
+import io.meshd.identity.PublicKey;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * Chooses which of the hosts that reach each other use the DHT for all of them.
+ *
+ * <p>The senior members do, because a host that was away knows them if it knows any. While a public member is reached,
+ * these are the most senior host and the most senior public one. Otherwise they are two in each local network, because a
+ * hard NAT may stand between the returning host and some of them.
+ */
+final class Watchers {
+
+    private static final int OF_LOCAL_NETWORK = 2;
+
+    private final PublicKey self;
+    private final Map<PublicKey, Integer> ranks = new HashMap<>();
+
+    Watchers(PublicKey self, List<PublicKey> seniority) {
+        this.self = self;
+        seniority.forEach(key -> ranks.putIfAbsent(key, ranks.size()));
+    }
+
+    /** The senior members first. All hosts of a mesh have the same order. */
+    Comparator<PublicKey> order() {
+        return Comparator.<PublicKey, Integer>comparing(key -> ranks.getOrDefault(key, Integer.MAX_VALUE))
+                .thenComparing(Comparator.naturalOrder());
+    }
+
+    /**
+     * Whether only the DHT can tell this host its outside endpoint, which it needs for a member that its neighbours have
+     * found.
+     */
+    static boolean lacksObserver(Collection<RendezvousContext.Member> members) {
+        List<RendezvousContext.Member> present = members.stream().filter(RendezvousContext.Member::isPresent).toList();
+        return present.stream().noneMatch(RendezvousContext.Member::isFar)
+                && !present.stream().allMatch(RendezvousContext.Member::isNear);
+    }
+
+    /** {@code isBlocked} tells the peers that the DHT does not answer. */
+    boolean includesThisHost(Collection<RendezvousContext.Member> members, boolean isPublic,
+            Predicate<PublicKey> isBlocked) {
+        List<RendezvousContext.Member> lasting = members.stream().filter(RendezvousContext.Member::isLasting).toList();
+        // Other members do not know the own guests of this host.
+        if (!ranks.isEmpty() && lasting.stream()
+                .anyMatch(one -> one.usesDht() && !one.isPresent() && !ranks.containsKey(one.key()))) {
+            return true;
+        }
+        List<RendezvousContext.Member> seniors = lasting.stream().filter(one -> one.isPresent() && one.usesDht()
+                && !isBlocked.test(one.key()) && order().compare(one.key(), self) < 0).toList();
+        if (isPublic) {
+            return seniors.stream().noneMatch(RendezvousContext.Member::isPublic);
+        }
+        return lasting.stream().anyMatch(one -> one.isPresent() && one.isPublic())
+                ? seniors.isEmpty()
+                : seniors.stream().filter(RendezvousContext.Member::isNear).count() < OF_LOCAL_NETWORK;
+    }
+}

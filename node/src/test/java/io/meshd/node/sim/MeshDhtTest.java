@@ -1,0 +1,299 @@
+package io.meshd.node.sim;
+
+import static io.meshd.node.sim.DhtHomes.DAY;
+import static io.meshd.node.sim.DhtHomes.HOUR;
+import static io.meshd.node.sim.DhtHomes.MINUTE;
+import static io.meshd.node.sim.SimulatedNetwork.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.nat.dht.MutableItem;
+import io.meshd.node.dht.DhtView;
+import io.meshd.node.sim.DhtHomes.Gate;
+import io.meshd.protocol.invitation.InvitationToken;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Hosts behind NATs that have only a hostile DHT. {@code -Dmeshd.simulation.seeds=N} runs more networks, and the log has
+ * the figures.
+ */
+class MeshDhtTest {
+    private static final System.Logger LOG = System.getLogger(MeshDhtTest.class.getName());
+    private static final long MEETING_NANOS = 120 * SECOND;
+    private static final long DAY_BYTES = 25_000_000;
+
+    private static int seeds(int usual) {
+        return Integer.getInteger("meshd.simulation.seeds", usual);
+    }
+
+    private static void run(String name, Consumer<DhtHomes> scenario) {
+        Simulation.run("dht-" + name, seeds(1), network -> scenario.accept(new DhtHomes(network)));
+    }
+
+    private static void tell(String figure) {
+        LOG.log(System.Logger.Level.INFO, figure);
+    }
+
+    private static SimulatedHost[] homes(DhtHomes homes, int count) {
+        return IntStream.range(0, count).mapToObj(i -> homes.home("home" + i, Gate.EASY)).toArray(SimulatedHost[]::new);
+    }
+
+    private static void renumber(SimulatedHost... hosts) {
+        Stream.of(hosts).forEach(host -> DhtHomes.router(host).renumber());
+    }
+
+    private static void requireMeeting(DhtHomes homes, String what, SimulatedHost from, SimulatedHost to,
+            long limitNanos) {
+        long tookNanos = homes.timeToReach(from, to);
+        tell(what + ": " + tookNanos / SECOND + " s");
+        assertThat(tookNanos).as(what).isLessThan(limitNanos);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"JOIN, HARD", "BOTH_ADDRESSES, EASY", "POWER_CUT, LINUX"})
+    void twoHomesMeet(DhtMeetings meeting, Gate gate) {
+        Simulation.run("dht-meeting", 1, network -> assertThat(
+                meeting.time(network, gate == Gate.LINUX ? gate : Gate.EASY, gate)).isLessThan(meeting.limitNanos));
+    }
+
+    @Test
+    @Tag("long")
+    void ninetyNineOfAHundredMeetingsAreInTime() {
+        List<Boolean> inTime = new ArrayList<>();
+        for (DhtMeetings meeting : DhtMeetings.values()) {
+            for (Gate gate : List.of(Gate.EASY, Gate.HARD, Gate.LINUX)) {
+                List<Long> times = new ArrayList<>();
+                // The laptop's day takes as long as ten other meetings.
+                Simulation.run("dht-" + meeting, meeting == DhtMeetings.LAPTOP ? Math.ceilDiv(seeds(8), 10) : seeds(8),
+                        network -> times.add(meeting.time(network, gate == Gate.LINUX ? gate : Gate.EASY, gate)));
+                times.sort(null);
+                times.forEach(time -> inTime.add(time <= meeting.limitNanos));
+                tell(meeting + " " + gate + ": median " + times.get(times.size() / 2) / SECOND + " s, longest "
+                        + times.getLast() / SECOND + " s of " + times.size());
+            }
+        }
+        assertThat(Collections.frequency(inTime, false)).isLessThanOrEqualTo(Math.ceilDiv(inTime.size(), 100));
+    }
+
+    /** The table in docs/relays.md. */
+    @Test
+    @Tag("long")
+    void pairsOfRoutersConnectUnlessOneIsHardAndTheOtherIsNotEasy() {
+        Set<Gate> hard = Set.of(Gate.HARD, Gate.HARD_SEQUENTIAL);
+        SoftAssertions.assertSoftly(softly -> {
+            for (Gate one : Gate.values()) {
+                for (Gate other : EnumSet.range(one, Gate.HARD)) {
+                    List<Long> seconds = new ArrayList<>();
+                    Simulation.run("dht-pair", seeds(1),
+                            network -> seconds.add(DhtMeetings.JOIN.time(network, one, other) / SECOND));
+                    tell(one + " " + other + ": " + seconds);
+                    softly.assertThat(seconds).as(one + " " + other)
+                            .allMatch(time -> time * SECOND < DhtHomes.PATIENCE_NANOS
+                                    || (hard.contains(other) && (hard.contains(one) || one == Gate.LINUX)));
+                }
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {6, 7})
+    @Tag("long")
+    void dayWithFiveMembersOffStaysWithinItsBytes(int size) {
+        run("idle", homes -> {
+            SimulatedHost[] hosts = homes(homes, size);
+            homes.settle(hosts);
+            Stream.of(hosts).skip(size - 5).forEach(SimulatedHost::crash);
+            long before = hosts[0].bytes();
+            DhtHomes.router(hosts[0]).countFlows();
+            homes.network.run(DAY);
+
+            tell(size - 6 + " peers on: " + (hosts[0].bytes() - before) + " bytes and "
+                    + DhtHomes.router(hosts[0]).flowsBegun() + " flows in a day");
+            assertThat(hosts[0].bytes() - before).isLessThan(DAY_BYTES);
+            renumber(hosts[size - 1]);
+            hosts[size - 1].start();
+            requireMeeting(homes, "back after a day", hosts[size - 1], hosts[0], MEETING_NANOS);
+        });
+    }
+
+    @Test
+    void whileItIsOffNoPacketAndNoLookupGoesThere() {
+        run("off", homes -> {
+            SimulatedHost[] hosts = homes(homes, 2);
+            homes.settle(hosts);
+            Stream.of(hosts).forEach(host -> host.useDht(null, homes.dht::resolve));
+            homes.network.run(SECOND);
+            long queries = homes.dht.queries();
+            int lookups = homes.dht.lookups();
+            hosts[0].crash();
+            renumber(hosts);
+            hosts[0].start();
+            homes.network.run(HOUR);
+
+            assertThat(queries).isPositive().isEqualTo(homes.dht.queries());
+            assertThat(homes.dht.lookups()).isEqualTo(lookups);
+        });
+    }
+
+    @Test
+    void clocksMayBeADayApart() {
+        run("clocks", homes -> {
+            SimulatedHost[] hosts = homes(homes, 2);
+            homes.settle(hosts[0]);
+            hosts[1].setWallClockBack(DAY);
+            assertThat(homes.timeToJoin(homes.invite(false), List.of(hosts[1]))).isLessThan(3 * MINUTE);
+            homes.network.run(5 * MINUTE);
+            renumber(hosts);
+            requireMeeting(homes, "a day apart", hosts[1], hosts[0], MEETING_NANOS);
+        });
+    }
+
+    @Test
+    void removedHostFindsNoSlotOfTheOthers() {
+        run("removed", homes -> {
+            SimulatedHost[] hosts = homes(homes, 3);
+            homes.settle(hosts);
+            hosts[0].untrust(hosts[2]);
+            hosts[1].untrust(hosts[2]);
+            homes.network.run(MINUTE);
+            renumber(hosts);
+            requireMeeting(homes, "beside a removed host", hosts[1], hosts[0], MEETING_NANOS);
+            homes.network.run(HOUR);
+
+            Set<InetAddress> members = Set.of(DhtHomes.router(hosts[0]).address(), DhtHomes.router(hosts[1]).address());
+            assertThat(homes.dht.written().stream().map(item -> homes.dht.visitors(MutableItem.target(item.key())))
+                    .filter(visitors -> visitors.contains(DhtHomes.router(hosts[2]).address()))).isNotEmpty()
+                    .allMatch(visitors -> Collections.disjoint(visitors, members));
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void memberThatMissedARemovalComesBack() {
+        run("missed", homes -> {
+            SimulatedHost[] hosts = homes(homes, 3);
+            homes.settle(hosts);
+            hosts[1].crash();
+            hosts[2].crash();
+            hosts[0].untrust(hosts[2]);
+            homes.network.run(5 * HOUR + homes.network.random.nextLong(HOUR));
+            renumber(hosts[1]);
+            hosts[1].start();
+            assertThat(homes.network.await(70 * MINUTE, "its return", () -> hosts[1].hasSession(hosts[0])) / SECOND)
+                    .satisfies(seconds -> tell("after a missed removal: " + seconds + " s"));
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void tenHostsJoinAtOnce() {
+        run("fleet", homes -> {
+            List<SimulatedHost> hosts = List.of(homes(homes, 11));
+            homes.settle(hosts.getFirst());
+            long tookNanos = homes.timeToJoin(homes.invite(true), hosts.subList(1, 11));
+            tell("ten hosts: " + tookNanos / SECOND + " s");
+            assertThat(tookNanos).isLessThan(5 * MINUTE);
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void oldInvitationWorksWithoutBootstrapNodes() {
+        run("old", homes -> {
+            SimulatedHost[] hosts = homes(homes, 2);
+            homes.settle(hosts[0]);
+            InvitationToken token = homes.invite(false);
+            homes.network.run(5 * HOUR);
+            homes.dht.killBootstrapNodes();
+            long tookNanos = homes.timeToJoin(token, List.of(hosts[1]));
+            tell("an invitation of five hours: " + tookNanos / SECOND + " s");
+            assertThat(tookNanos).isLessThan(3 * MINUTE);
+            homes.network.run(HOUR);
+            assertThat(homes.admissions()).as("a request that the DHT shows again is not taken again").isEqualTo(1);
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void twentyHostsBehindOneNatAreGoodGuests() {
+        run("office", homes -> {
+            NatBox office = homes.router(Gate.EASY);
+            SimulatedHost laptop = homes.home("laptop", Gate.EASY);
+            List<SimulatedHost> desks = IntStream.range(0, 20)
+                    .mapToObj(i -> homes.network.host("desk" + i, office.inside())).toList();
+            desks.forEach(desk -> desk.discoverLan(true));
+            homes.settle(Stream.concat(desks.stream(), Stream.of(laptop)).toArray(SimulatedHost[]::new));
+            desks.forEach(SimulatedHost::crash);
+            office.renumber();
+            office.countFlows();
+            desks.forEach(SimulatedHost::start);
+            requireMeeting(homes, "an office after a power cut", laptop, desks.getLast(), MEETING_NANOS);
+            homes.network.run(2 * MINUTE);
+
+            tell("twenty hosts: " + homes.dht.mostInAWindow() + " packets to a node in 10 s, " + office.flowsBegun()
+                    + " flows");
+            assertThat(desks).filteredOn(desk -> Objects.requireNonNull(desk.node().inspection().dht(desk.clockNanos()))
+                    .state() != DhtView.State.STANDBY).hasSize(2);
+            assertThat(homes.dht.mostInAWindow()).as("half of libtorrent's limit").isLessThanOrEqualTo(25);
+            assertThat(homes.dht.mostToAStranger()).isLessThan(200);
+        });
+    }
+
+    @Test
+    void besideAPublicMemberOnlyTwoHostsUseItAndAllOutliveThatMember() {
+        run("public", homes -> {
+            SimulatedHost[] hosts = homes(homes, 3);
+            SimulatedHost server = homes.network.host("server");
+            Stream.of(hosts).forEach(host -> host.seed(server));
+            homes.settle(hosts[0], server, hosts[1], hosts[2]);
+            long before = homes.dht.queries(DhtHomes.router(hosts[2]).address());
+            homes.network.run(20 * MINUTE);
+            assertThat(homes.dht.queries(DhtHomes.router(hosts[2]).address())).isEqualTo(before);
+
+            server.crash();
+            hosts[0].crash();
+            homes.network.run(5 * MINUTE);
+            renumber(hosts);
+            requireMeeting(homes, "without the public member", hosts[2], hosts[1], MEETING_NANOS);
+        });
+    }
+
+    @Test
+    void hostsWithOnlyIpv6MeetInItsOwnDht() {
+        run("v6", homes -> {
+            SimulatedHost alpha = homes.network.v6Host("alpha");
+            SimulatedHost beta = homes.network.v6Host("beta");
+            homes.admit(alpha, beta);
+            alpha.start();
+            beta.start();
+            requireMeeting(homes, "IPv6", beta, alpha, MEETING_NANOS);
+        });
+    }
+
+    @Test
+    void hostsMeetAfterAnOutage() {
+        run("outage", homes -> {
+            SimulatedHost[] hosts = homes(homes, 2);
+            homes.settle(hosts);
+            DhtHomes.router(hosts[1]).refuseUdp(true);
+            homes.network.run(HOUR + homes.network.random.nextLong(10 * MINUTE));
+            DhtHomes.router(hosts[1]).refuseUdp(false);
+            renumber(hosts[1]);
+            requireMeeting(homes, "after an outage", hosts[1], hosts[0], MEETING_NANOS);
+        });
+    }
+}

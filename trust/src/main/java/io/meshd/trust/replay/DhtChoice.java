@@ -1,0 +1,36 @@
+package io.meshd.trust.replay;
+
+import io.meshd.identity.PublicKey;
+import io.meshd.trust.log.Authority;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.LogEntry;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the administrators have decided about the DHT.
+ *
+ * @param decided   when they last did; null if never
+ * @param seniority the members in the order of their first admissions
+ */
+public record DhtChoice(boolean isOn, @Nullable Instant decided, List<PublicKey> seniority) {
+
+    public static final DhtChoice NONE = new DhtChoice(false, null, List.of());
+
+    public DhtChoice {
+        seniority = List.copyOf(seniority);
+    }
+
+    /** The DHT is on if somebody has turned it on who knew of all decisions to turn it off. */
+    public static DhtChoice of(Replay replay) {
+        List<LogEntry> all = replay.ordered().stream().filter(entry -> entry.change() instanceof Change.UseDht
+                && replay.standing(entry).compareTo(Authority.Standing.LATE) < 0).toList();
+        List<LogEntry> off = all.stream().filter(entry -> entry.change().equals(new Change.UseDht(false))).toList();
+        return new DhtChoice(
+                all.reversed().stream().takeWhile(entry -> !off.contains(entry))
+                        .anyMatch(entry -> off.stream().allMatch(entry::knows)),
+                all.isEmpty() ? null : all.getLast().decision().time(),
+                replay.roster().hosts().stream().filter(Roster.Host::isIn).map(Roster.Host::key).toList());
+    }
+}
