@@ -146,6 +146,7 @@ public final class DeviceCommands {
                 .filter(Statement.Device.class::isInstance).map(Statement.Device.class::cast)
                 .filter(device -> log.equals(mesh) || device.expires() != null))
                 .forEach(device -> own.remove(device.key()));
+        policy.lapsedDevices(mesh).forEach(device -> own.remove(device.key()));
         if (!own.isEmpty()) {
             policy.amend(statements(), with(own.values()));
         }

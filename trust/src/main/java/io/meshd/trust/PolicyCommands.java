@@ -50,7 +50,7 @@ public final class PolicyCommands {
         Set<Founders> awaited = meshes.awaited().stream().map(one -> one.log().founders())
                 .collect(Collectors.toSet());
         MeshPolicy decided = mesh == null
-                ? MeshPolicy.NONE.ending(lapsedDevices(null))
+                ? MeshPolicy.NONE.ending(keys(lapsedDevices(null)))
                 : withoutHeirs(mesh, here(mesh, renewed(mesh, mesh.replay().policy().at(local.now()))));
         boolean hasRules = mesh != null && decided.policy().isClosed() && !awaited.contains(mesh.log().founders());
         boolean isLost = meshes.hasLostRules();
@@ -106,7 +106,8 @@ public final class PolicyCommands {
     }
 
     private MeshPolicy here(LoggedMesh mesh, MeshPolicy decided) {
-        return decided.ending(lapsedDevices(mesh)).with(mesh.equals(meshes.home()) ? ephemeral.parties() : List.of());
+        return decided.ending(keys(lapsedDevices(mesh)))
+                .with(mesh.equals(meshes.home()) ? ephemeral.parties() : List.of());
     }
 
     /** The groups that the host of each open invitation will have, by its guest. */
@@ -115,6 +116,13 @@ public final class PolicyCommands {
         Policy policy = present().policy();
         return guest -> List.copyOf(policy.groupsOf(
                 Party.of(Party.Kind.INVITED, "", mesh == null ? guest : mesh.replay().policy().invited(guest), null)));
+    }
+
+    /** Whether the policy says anything about the host of an open invitation. */
+    boolean namesInvited(PublicKey guest) {
+        LoggedMesh mesh = ruling();
+        PublicKey key = mesh == null ? guest : mesh.replay().policy().invited(guest);
+        return present().policy().statements().stream().flatMap(Statement::keys).anyMatch(key::equals);
     }
 
     /** The hosts and devices that were removed, last one first. */
@@ -132,14 +140,14 @@ public final class PolicyCommands {
     }
 
     /** A host that joins another mesh, or stops following one, must not free the devices that this one had limited. */
-    private List<PublicKey> lapsedDevices(@Nullable LoggedMesh ruling) {
-        List<PublicKey> lapsed = new ArrayList<>();
+    List<Statement.Device> lapsedDevices(@Nullable LoggedMesh ruling) {
+        List<Statement.Device> lapsed = new ArrayList<>();
         for (LoggedMesh other : meshes.remembered().stream().filter(one -> !one.equals(ruling)).toList()) {
             Policy policy = other.replay().policy().statements();
             boolean hasLostRules = policy.isClosed() && !meshes.exchanged().contains(other);
             policy.all(Statement.Device.class).stream()
                     .filter(device -> (hasLostRules || device.expires() != null) && isHere(device))
-                    .forEach(device -> lapsed.add(device.key()));
+                    .forEach(lapsed::add);
         }
         return lapsed;
     }
@@ -152,8 +160,8 @@ public final class PolicyCommands {
         PolicyReplay replay = mesh.replay().policy();
         Set<PublicKey> known = keys(replay.everDevices());
         Set<String> names = (decided.policy().isClosed()
-                ? replay.everDevices()
-                : replay.statements().all(Statement.Device.class)).stream().filter(this::isHere)
+                ? Stream.concat(replay.everDevices().stream(), lapsedDevices(mesh).stream())
+                : replay.statements().all(Statement.Device.class).stream()).filter(this::isHere)
                 .map(Statement.Device::name).collect(Collectors.toCollection(HashSet::new));
         decided.policy().all(Statement.Device.class).stream().filter(this::isHere)
                 .forEach(device -> names.remove(device.name()));

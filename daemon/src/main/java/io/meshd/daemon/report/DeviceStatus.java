@@ -55,7 +55,7 @@ public final class DeviceStatus {
                 isGranted
                         ? home.verdict().remedy()
                         : "This host has no route to " + device.name() + ": run `meshd approve " + home.peer()
-                                + "` on an administrator, or else here."),
+                                + "` with the --prefix of its devices from `meshd status`, on an administrator, or else here."),
                 home.pathClass(), home.endpoint(), home.relay(), home.relayedAt(), home.mtuBytes(), home.nat(),
                 home.candidates(), home.relays(), home.decisions(), home.services(), home.queue());
     }
@@ -76,7 +76,10 @@ public final class DeviceStatus {
             if (now.policy().removedDevices().contains(Statement.Device.keyOf(peer.tunnelKey()))) {
                 warnings.add("the device " + peer.name() + " has expired or has lost its place in the mesh, so it "
                         + "reaches nothing: run `meshd untrust " + peer.name() + "`, or `meshd peer add " + peer.name()
-                        + "` with --expires DATE or --new-key");
+                        + "` with --expires DATE or --new-key"
+                        + (now.policy().policy().isClosed()
+                                ? ""
+                                : ". No rules limit it then, because this host has none"));
             } else if (now.policy().policy().isClosed() && now.trust().peer(peer.tunnelKey()) != null
                     && now.policy().policy().device(Statement.Device.keyOf(peer.tunnelKey())) == null
                     && Devices.isForwarded(peer)) {

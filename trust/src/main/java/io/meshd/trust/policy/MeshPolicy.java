@@ -3,6 +3,7 @@ package io.meshd.trust.policy;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -38,7 +39,7 @@ public record MeshPolicy(Policy policy, List<Party> members, Set<PublicKey> remo
     }
 
     /** The same with further removed devices, unless they are members. */
-    public MeshPolicy ending(List<PublicKey> devices) {
+    public MeshPolicy ending(Collection<PublicKey> devices) {
         Set<PublicKey> removed = new HashSet<>(removedDevices);
         devices.stream().filter(key -> members.stream().noneMatch(member -> key.equals(member.key())))
                 .forEach(removed::add);
