@@ -410,4 +410,9 @@ public final class HostCommands {
         }
         return mesh instanceof LoggedMesh log ? log.log().founders() : null;
     }
+
+    /** Whether the host of an open invitation would get groups, rules or names. */
+    public boolean hasRules(PublicKey guest) {
+        return new PolicyCommands(keeper, local).namesInvited(guest);
+    }
 }

@@ -585,6 +585,14 @@ public final class InvitationHandler {
                         + NodeRecord.PREFIXES_MAX + " prefixes here, which is too many");
                 yield refused(JoinRefusal.CONFLICT, "it has too many prefixes there");
             }
+            // It would have the rights of two hosts.
+            case Admission.Known(AuthorizedKey.Member known, var _) when invited.use() == null
+                    && !invited.name().isEmpty()
+                    && !invited.name().equals(known.name()) && hosts.hasRules(invited.guest()) -> {
+                warn(invited, known.name() + " is trusted already, so it cannot take the place of " + invited.name()
+                        + ": run `meshd untrust " + known.name() + "` and invite it again, or use `meshd group add`");
+                yield refused(JoinRefusal.CONFLICT, "this host is trusted already, under another name");
+            }
             // Its groups would outlast the time that the operator has chosen.
             case Admission.Known(AuthorizedKey.Member known, var _) when end != null && !setsEnd
                     && invited.use() == null -> {
