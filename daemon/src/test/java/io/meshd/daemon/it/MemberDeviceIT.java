@@ -155,7 +155,9 @@ class MemberDeviceIT {
         alpha.up();
         join();
         type(alpha, forAdministrator(scan(beta, "phone")) + " --group staff");
+        type(beta, "claim 192.168.77.1/32");
         type(alpha, "approve beta");
+        assertThat(type(alpha, "approve beta --remove --prefix 192.168.77.1/32").out()).contains("no longer");
         type(alpha, "allow staff beta icmp --yes");
         awaitPhoneReaches(beta);
 
@@ -171,6 +173,22 @@ class MemberDeviceIT {
         scan(beta, "phone --new-key");
         assertFails(phone.ping(beta.overlay(false)));
         type(alpha, "untrust phone");
+        assertFails(phone.ping(beta.overlay(false)));
+    }
+
+    @Test
+    void newMeshDoesNotTakeInTheDevicesOfALostOne() throws IOException {
+        alpha.up();
+        join();
+        type(alpha, forAdministrator(scan(beta, "phone")));
+        type(alpha, "allow all beta tcp/443 --yes");
+        assertThat(refusal(beta, "join " + type(alpha, "invite --name intern --group guests").out().strip()))
+                .contains("under another name");
+        type(beta, "untrust alpha");
+
+        type(beta, "invite");
+
+        assertThat(devices(beta)).isEmpty();
         assertFails(phone.ping(beta.overlay(false)));
     }
 

@@ -2,6 +2,7 @@ package io.meshd.operator.cli.trust;
 
 import io.meshd.config.Config;
 import io.meshd.config.ConfigException;
+import io.meshd.config.InterfaceAddress;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
@@ -19,9 +20,13 @@ import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.StatusReport;
+import io.meshd.operator.plan.ComparedSetup;
 import java.io.IOException;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Grants a host the networks that it claims: here, and if this is an administrator, in the whole mesh. */
@@ -66,10 +71,15 @@ public final class ApproveCommand implements Command {
     /** Returns the prefixes of a host, except default routes and those that contain its address in the mesh. */
     private static List<Prefix> approved(Invocation invocation, AuthorizedKey entry)
             throws CommandException, ConfigException, IOException {
-        Config config = invocation.config();
-        List<IpAddress> own = TrustFiles.of(invocation).side().trust().peers().stream()
-                .filter(peer -> peer.name().equals(entry.name())).flatMap(peer -> config.addressesOf(peer).stream())
-                .toList();
+        ComparedSetup node = TrustFiles.of(invocation).side();
+        Config config = node.config();
+        List<Prefix> ranges = config.interfaceAddresses(node.key()).stream().map(InterfaceAddress::network).toList();
+        // A further single address is a machine or a device behind the host.
+        Collection<IpAddress> own = node.trust().peers().stream().filter(peer -> peer.name().equals(entry.name()))
+                .flatMap(peer -> config.addressesOf(peer).stream())
+                .sorted(Comparator.comparing(address -> ranges.stream().noneMatch(range -> range.contains(address))))
+                .collect(Collectors.toMap(IpAddress::isV6, address -> address, (first, _) -> first)).values();
+
         return entry.prefixes().stream().filter(prefix -> entry instanceof AuthorizedKey.Member
                 && !prefix.isDefaultRoute() && own.stream().noneMatch(prefix::contains)).toList();
     }
@@ -139,6 +149,10 @@ public final class ApproveCommand implements Command {
             invocation
                     .line((isAdministrator ? "the mesh " : "this host ") + (isRemoval ? "no longer " : "") + "reaches "
                             + Texts.list(offered.stream().map(Prefix::toString).toList()) + " through " + name);
+            if (isRemoval && isAdministrator) {
+                invocation.note(name + " still forwards there for its own devices, and for hosts that approve for "
+                        + "themselves, as far as the rules allow. To end that, use `meshd disallow`, or `meshd claim --remove` there");
+            }
         }
         return ExitStatus.DONE;
     }

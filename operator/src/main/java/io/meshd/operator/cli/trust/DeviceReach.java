@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /** What the members must know so that a device and all of them reach each other. */
 final class DeviceReach {
@@ -72,7 +73,10 @@ final class DeviceReach {
                 // Trust files of the members name an administrator, and no decision changes them.
                 : "for the other hosts to reach " + device.name() + ", run on "
                         + (isAdministrator ? "" : "an administrator of the mesh, or else on ")
-                        + "each host: meshd approve " + node.config().node().name());
+                        + "each host: meshd approve " + node.config().node().name()
+                        // Other offers of this host may have been turned down.
+                        + claimed.stream().filter(prefix -> !known.contains(prefix))
+                                .map(prefix -> " --prefix " + prefix).collect(Collectors.joining()));
     }
 
     /** Waits until the running daemon has followed, and repeats what it could not change on this host. */
