@@ -87,6 +87,8 @@ final class CallSlots {
     }
 
     private final DhtBudget waiting = new DhtBudget(1, 9);
+    /** For the peers that probably answer, so that calls of those who are off do not cost a laptop its way home. */
+    private final DhtBudget meeting = new DhtBudget(10, 40);
     private final DhtBudget calling = new DhtBudget(4, 4);
     private final DhtBudget visiting = new DhtBudget(1, 4);
 
@@ -127,7 +129,8 @@ final class CallSlots {
         }
         boolean isAlert = alertUntilNanos != Deadlines.NEVER && !Deadlines.isDue(alertUntilNanos, nowNanos);
         long pollNanos = !answered.isEmpty() ? TALKING_POLL_NANOS : isAlert ? CALLING_POLL_NANOS : WAITING_POLL_NANOS;
-        DhtSlot _ = own.keep(nowNanos, wallSeconds, pace(isAnyAbsent ? pollNanos : Deadlines.NEVER, waiting));
+        DhtSlot _ = own.keep(nowNanos, wallSeconds, pace(isAnyAbsent ? pollNanos : Deadlines.NEVER,
+                answered.isEmpty() || meeting.isSpent(nowNanos) ? waiting : meeting));
     }
 
     void closeInbox() {
@@ -178,19 +181,25 @@ final class CallSlots {
     // The slots of others.
 
     /** Whether a further call would be made at its usual speed. */
-    boolean hasRoom(long nowNanos) {
-        return open.size() < OPEN_MAX && !calling.isSpent(nowNanos)
+    boolean hasRoom() {
+        return open.size() < OPEN_MAX
                 && open.stream().filter(one -> one.slot.isLooking()).count() < LOOKUPS_MAX;
     }
 
-    /** Makes an attempt, unless its budget is needed for more likely ones. Returns whether it uses the pair's slot. */
-    boolean call(long nowNanos, long wallSeconds, CallAgenda.Attempt attempt) {
+    /**
+     * Makes an attempt, unless its budget is needed for more likely ones. Returns whether it uses the pair's slot.
+     *
+     * @param isPromising whether the peer probably runs
+     */
+    boolean call(long nowNanos, long wallSeconds, CallAgenda.Attempt attempt, boolean isPromising) {
         boolean isVisit = attempt.purpose() == CallAgenda.Purpose.VISIT;
-        DhtBudget budget = isVisit ? visiting : calling;
+        DhtBudget budget = isVisit ? visiting : isPromising && attempt.days() == 0 ? meeting : calling;
         Dialogue dialogue = owner.dialogue(attempt.peer());
-        if (dialogue == null || (attempt.purpose() != CallAgenda.Purpose.LIKELY && budget.isHalfSpent(nowNanos))) {
+        if (dialogue == null || budget.isSpent(nowNanos)
+                || (attempt.purpose() != CallAgenda.Purpose.LIKELY && budget.isHalfSpent(nowNanos))) {
             return false;
         }
+
         dialogue.begin(nowNanos);
         List<DhtMemory.Pair> pairs = secrets.pairs(attempt.peer());
         SlotSecret ofPeer = attempt.isOfPair() ? null : secrets.inbox(attempt.peer());
@@ -250,6 +259,7 @@ final class CallSlots {
         if (called.former != null) {
             takeRenewal(called.peer, called.former.from(called.peer).open(entry));
         } else if (take(nowNanos, called.peer, entry, isOfPair(called))) {
+            called.budget = meeting.isSpent(nowNanos) ? called.budget : meeting;
             called.poll(nowNanos, TALKING_POLL_NANOS, Dialogue.PATIENCE_NANOS);
         }
     }

@@ -50,6 +50,9 @@ public final class Rendezvous {
     /** How often an outside endpoint that stays the same is passed on. */
     private static final long CONFIRM_NANOS = 60 * SECOND;
 
+    /** Of the peers that a lone host has seen last, so many probably run. */
+    private static final int PROMISING_MAX = 2;
+
     private final PublicKey self;
     private final long epoch;
     private final RendezvousContext context;
@@ -304,11 +307,11 @@ public final class Rendezvous {
 
     private void call(long nowNanos, List<PublicKey> absent, boolean isAlone) {
         for (PublicKey newcomer : expected.keySet()) {
-            if (absent.contains(newcomer) && !slots.isCalling(newcomer) && slots.hasRoom(nowNanos)) {
+            if (absent.contains(newcomer) && !slots.isCalling(newcomer) && slots.hasRoom()) {
                 attempt(nowNanos, new CallAgenda.Attempt(newcomer, true, 0, CallAgenda.Purpose.LIKELY, nowNanos));
             }
         }
-        while (isWatching && slots.hasRoom(nowNanos)) {
+        while (isWatching && slots.hasRoom()) {
             CallAgenda.Attempt due = agenda.takeDue(nowNanos);
             due = due == null ? agenda.takeVisit(nowNanos, absent, isAlone) : due;
             if (due == null) {
@@ -319,8 +322,13 @@ public final class Rendezvous {
     }
 
     private void attempt(long nowNanos, CallAgenda.Attempt attempt) {
-        if (slots.call(nowNanos, wallSeconds(nowNanos), attempt) && attempt.days() == 0) {
-            agenda.visited(nowNanos, attempt.peer());
+        PublicKey peer = attempt.peer();
+        CallView view = view(peer);
+        boolean isPromising = lost.containsKey(peer) || expected.containsKey(peer)
+                || (view != null && view.heardNanos() != Deadlines.NEVER && nowNanos - view.heardNanos() < LOST_NANOS)
+                || (isAlone() && absent().stream().limit(PROMISING_MAX).anyMatch(peer::equals));
+        if (slots.call(nowNanos, wallSeconds(nowNanos), attempt, isPromising) && attempt.days() == 0) {
+            agenda.visited(nowNanos, peer);
         }
     }
 

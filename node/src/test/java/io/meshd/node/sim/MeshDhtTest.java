@@ -131,6 +131,28 @@ class MeshDhtTest {
     }
 
     @Test
+    @Tag("long")
+    void laptopThatMovesAllDayKeepsItsBudgetForItsHome() {
+        run("moving", homes -> {
+            SimulatedHost[] hosts = homes(homes, 7);
+            homes.settle(hosts);
+            Stream.of(hosts).limit(5).forEach(SimulatedHost::crash);
+            homes.network.run(30 * MINUTE);
+            long before = hosts[6].bytes();
+            for (int move = 0; move < 12; move++) {
+                hosts[6].suspend();
+                homes.network.run(10 * MINUTE);
+                hosts[6].roam(homes.router(Gate.EASY).inside());
+                hosts[6].wake();
+                hosts[6].reportAddresses();
+                assertThat(homes.timeToReach(hosts[6], hosts[5])).as("move " + move).isLessThan(MEETING_NANOS);
+                homes.network.run(2 * MINUTE);
+            }
+            tell("twelve moves: " + (hosts[6].bytes() - before) + " bytes");
+        });
+    }
+
+    @Test
     void whileItIsOffNoPacketAndNoLookupGoesThere() {
         run("off", homes -> {
             SimulatedHost[] hosts = homes(homes, 2);
