@@ -11,12 +11,13 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /** Random messages for tests. */
 public final class Samples {
-    private static final int KINDS = 42;
+    private static final int KINDS = 43;
 
     private Samples() {}
 
@@ -151,6 +152,9 @@ public final class Samples {
             case 38 -> new Frame.TicketTold(random.nextInt(256), bytes(random, 0, 400));
             case 39 -> new Frame.DelayProbe(random.nextInt());
             case 40 -> new Frame.DelayReport(random.nextInt(), random.nextLong(), random.nextInt(), random.nextLong());
+            case 41 -> new Frame.DhtInbox(random.nextBoolean(), random.nextBoolean(),
+                    random.nextBoolean() ? null : SlotSecret.generate(random),
+                    List.of(Objects.requireNonNull(HostPort.parseEndpoint("198.51.100.7:6881"))));
             case 35 -> new Frame.LogTold(random.nextLong(), random.nextInt(), random.nextInt(),
                     IntStream.range(0, random.nextInt(Frame.LogTold.DECISIONS_MAX + 1))
                             .mapToObj(_ -> bytes(random, 0, 100)).toList());

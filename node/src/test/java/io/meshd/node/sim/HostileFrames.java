@@ -25,6 +25,7 @@ import io.meshd.protocol.RelayReason;
 import io.meshd.protocol.Removal;
 import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.SignalStatement;
+import io.meshd.protocol.SlotSecret;
 import io.meshd.trust.Facts;
 import io.meshd.trust.ephemeral.Ticket;
 import io.meshd.trust.log.Change;
@@ -111,6 +112,9 @@ final class HostileFrames {
         makers.put(Frame.DecisionsTold.class, this::decisionsTold);
         makers.put(Frame.KeyRenewed.class, this::keyRenewed);
         makers.put(Frame.KeyRenewalKnown.class, () -> new Frame.KeyRenewalKnown(key()));
+        makers.put(Frame.DhtInbox.class, () -> new Frame.DhtInbox(any.between(0, 1) == 0, any.between(0, 1) == 0,
+                SlotSecret.of(new byte[any.between(0, 1) * SlotSecret.BYTES]),
+                List.of(SimulatedNetwork.address("10.0.0.1"))));
         makers.put(Frame.DelayProbe.class, () -> new Frame.DelayProbe(any.word()));
         makers.put(Frame.DelayReport.class,
                 () -> new Frame.DelayReport(any.word(), any.number(), any.word(), any.number()));

@@ -235,11 +235,12 @@ final class DaemonCommandTest {
                 "  198.51.100.1:4002  reflexive  by beta, 203.0.113.1:3478  3 s ago", "",
                 "PORT MAPPING",
                 "  198.51.100.1:51821  pcp at 192.168.1.1  not confirmed by a peer yet, for another 1 h 0 min",
-                "  upnp-igd at 192.168.1.1  no answer", "", "DHT", "  reached",
+                "  upnp-igd at 192.168.1.1  no answer", "",
+                "STUN SERVERS",
+                "  stun.example:3478  -  its name has no address", "", "DHT", "  reached",
                 "  a value was written to 8 nodes and read back in 1200.0 ms",
                 "  24 nodes remembered, 68.4 KiB sent and received; they see this host at 198.51.100.1:51821", "",
-                "STUN SERVERS",
-                "  stun.example:3478  -  its name has no address", "", "RELAYS", "  beta  usable  12.5 ms",
+                "RELAYS", "  beta  usable  12.5 ms",
                 "  delta  not usable  relay.serve is false there", "", "PATHS",
                 "  beta  203.0.113.9:51821  packets of up to 1420 bytes");
         assertThat(shell.run("netcheck", "--json").done().json())

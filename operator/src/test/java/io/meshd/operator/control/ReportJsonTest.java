@@ -20,7 +20,9 @@ final class ReportJsonTest {
                 "peer_id":"%s","interface":"mesh0","addresses":["10.42.0.1/24"],"domain":"mesh",\
                 "names_unregistered":false,"listen_port":51821,"userspace":null,"ephemeral":false,\
                 "public_endpoints":["198.51.100.1:51821"],"nat":{"mapping":"endpoint_independent",\
-                "port_mapped":true},"home":null,"config_path":"/etc/meshd/meshd.toml","uptime_seconds":93784,\
+                "port_mapped":true,\
+                "dht":{"state":"reached","meaning":"reached","outside":["198.51.100.1:51821"],"nodes":24,\
+                "bytes":70000,"check":null}},"home":null,"config_path":"/etc/meshd/meshd.toml","uptime_seconds":93784,\
                 "peers":{"configured":3,"alive":2,"direct":1,"signaling_then_direct":1,"relay":0,"kernel":0},\
                 "routes":{"total":2,"installed":1},"seeds":[{"source":"option","address":"203.0.113.9:51821",\
                 "peer":"beta","state":"connected","last_attempt":"2026-11-21T01:02:03.456Z","last_error":null}],\
@@ -127,7 +129,9 @@ final class ReportJsonTest {
                 "address":null,"rtt_ms":null,"error":"its name has no address","age_seconds":null}],\
                 "relays":[{"relay":"beta","usable":true,"reason":null,"rtt_ms":12.5},{"relay":"delta",\
                 "usable":false,"reason":"relay.serve is false there","rtt_ms":null}],"paths":[{"peer":"beta",\
-                "path":"203.0.113.9:51821","mtu_bytes":1420}],"binding_lifetime_seconds":45}""");
+                "path":"203.0.113.9:51821","mtu_bytes":1420}],"binding_lifetime_seconds":45,\
+                "dht":{"state":"reached","meaning":"reached","outside":["198.51.100.1:51821"],"nodes":24,\
+                "bytes":70000,"check":{"written":8,"read_back":true,"took_ms":1200}}}""");
     }
 
     @Test

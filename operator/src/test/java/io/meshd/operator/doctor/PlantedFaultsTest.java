@@ -8,6 +8,7 @@ import io.meshd.netio.exit.DefaultRoutes;
 import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RoutingRule;
+import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.NetcheckReport;
 import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.PeersReport;
@@ -376,6 +377,13 @@ final class PlantedFaultsTest {
                                 List.of(new NetcheckReport.StunServer("stun.example:3478", "203.0.113.1:3478", null,
                                         "no answer", 3L)),
                                 List.of(), 1420)),
+                warns(Topic.DHT, "the DHT is not reached", "netcheck", p -> {
+                    NetcheckReport usual = HealthyNode.look(true, List.of(), List.of(), List.of(), 1420);
+                    p.up().netcheck = new NetcheckReport(usual.families(), usual.publicEndpoints(), usual.portMapping(),
+                            usual.stunServers(), usual.relays(), usual.paths(), usual.bindingLifetimeSeconds(),
+                            new DhtReport(DhtReport.State.UNREACHED, "not reached", List.of(), 0, 0,
+                                    new DhtReport.Check(0, false, 0)));
+                }),
                 warns(Topic.PORT_MAPPING, "100.64.7.7:51821, which is not a public address", "bridge mode",
                         p -> p.up().netcheck = HealthyNode.look(true, List.of(new NetcheckReport.Mapping("pcp",
                                 "192.0.2.1", "100.64.7.7:51821", false, false, 3600L)), List.of(), List.of(), 1420)),

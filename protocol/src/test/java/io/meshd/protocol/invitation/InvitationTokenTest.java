@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a token is read correctly, or recognised as changed. */
@@ -58,7 +59,9 @@ class InvitationTokenTest {
                     List.of(Objects.requireNonNull(HostPort.parseEndpoint("198.51.100.7:6881"))));
             Reuse reuse = random.nextBoolean() ? null : new Reuse(false, List.of());
             InvitationToken read = genuine(InvitationToken.issue(inviter, guest,
-                    Samples.invitation(random, inviter.publicKey(), guest.publicKey()), reuse, hint).text());
+                    Stream.generate(() -> Samples.invitation(random, inviter.publicKey(), guest.publicKey()))
+                            .filter(one -> one.meeting() == null).findFirst().orElseThrow(),
+                    reuse, hint).text());
             assertThat(read.dht()).isEqualTo(hint);
             assertThat(read.reuse()).isEqualTo(reuse);
         });
