@@ -55,7 +55,8 @@ public final class DeviceStatus {
                 isGranted
                         ? home.verdict().remedy()
                         : "This host has no route to " + device.name() + ": run `meshd approve " + home.peer()
-                                + "` with the --prefix of its devices from `meshd status`, on an administrator, or else here."),
+                                + "` with the --prefix of its devices from `meshd status`, on an "
+                                + "administrator, or else here."),
                 home.pathClass(), home.endpoint(), home.relay(), home.relayedAt(), home.mtuBytes(), home.nat(),
                 home.candidates(), home.relays(), home.decisions(), home.services(), home.queue());
     }

@@ -151,7 +151,8 @@ public final class ApproveCommand implements Command {
                             + Texts.list(offered.stream().map(Prefix::toString).toList()) + " through " + name);
             if (isRemoval && isAdministrator) {
                 invocation.note(name + " still forwards there for its own devices, and for hosts that approve for "
-                        + "themselves, as far as the rules allow. To end that, use `meshd disallow`, or `meshd claim --remove` there");
+                        + "themselves, as far as the rules allow. To end that, use "
+                        + "`meshd disallow`, or `meshd claim --remove` there");
             }
         }
         return ExitStatus.DONE;
