@@ -509,10 +509,14 @@ final class ControlHandler implements NodeControl {
         Identity guest = Identity.generate(new SecureRandom());
         DhtHandler.Inviter inviter = hint -> daemon.invitations().invite(request, guest,
                 new InvitationHandler.Ways(own, contacts, meeting, hint));
-        boolean needsDht = daemon.snapshot().node().dht() != null && meeting == null && request.endpoints().isEmpty()
+        boolean isHidden = request.endpoints().isEmpty()
                 && ask((node, _) -> node.contacts().isEmpty() && node.ownRecord().endpoints().stream()
                         .noneMatch(at -> at.getAddress() instanceof Inet4Address
                                 && AddressScope.of(at) == AddressScope.GLOBAL));
+        // A reusable invitation may outlive the hosts that can be reached now.
+        boolean needsDht = daemon.snapshot().node().dht() != null && meeting == null
+                && (isHidden || request.isReusable());
+
         return request.isByDht() || needsDht ? dht.invite(request, guest.publicKey(), inviter) : inviter.invite(null);
     }
 

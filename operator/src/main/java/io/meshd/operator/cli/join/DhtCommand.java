@@ -20,7 +20,8 @@ public final class DhtCommand implements Command {
 
     static final String WHAT_IT_MEANS = "the hosts of this mesh use BitTorrent's DHT to find each other. They "
             + "share no files, "
-            + "but a company's firewall will see BitTorrent. A host refuses it with nat.dht = \"never\"";
+            + "but a company's firewall will see BitTorrent. A host refuses it with nat.dht = \"never\", and one of 0.2.0 "
+            + "cannot use it";
 
     private final boolean isOn;
 

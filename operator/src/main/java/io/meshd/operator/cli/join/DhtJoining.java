@@ -42,7 +42,7 @@ final class DhtJoining {
         }
         boolean isOld = Instant.ofEpochSecond(hint.madeSeconds()).plus(FRESH)
                 .isBefore(invocation.environment().clock().instant());
-        invocation.note("asking " + token.invitation().inviterName() + " through BitTorrent's DHT"
+        invocation.note("asking " + inviters(token) + " through BitTorrent's DHT"
                 + (isOld ? ". The invitation is older than an hour, so this can take some minutes" : ""));
         return isOld || token.reuse() != null ? LONG_PATIENCE : FRESH_PATIENCE;
     }
@@ -56,7 +56,7 @@ final class DhtJoining {
     }
 
     static CommandException failure(InvitationToken token, JoinAnswer.DhtSilence silence) {
-        String inviters = String.join(" or ", token.byInviter().stream().map(Invitation::inviterName).toList());
+        String inviters = inviters(token);
         return CommandException.failed(!silence.isReached()
                 ? "no node of the DHT answers, nor does " + inviters
                         + ". If this network blocks UDP or BitTorrent, only a "
@@ -66,5 +66,9 @@ final class DhtJoining {
                         + " there: check that meshd runs on that host, that `meshd status` there shows the DHT "
                         + "as reached and "
                         + "`meshd invite list` the invitation, and that both clocks are right to a day");
+    }
+
+    private static String inviters(InvitationToken token) {
+        return String.join(" or ", token.byInviter().stream().map(Invitation::inviterName).toList());
     }
 }

@@ -228,7 +228,7 @@ public final class JoinCommand implements Command {
                                                 + "port, "
                                         : ", nor through " + contacts + ": check that " + inviter + " is online, ")
                                 + "and that `meshd invite list` there still shows the invitation"
-                                + (contacts != null || LocalInvitation.places(invitation) == null
+                                + (contacts != null || token.dht() != null || LocalInvitation.places(invitation) == null
                                         ? ""
                                         : ". Only hosts in the same local network reach this address: for others, "
                                                 + "`meshd invite` needs --dht or --endpoint HOST:PORT")
