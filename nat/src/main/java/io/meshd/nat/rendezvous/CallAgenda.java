@@ -83,6 +83,12 @@ final class CallAgenda {
         }
     }
 
+    /** Leaves a call in the slot of a pair, unless the peer answers before. */
+    void callInPairSlot(long nowNanos, PublicKey peer) {
+        attempts.removeIf(one -> one.isOfPair && one.days == 0 && one.peer.equals(peer));
+        fallBack(peer, true, 0, nowNanos + 30 * SECOND);
+    }
+
     private void fallBack(PublicKey peer, boolean isOfPair, int days, long dueNanos) {
         attempts.add(new Attempt(peer, isOfPair, days, Purpose.FALLBACK, dueNanos));
     }

@@ -25,7 +25,7 @@ public record DhtMemory(List<InetSocketAddress> nodes, @Nullable SlotSecret inbo
     /**
      * What concerns one peer.
      *
-     * @param pairs       for each key that this host has had since their last session, the present one last
+     * @param pairs       for the last keys of this host, the present one last. A backup of the peer knows a former one
      * @param inbox       the secret of the peer's inbox, or null
      * @param isExposed   whether a host that is no longer trusted may know that secret
      * @param seenSeconds about when they last had a session, since 1970; 0 if never

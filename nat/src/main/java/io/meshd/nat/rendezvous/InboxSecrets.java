@@ -89,11 +89,10 @@ final class InboxSecrets {
         return new DhtMemory.Partner(peer.key(), pairs, peer.inbox(), peer.isExposed(), peer.seenSeconds());
     }
 
-    /** Takes the inbox that a peer names in a session, in which it also proves to know this host's key. */
+    /** Takes the inbox that a peer names in a session. */
     void told(PublicKey key, @Nullable SlotSecret ofPeer, long wallSeconds) {
-        peers.computeIfPresent(key, (_, peer) -> new DhtMemory.Partner(key,
-                peer.pairs().subList(Math.max(0, peer.pairs().size() - 1), peer.pairs().size()), ofPeer, false,
-                peer.seenSeconds()));
+        peers.computeIfPresent(key,
+                (_, peer) -> new DhtMemory.Partner(key, peer.pairs(), ofPeer, false, peer.seenSeconds()));
         seen(key, wallSeconds);
     }
 
