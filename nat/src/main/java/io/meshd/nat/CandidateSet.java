@@ -2,12 +2,14 @@ package io.meshd.nat;
 
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.time.Deadlines;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -161,5 +163,11 @@ final class CandidateSet {
 
     private static boolean isLater(long atA, long atB) {
         return atA != Deadlines.NEVER && (atB == Deadlines.NEVER || atA - atB > 0);
+    }
+
+    /** The addresses of the direct paths that work, from whichever local socket. */
+    Stream<InetSocketAddress> alive() {
+        return paths.values().stream().filter(path -> path.state() == PathState.ALIVE).map(Path::endpoint)
+                .filter(Endpoint.Direct.class::isInstance).map(direct -> ((Endpoint.Direct) direct).address());
     }
 }

@@ -539,6 +539,11 @@ public final class PeerPaths extends DeadlineHeap.Member {
         return path == null ? null : path.state();
     }
 
+    /** Whether a direct path to such an address works. */
+    public boolean isAliveAt(Predicate<InetSocketAddress> address) {
+        return candidates.alive().anyMatch(address);
+    }
+
     /** Returns the round-trip time of the chosen path; {@link Deadlines#NEVER} if it is unknown. */
     public long rttNanos() {
         Path chosen = choice.chosen();

@@ -236,6 +236,11 @@ public final class PortSearch {
         PeerPaths peerPaths = paths.find(current.peer);
         if (peerPaths != null && peerPaths.hasWorkingDirectPath()) {
             paths.tally().searchesFound++;
+            // A laptop needs a search each time that it wakes.
+            if (peerPaths.isAliveAt(at -> at.getAddress().equals(current.there.getAddress()))) {
+
+                budget.refund(current.peer);
+            }
             endSlow(nowNanos, "a direct path works", out);
             return;
         }

@@ -75,6 +75,14 @@ final class SearchBudget {
         }
     }
 
+    /** Takes back the last search, because the peer has answered from that address. So it was no victim's. */
+    void refund(PublicKey peer) {
+        Spent last = spent.peekLast();
+        if (last != null && last.peer.equals(peer)) {
+            spent.removeLast();
+        }
+    }
+
     /** Counts a search. */
     void spend(long nowNanos, PublicKey peer, Set<InetAddress> network, InetAddress target) {
         spent.addLast(new Spent(peer, network, target, nowNanos));

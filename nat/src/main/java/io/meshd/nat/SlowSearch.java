@@ -30,7 +30,7 @@ final class SlowSearch {
     private static final long TRY_NANOS = TRIES / FLOWS_A_TICK * Search.TICK_NANOS + SECOND;
 
     final PublicKey peer;
-    private final InetSocketAddress there;
+    final InetSocketAddress there;
     private final SearchSocketPool sockets;
     private final @Nullable HolePunchSockets holes;
     private final PortTries tries = new PortTries();

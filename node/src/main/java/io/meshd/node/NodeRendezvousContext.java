@@ -3,7 +3,6 @@ package io.meshd.node;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.CandidateKind;
-import io.meshd.nat.PathState;
 import io.meshd.nat.dht.AddressVote;
 import io.meshd.nat.rendezvous.RendezvousContext;
 import io.meshd.node.decisions.KeyRenewals;
@@ -58,8 +57,8 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
     }
 
     private static boolean isReached(Neighbour one, AddressScope scope) {
-        return one.paths != null && one.paths.lastGood().stream()
-                .anyMatch(at -> AddressScope.of(at.address()) == scope && one.paths.state(at) == PathState.ALIVE);
+        return one.paths != null && one.paths.isAliveAt(at -> AddressScope.of(at) == scope);
+
     }
 
     @Override

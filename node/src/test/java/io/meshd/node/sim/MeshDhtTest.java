@@ -153,6 +153,24 @@ class MeshDhtTest {
     }
 
     @Test
+    @Tag("long")
+    void searchesThatSucceedDoNotUseUpTheLimit() {
+        run("waking", homes -> {
+            SimulatedHost home = homes.home("home", Gate.EASY);
+            SimulatedHost laptop = homes.home("laptop", Gate.HARD);
+            homes.settle(home, laptop);
+            for (int nap = 0; nap < 10; nap++) {
+                laptop.suspend();
+                homes.network.run(3 * MINUTE);
+                DhtHomes.router(laptop).restart();
+                laptop.wake();
+                requireMeeting(homes, "nap " + nap, laptop, home, MEETING_NANOS);
+                homes.network.run(MINUTE);
+            }
+        });
+    }
+
+    @Test
     void whileItIsOffNoPacketAndNoLookupGoesThere() {
         run("off", homes -> {
             SimulatedHost[] hosts = homes(homes, 2);
