@@ -267,6 +267,10 @@ class ReloadIT {
                         .matches(json -> !json.get("enabled").asBoolean(), "not enabled")));
         all.put("nat.lan_discovery", new Change(beta, node + "[nat]\nlan_discovery = false\n",
                 () -> assertThat(beta.host().run("ss", "-Huln").out()).doesNotContain(":21821")));
+        for (String key : List.of("nat.dht", "nat.dht_bootstrap")) {
+            all.put(key, new Change(beta, node + "[nat]\ndht = \"always\"\ndht_bootstrap = [\"198.18.0.83:6881\"]\n",
+                    () -> assertThat(status(beta).at("/nat/dht/bytes").asLong()).isPositive()));
+        }
         all.put("nat.proxy", new Change(beta, node + "[nat]\nproxy = \"http://a:secret@198.18.0.82:3128\"\n",
                 () -> {
                     assertThat(log(beta)).contains("nat.proxy: ");
