@@ -89,15 +89,23 @@ class DhtIT {
     }
 
     @Test
-    void laptopInUserSpaceReturnsFromAHotelAfterItsAdministratorGotANewKey() throws IOException {
+    void laptopInUserSpaceReturnsFromAHotelWithABackupOlderThanItsAdministratorsKey() throws IOException {
         MeshdHost alpha = home("alpha", NatKind.PORT_RESTRICTED);
         MeshdHost laptop = home("laptop", NatKind.PORT_RESTRICTED);
         join(alpha, laptop, " --userspace");
         assertThat(type(alpha, "netcheck").out()).contains("and read back", routers.get(alpha).address());
         assertThat(type(alpha, "peer add phone").err()).contains("cannot use the DHT");
 
+        String home = laptop.host().home().toString();
+        String backup = lab.folder().resolve("backup").toString();
         type(laptop, "down").orThrow();
-        type(alpha, "identity renew --force").orThrow();
+        laptop.host().run("cp", "-a", home, backup).orThrow();
+        laptop.up();
+        awaitMeeting("a restart", laptop, alpha);
+        assertThat(type(alpha, "identity renew").orThrow().out()).contains("new key");
+        awaitMeeting("a restart of the other", laptop, alpha);
+        type(laptop, "down").orThrow();
+        laptop.host().run("sh", "-ec", "rm -r $0; mv $1 $0", home, backup).orThrow();
         laptop.host().moveTo(lab.router("hotel", NatKind.PORT_RESTRICTED));
         renumber(alpha);
         laptop.up();

@@ -69,6 +69,7 @@ final class SlotCopies {
         boolean isWritten;
         int silences;
         int lostWrites;
+        int failedWrites;
 
         Copy(DhtNode node, long rank) {
             this.node = node;
@@ -262,6 +263,10 @@ final class SlotCopies {
                         copy.entries = entries;
                         copy.sequence = item.sequence();
                         copy.isWritten = true;
+                        copy.failedWrites = 0;
+                    } else {
+                        // Another writer has come between, or the token was for a former address. No poll may follow.
+                        copy.isUrgent |= ++copy.failedWrites <= FAULTS_MAX;
                     }
                 });
     }

@@ -238,7 +238,8 @@ final class CallSlots {
         if (renewal != null) {
             SlotSecret sending = former.from(former.own());
             Called called = open(nowNanos, wallSeconds, peer, former.secret(), former, budget);
-            called.untilNanos = nowNanos + VISIT_NANOS;
+            // Polls show if the call of the peer has displaced it.
+            called.poll(nowNanos, WAITING_POLL_NANOS, VISIT_NANOS);
             called.slot.write(nowNanos,
                     List.of(sending.seal(new WireWriter(1).u8(RENEWAL_KIND).array(renewal.encode()).toArray(), random)),
                     entry -> sending.open(entry) != null);

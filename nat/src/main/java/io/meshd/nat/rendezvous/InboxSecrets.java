@@ -39,12 +39,15 @@ final class InboxSecrets {
         this.random = random;
         memory.peers().forEach(peer -> peers.put(peer.key(), peer));
         this.holders = Set.copyOf(peers.keySet());
-        // A former key may have been stolen together with the inbox.
+        // A former key may have been stolen together with the inboxes.
         boolean hasNewKey = memory.peers().stream()
                 .anyMatch(
                         peer -> !peer.pairs().isEmpty() && !peer.pairs().getLast().own().equals(identity.publicKey()));
         SlotSecret kept = memory.inbox();
         this.inbox = kept == null || hasNewKey ? SlotSecret.generate(random) : kept;
+        if (hasNewKey) {
+            exposeAll();
+        }
     }
 
     SlotSecret own() {
@@ -70,9 +73,13 @@ final class InboxSecrets {
             return false;
         }
         inbox = SlotSecret.generate(random);
+        exposeAll();
+        return true;
+    }
+
+    private void exposeAll() {
         peers.replaceAll(
                 (key, peer) -> new DhtMemory.Partner(key, peer.pairs(), peer.inbox(), true, peer.seenSeconds()));
-        return true;
     }
 
     private DhtMemory.Partner withPresentPair(DhtMemory.Partner peer) {
