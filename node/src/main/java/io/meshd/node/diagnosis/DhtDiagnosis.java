@@ -41,8 +41,10 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
                             ? "This host calls it through the DHT."
                             : call.knowsInbox()
                                     ? "It has not answered through the DHT, where this host waits for it."
-                                    : "It has not answered through the DHT. After a missed removal or new key, that takes longer. "
-                                            + "If it has been off since this host joined, it first needs a member that it knows.";
+                                    : "It has not answered through the DHT. After a missed removal or "
+                                            + "new key, that takes longer. "
+                                            + "If it has been off since this host joined, "
+                                            + "it first needs a member that it knows.";
         };
         // The DHT proves that UDP works, and makes addresses from the operator needless.
         boolean isMoot = own.state() == DhtView.State.REACHED
