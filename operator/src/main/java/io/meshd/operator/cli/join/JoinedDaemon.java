@@ -32,10 +32,10 @@ final class JoinedDaemon {
     private static final long LOOK_MILLIS = 50;
     /** Only units of another type than notify are started before the daemon is ready. */
     private static final Duration READY_MAX = Duration.ofSeconds(60);
-    /** On an overloaded host, the first answers of a new daemon take longer than a request may. */
     private static final int LOOKS_PER_VERDICT = 100;
     private static final String HARD_NAT = "hard_nat";
     private static final String HARD_NATS = "hard_nats";
+    /** On an overloaded host, the first answers of a new daemon take longer than a request may. */
     private static final int SLOW_REQUESTS_MAX = 4;
 
     private final Invocation invocation;
