@@ -34,7 +34,8 @@ class MeshHostileTest {
         for (Class<? extends Frame> kind : frames.kinds()) {
             for (int i = 0; i < 50; i++) {
                 byte[] packet = frames.encode(List.of(frames.of(kind)));
-                assertThat(FrameCodec.decode(packet, 0, packet.length)).isInstanceOfSatisfying(Decoded.Message.class,
+                assertThat(FrameCodec.decode(packet, 0, packet.length)).as(kind.getSimpleName()).isInstanceOfSatisfying(
+                        Decoded.Message.class,
                         message -> assertThat((List<?>) message.value()).singleElement().isInstanceOf(kind));
             }
         }
