@@ -58,7 +58,9 @@ public final class PortSearch {
     private final Map<PublicKey, Long> heldOff = new LinkedHashMap<>();
     private final Map<PublicKey, Heard> heard = new LinkedHashMap<>();
     private @Nullable Search search;
-    private @Nullable SlowSearch slow;
+
+    /** Whether no relay carried the packets when the search began. */
+    private boolean isOnlyWay;
     private boolean allowed = true;
 
     /** The last signal of a peer. */
@@ -89,7 +91,7 @@ public final class PortSearch {
             if (current != null) {
                 stop(nowNanos, current, "policy.allow_signaling_upgrade is now false", out);
             }
-            endSlow(nowNanos, "policy.allow_signaling_upgrade is now false", out);
+
         }
     }
 
@@ -108,9 +110,7 @@ public final class PortSearch {
         if (current != null && current.peer.equals(peer)) {
             end(nowNanos, current, null, out);
         }
-        if (slow != null && slow.peer.equals(peer)) {
-            endSlow(nowNanos, "the peer is no longer trusted", out);
-        }
+
         wanted.remove(peer);
         heldOff.remove(peer);
         heard.remove(peer);
@@ -133,10 +133,11 @@ public final class PortSearch {
         if (current != null) {
             // Both sides asked at the same time, or the answer was lost.
             sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.READY), 0, out);
+            current.askedAgain(nowNanos);
             agreeIfAsking(nowNanos, current, out);
             return;
         }
-        if (search != null || slow != null) {
+        if (search != null) {
             sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.BUSY), 0, out);
             return;
         }
@@ -163,9 +164,7 @@ public final class PortSearch {
             }
             case OPEN -> {
                 agreeIfAsking(nowNanos, current, out);
-                if (current.opened(nowNanos)) {
-                    spend(nowNanos, current, "the peer sends from many ports; meshd tries random ones");
-                }
+                opened(nowNanos, current);
             }
             case STOP -> {
                 if (!triesAgain(nowNanos, current)) {
@@ -179,6 +178,12 @@ public final class PortSearch {
                     wanted.put(current.peer, nowNanos + BUSY_PAUSE_NANOS + random.nextLong(BUSY_PAUSE_NANOS));
                 }
             }
+        }
+    }
+
+    private void opened(long nowNanos, Search current) {
+        if (current.opened(nowNanos)) {
+            spend(nowNanos, current, "the peer sends from many ports; meshd tries random ones");
         }
     }
 
@@ -201,75 +206,47 @@ public final class PortSearch {
         return search != null && search.answered(nowNanos, reply);
     }
 
-    // Searches without a third peer.
+    // Searches on which the hosts have agreed through the DHT.
 
     /** Holds ports of this node's hard NAT open for a peer at this endpoint. Returns false if that is not allowed now. */
     public boolean hold(long nowNanos, PublicKey peer, InetSocketAddress there, Outbox out) {
-        return beginSlow(nowNanos, peer, SearchRole.HARD, there,
-                "this host's NAT uses another port for each destination", out);
+        Search begun = beginAgreed(nowNanos, peer, there.getAddress(), there, out);
+        if (begun != null) {
+            agree(nowNanos, begun, out);
+        }
+        return begun != null;
     }
 
     /** Tries random ports of a peer that holds some open. Returns false if that is not allowed now. */
     public boolean tryPorts(long nowNanos, PublicKey peer, InetAddress there, Outbox out) {
-        return beginSlow(nowNanos, peer, SearchRole.EASY, new InetSocketAddress(there, 0),
-                "the peer sends from many ports; meshd tries random ones", out);
+        Search begun = beginAgreed(nowNanos, peer, there, null, out);
+        if (begun != null) {
+            opened(nowNanos, begun);
+        }
+        return begun != null;
     }
 
-    private boolean beginSlow(long nowNanos, PublicKey peer, SearchRole role, InetSocketAddress there, String why,
-            Outbox out) {
-        PeerPaths peerPaths = paths.find(peer);
-        if (!allowed || search != null || (slow != null && !slow.peer.equals(peer)) || peerPaths == null
-                || !budget.allows(nowNanos, peer, context.network(), there.getAddress())) {
-            return false;
+    /** This node is the hard side if it needs the peer's {@code stableEndpoint}. */
+    private @Nullable Search beginAgreed(long nowNanos, PublicKey peer, InetAddress outside,
+            @Nullable InetSocketAddress stableEndpoint, Outbox out) {
+        Search current = search;
+        if (!allowed || (current != null && !current.peer.equals(peer)) || paths.find(peer) == null
+                || !budget.allows(nowNanos, peer, context.network(), outside)) {
+            return null;
         }
-        endSlow(nowNanos, "one of the hosts has moved", out);
-        budget.spend(nowNanos, peer, context.network(), there.getAddress());
-        // No relay carries the packets meanwhile, so the next search must not wait for an hour.
-        budget.cutShort(nowNanos, peer);
-        paths.tally().searches++;
-        peerPaths.note(nowNanos, "port search: " + why, "agreed through the DHT", null);
-        slow = new SlowSearch(nowNanos, peer, role, there, sockets);
-        return true;
-    }
-
-    private void tickSlow(long nowNanos, SlowSearch current, Outbox out) {
-        PeerPaths peerPaths = paths.find(current.peer);
-        if (peerPaths != null && peerPaths.hasWorkingDirectPath()) {
-            paths.tally().searchesFound++;
-            // A laptop needs a search each time that it wakes.
-            if (peerPaths.isAliveAt(at -> at.getAddress().equals(current.there.getAddress()))) {
-
-                budget.refund(current.peer);
-            }
-            endSlow(nowNanos, "a direct path works", out);
-            return;
+        if (current != null) {
+            end(nowNanos, current, "one of the hosts has moved", out);
         }
-        if (!context.hasSession(current.peer)) {
-            out.connect(current.peer, null);
-        }
-        if (!current.tick(nowNanos, random, out)) {
-            endSlow(nowNanos, "nothing found", out);
-        }
-    }
-
-    private void endSlow(long nowNanos, String why, Outbox out) {
-        SlowSearch ended = slow;
-        if (ended != null) {
-            slow = null;
-            paths.tally().searchFlows += ended.flows();
-            ended.end(nowNanos, out);
-            PeerPaths peerPaths = paths.find(ended.peer);
-            if (peerPaths != null) {
-                peerPaths.note(nowNanos, "port search: " + why, ended.flows() + " new flows", null);
-            }
-        }
+        begin(new Search(nowNanos, peer, stableEndpoint == null ? SearchRole.EASY : SearchRole.HARD, outside,
+                stableEndpoint, false, null, sockets, random, sender, Search.Phase.READY));
+        return search;
     }
 
     // Conditions for a search.
 
     /**
-     * Prepares a search with a peer. Returns null if it would be useless or is not allowed, or if no third peer can
-     * monitor the router.
+     * Prepares a search with a peer. Returns null if it would be useless or is not allowed, or if it would be slow
+     * and a relay makes it needless.
      */
     private @Nullable Search plan(long nowNanos, PublicKey peer, Search.Phase first) {
         PeerPaths peerPaths = paths.find(peer);
@@ -286,7 +263,7 @@ public final class PortSearch {
             return null;
         }
         RouterLoadMonitor routerLoad = routerLoad(nowNanos, peer);
-        return routerLoad == null
+        return routerLoad == null && (role == SearchRole.BOTH_HARD || isRelayed(peerPaths))
                 ? null
                 : new Search(nowNanos, peer, role, outside, stableEndpoint, self.compareTo(peer) < 0, routerLoad,
                         sockets, random, sender, first);
@@ -323,6 +300,10 @@ public final class PortSearch {
         return context.ownCandidates().stream().anyMatch(own -> own.address().getAddress().equals(outside));
     }
 
+    private static boolean isRelayed(PeerPaths peerPaths) {
+        return peerPaths.chosen() instanceof Endpoint.Relayed;
+    }
+
     /** Returns a monitor that uses a third peer beyond the router, which also reports where it sees this node. */
     private @Nullable RouterLoadMonitor routerLoad(long nowNanos, PublicKey peer) {
         for (PublicKey third : context.messengers(peer)) {
@@ -341,6 +322,7 @@ public final class PortSearch {
     private void begin(Search planned) {
         search = planned;
         PeerPaths peerPaths = paths.find(planned.peer);
+        isOnlyWay = peerPaths != null && !isRelayed(peerPaths);
         if (peerPaths != null) {
             // If a path is found, it counts as found with the help of the third peer that carried the agreement.
             peerPaths.searchSockets().begin(peerPaths.chosen() instanceof Endpoint.Relayed(PublicKey relay, PublicKey _)
@@ -354,6 +336,10 @@ public final class PortSearch {
         if (!current.isSpent) {
             current.isSpent = true;
             budget.spend(nowNanos, current.peer, context.network(), current.outside);
+            if (current.third() == null) {
+                // No relay carries the packets meanwhile, so the next search must not wait for an hour.
+                budget.cutShort(nowNanos, current.peer);
+            }
             paths.tally().searches++;
         }
         note(nowNanos, current, why);
@@ -372,10 +358,7 @@ public final class PortSearch {
         if (current != null && Deadlines.isDue(current.nextDeadlineNanos(), nowNanos)) {
             tick(nowNanos, current, out);
         }
-        if (slow != null && Deadlines.isDue(slow.nextDeadlineNanos(), nowNanos)) {
-            tickSlow(nowNanos, slow, out);
-        }
-        if (search == null && slow == null) {
+        if (search == null) {
             startNext(nowNanos);
         }
     }
@@ -384,6 +367,11 @@ public final class PortSearch {
         PeerPaths peerPaths = paths.find(current.peer);
         if (peerPaths == null || peerPaths.hasWorkingDirectPath()) {
             paths.tally().searchesFound += current.isSpent ? 1 : 0;
+            // A laptop without a relay needs a search each time that it wakes.
+            if (current.isSpent && isOnlyWay && peerPaths != null
+                    && peerPaths.isAliveAt(at -> at.getAddress().equals(current.outside))) {
+                budget.refund(current.peer);
+            }
             end(nowNanos, current, "a direct path works", out);
             return;
         }
@@ -467,9 +455,7 @@ public final class PortSearch {
     /** When {@link #handleTimeout} is to be called, or {@link Deadlines#NEVER}. */
     long nextDeadlineNanos() {
         long next = sockets.nextDeadlineNanos();
-        if (slow != null) {
-            return Deadlines.earlier(next, slow.nextDeadlineNanos());
-        }
+
         if (search != null) {
             return Deadlines.earlier(next, search.nextDeadlineNanos());
         }

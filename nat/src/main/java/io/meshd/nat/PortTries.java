@@ -45,9 +45,6 @@ final class PortTries {
     }
 
     /** Nothing is known about the ports, so random ones are tried. */
-    void searchAll() {
-        searchAll(RANDOM);
-    }
 
     void searchAll(int count) {
         randomLeft = count;

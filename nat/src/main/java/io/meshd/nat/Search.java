@@ -12,7 +12,11 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** One port search with one peer, from the question whether to make it to its end. */
+/**
+ * One port search with one peer, from the question whether to make it to its end.
+ *
+ * <p>Without a third peer that monitors the router, a search is slow: it predicts no ports, and sends at half the rate.
+ */
 final class Search {
     private static final long MILLIS = 1_000_000L;
     private static final long SECONDS = 1_000 * MILLIS;
@@ -41,6 +45,12 @@ final class Search {
      * and answers take time.
      */
     static final long OPEN_NANOS = 9 * SECONDS + 500 * MILLIS;
+    private static final int SLOW_FLOWS_A_TICK = 5;
+    private static final long SLOW_REPEAT_NANOS = 15 * SECONDS;
+    /** How long the hard side of a slow search holds its ports: time for a message through the DHT, and for the tries. */
+    private static final long SLOW_HOLD_NANOS = 50 * SECONDS;
+    /** So many tries miss all open ports four times in 10,000. Another search would cost a minute. */
+    private static final int SLOW_TRIES = 2_000;
     /** How long to wait for the other side between two steps. */
     static final long STEP_NANOS = 5 * SECONDS;
     private static final long ASK_AGAIN_NANOS = SECONDS;
@@ -81,7 +91,7 @@ final class Search {
     private final boolean leads;
     /** Whether new flows began, so that the search counts in the budget. {@link PortSearch} sets it. */
     boolean isSpent;
-    private final RouterLoadMonitor routerLoad;
+    private final @Nullable RouterLoadMonitor routerLoad;
     private final SearchSocketPool sockets;
     private final RandomGenerator random;
     private final SignalSender sender;
@@ -107,10 +117,11 @@ final class Search {
      *
      * @param stableEndpoint for the hard side, the endpoint at which everybody sees the peer
      * @param leads whether this node begins if both sides are hard
+     * @param routerLoad null for a slow search
      * @param first {@link Phase#ASKING} or {@link Phase#READY}
      */
     Search(long nowNanos, PublicKey peer, SearchRole role, InetAddress outside,
-            @Nullable InetSocketAddress stableEndpoint, boolean leads, RouterLoadMonitor routerLoad,
+            @Nullable InetSocketAddress stableEndpoint, boolean leads, @Nullable RouterLoadMonitor routerLoad,
             SearchSocketPool sockets, RandomGenerator random, SignalSender sender, Phase first) {
         this.peer = peer;
         this.role = role;
@@ -132,16 +143,19 @@ final class Search {
     }
 
     int flows() {
-        return flows + routerLoad.flows();
+        return flows + (routerLoad == null ? 0 : routerLoad.flows());
     }
 
-    /** Returns the third peer by which the router is monitored. */
+    /** Returns the third peer by which the router is monitored; null in a slow search. */
+    @Nullable
     PublicKey third() {
-        return routerLoad.third();
+        return routerLoad == null ? null : routerLoad.third();
     }
 
+    /** Null unless the router is overloaded. */
+    @Nullable
     String trouble() {
-        return String.valueOf(routerLoad.trouble());
+        return routerLoad == null ? null : routerLoad.trouble();
     }
 
     long nextDeadlineNanos() {
@@ -169,6 +183,14 @@ final class Search {
         return begins;
     }
 
+    /** The peer asks again, because it has not heard that this node holds its ports open, or has missed them. */
+    void askedAgain(long nowNanos) {
+        if (routerLoad == null && role == SearchRole.HARD && phase == Phase.OPEN && messagesSent > 0) {
+            messagesSent = 0;
+            nextMessageNanos = nowNanos;
+        }
+    }
+
     /** The peer's NAT assigns ports in order. Says whether this is useful now. */
     boolean aimed(long nowNanos, int last, int step, Outbox out) {
         if (role == SearchRole.EASY && phase == Phase.READY) {
@@ -192,8 +214,8 @@ final class Search {
     boolean opened(long nowNanos) {
         boolean isNews = role == SearchRole.EASY && (phase == Phase.READY || phase == Phase.AIMED);
         if (isNews) {
-            tries.searchAll();
-            enter(nowNanos, Phase.OPEN, OPEN_NANOS);
+            tries.searchAll(routerLoad == null ? SLOW_TRIES : PortTries.RANDOM);
+            enter(nowNanos, Phase.OPEN, routerLoad == null ? slowNanos(SLOW_TRIES) + SECONDS : OPEN_NANOS);
         }
         return isNews;
     }
@@ -201,13 +223,17 @@ final class Search {
     /** Processes a third peer's answer to a probe, and says whether it belongs to this search. */
     boolean answered(long nowNanos, Frame.PathProbeReply reply) {
         PortMeasurement measuring = measurement;
-        return routerLoad.answered(nowNanos, reply.token())
+        return (routerLoad != null && routerLoad.answered(nowNanos, reply.token()))
                 || (measuring != null && measuring.answered(reply.token(), reply.observed()));
     }
 
     // Steps of the search.
 
     private void measure(long nowNanos, Outbox out) {
+        if (routerLoad == null) {
+            Outcome _ = afterGuess(nowNanos);
+            return;
+        }
         List<Integer> opened = new ArrayList<>();
         for (int i = 0; i < PortMeasurement.SOCKETS; i++) {
             opened.add(sockets.open());
@@ -220,9 +246,11 @@ final class Search {
     /** Handles all deadlines that have passed, and returns whether the search is over. */
     Outcome tick(long nowNanos, Outbox out) {
         nextNanos = nowNanos + TICK_NANOS;
-        // The search creates no new flows through the router before both sides agree.
-        routerLoad.tick(nowNanos, phase.compareTo(Phase.MEASURING) >= 0, random, out);
-        if (routerLoad.trouble() != null) {
+        if (routerLoad != null) {
+            // The search creates no new flows through the router before both sides agree.
+            routerLoad.tick(nowNanos, phase.compareTo(Phase.MEASURING) >= 0, random, out);
+        }
+        if (trouble() != null) {
             return Outcome.TROUBLE;
         }
         boolean isLate = nowNanos - phaseUntilNanos >= 0;
@@ -295,17 +323,24 @@ final class Search {
             return phase == Phase.MEASURING ? Outcome.NO_ORDER : Outcome.NOTHING;
         }
         punches = punches == null ? new HolePunchSockets(peer, target, sockets) : punches;
-        punches.setCount(nowNanos, HOLES, REPEAT_NANOS);
-        enter(nowNanos, Phase.OPEN, OPEN_NANOS);
+        punches.setCount(nowNanos, HOLES, routerLoad == null ? SLOW_REPEAT_NANOS : REPEAT_NANOS);
+        enter(nowNanos, Phase.OPEN, routerLoad == null ? SLOW_HOLD_NANOS : OPEN_NANOS);
+        // The other side may be quick, and would waste its first tries.
+        nextMessageNanos += routerLoad == null ? slowNanos(HOLES) : 0;
         return Outcome.GOING;
     }
 
+    private static long slowNanos(int flows) {
+        return flows / SLOW_FLOWS_A_TICK * TICK_NANOS;
+    }
+
     private void send(long nowNanos, Outbox out) {
+        int most = routerLoad == null ? SLOW_FLOWS_A_TICK : FLOWS_A_TICK;
         if (punches != null) {
-            flows += punches.send(nowNanos, FLOWS_A_TICK, random, out);
+            flows += punches.send(nowNanos, most, random, out);
         }
         if (role == SearchRole.EASY) {
-            flows += tries.send(peer, outside, FLOWS_A_TICK, random, out);
+            flows += tries.send(peer, outside, most, random, out);
         }
     }
 
@@ -319,7 +354,9 @@ final class Search {
     /** Ends the search and closes its sockets, except those that a path uses. */
     void end(long nowNanos, Outbox out) {
         nextNanos = Deadlines.NEVER;
-        routerLoad.end();
+        if (routerLoad != null) {
+            routerLoad.end();
+        }
         closeMeasured();
         sockets.closeUnused(nowNanos, peer, punches == null ? List.of() : punches.open(), out);
     }

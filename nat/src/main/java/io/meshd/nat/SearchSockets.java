@@ -20,7 +20,7 @@ final class SearchSockets {
     private long untilNanos = Deadlines.NEVER;
 
     /** A port search for the peer begins. A path that it finds counts as found with the help of {@code third}. */
-    void begin(PublicKey third) {
+    void begin(@Nullable PublicKey third) {
         helper = third;
         untilNanos = Deadlines.NEVER;
     }

@@ -45,7 +45,7 @@ class PortTriesTest {
     void areDifferentAndBoundedWhateverThePeerSays() {
         tries.predict(65_535, Integer.MIN_VALUE);
         tries.predict(1, Integer.MAX_VALUE);
-        tries.searchAll();
+        tries.searchAll(PortTries.RANDOM);
 
         assertThat(all().size()).isBetween(PortTries.RANDOM, PortTries.RANDOM + PortTries.PREDICTED);
     }
@@ -59,7 +59,7 @@ class PortTriesTest {
                 holes.add(random.nextInt(PortTries.FIRST_PORT, 65_536));
             }
             PortTries search = new PortTries();
-            search.searchAll();
+            search.searchAll(PortTries.RANDOM);
             boolean isHit = false;
             for (int port = search.next(random); port != 0; port = search.next(random)) {
                 isHit |= holes.contains(port);

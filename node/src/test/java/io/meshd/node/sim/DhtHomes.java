@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Hosts behind NATs that have only a {@link SimulatedDht} to find each other. The first one administers them. */
@@ -89,6 +90,14 @@ final class DhtHomes {
     /** Creates a host in a home of its own. It is no member yet, and does not run. */
     SimulatedHost home(String name, Gate gate) {
         return network.host(name, router(gate).inside());
+    }
+
+    /** Creates hosts that find each other behind one router. */
+    List<SimulatedHost> lan(String name, int count, NatBox router) {
+        List<SimulatedHost> hosts = IntStream.range(0, count).mapToObj(i -> network.host(name + i, router.inside()))
+                .toList();
+        hosts.forEach(host -> host.discoverLan(true));
+        return hosts;
     }
 
     /** Makes hosts members, which all members trust. */

@@ -170,6 +170,36 @@ class MeshDhtTest {
         });
     }
 
+    /** Gossip brings the home back to all as soon as one has found it, but gives the others no path. */
+    @ParameterizedTest
+    @CsvSource({"1, 3", "3, 1", "2, 2"})
+    @Tag("long")
+    void allLaptopsBehindOneHardNatReachAllHostsAtHome(int servers, int travellers) {
+        run("hotspot", homes -> {
+            NatBox hotspot = homes.router(Gate.HARD);
+            List<SimulatedHost> home = homes.lan("server", servers, homes.router(Gate.EASY));
+            List<SimulatedHost> laptops = homes.lan("laptop", travellers, hotspot);
+            homes.settle(Stream.concat(home.stream(), laptops.stream()).toArray(SimulatedHost[]::new));
+            for (int nap = 0; nap < 4; nap++) {
+                laptops.forEach(SimulatedHost::suspend);
+                homes.network.run(3 * MINUTE);
+                hotspot.restart();
+                laptops.forEach(SimulatedHost::wake);
+                long tookNanos = 0;
+                for (SimulatedHost laptop : laptops) {
+                    for (SimulatedHost server : home) {
+                        tookNanos += nap % 2 == 0
+                                ? homes.timeToReach(laptop, server)
+                                : homes.timeToReach(server, laptop);
+                    }
+                }
+                tell(travellers + " laptops and " + servers + " servers: " + tookNanos / SECOND + " s");
+                assertThat(tookNanos).as("nap " + nap).isLessThan(MEETING_NANOS);
+                homes.network.run(MINUTE);
+            }
+        });
+    }
+
     @Test
     void whileItIsOffNoPacketAndNoLookupGoesThere() {
         run("off", homes -> {
@@ -273,9 +303,7 @@ class MeshDhtTest {
         run("office", homes -> {
             NatBox office = homes.router(Gate.EASY);
             SimulatedHost laptop = homes.home("laptop", Gate.EASY);
-            List<SimulatedHost> desks = IntStream.range(0, 20)
-                    .mapToObj(i -> homes.network.host("desk" + i, office.inside())).toList();
-            desks.forEach(desk -> desk.discoverLan(true));
+            List<SimulatedHost> desks = homes.lan("desk", 20, office);
             homes.settle(Stream.concat(desks.stream(), Stream.of(laptop)).toArray(SimulatedHost[]::new));
             desks.forEach(SimulatedHost::crash);
             office.renumber();
