@@ -147,7 +147,7 @@ public final class HostCommands {
         }
         DhtChoice before = DhtChoice.of(mesh.replay());
         // Without a decision, a host goes by its invitation.
-        if (before.isOn() != isOn || before.decided() == null) {
+        if (before.isOn() != isOn || (!isOn && before.turnedOff() == 0)) {
             mesh.decide(new Change.UseDht(isOn), local.now());
         }
         return before.isOn() != isOn;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps in {@code state/dht_invitation} that this host has joined through the DHT, which it must use before it has the
- * decisions of its mesh. The first line is the time of the invitation, and each further one a node.
+ * decisions of its mesh. Its lines are the fields of a {@link DhtHint}, one for each node.
  */
 public final class DhtHintFile {
 
@@ -25,7 +25,7 @@ public final class DhtHintFile {
     public static void write(Home home, DhtHint hint) throws IOException {
         AtomicFile.makeDirectory(home.state(), Access.SECRET);
         AtomicFile.write(home.state().resolve(NAME),
-                Stream.concat(Stream.of(Instant.ofEpochSecond(hint.madeSeconds())),
+                Stream.concat(Stream.of(Instant.ofEpochSecond(hint.madeSeconds()), hint.turnedOff()),
                         hint.nodes().stream().map(Endpoint.Direct::new))
                         .map(line -> line + "\n").collect(Collectors.joining()),
                 Access.SECRET);
@@ -39,9 +39,10 @@ public final class DhtHintFile {
         }
         try {
             return new DhtHint(Instant.parse(text.lines().findFirst().orElse("").strip()).getEpochSecond(),
-                    text.lines().skip(1).flatMap(line -> Stream.ofNullable(HostPort.parseEndpoint(line.strip())))
+                    Integer.parseInt(text.lines().skip(1).findFirst().orElse("").strip()),
+                    text.lines().skip(2).flatMap(line -> Stream.ofNullable(HostPort.parseEndpoint(line.strip())))
                             .toList());
-        } catch (DateTimeException _) {
+        } catch (DateTimeException | NumberFormatException _) {
             return null;
         }
     }

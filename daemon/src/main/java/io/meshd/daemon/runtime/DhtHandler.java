@@ -68,7 +68,8 @@ final class DhtHandler {
             }
             InviteReport report = inviter.invite(nodes.isEmpty()
                     ? null
-                    : new DhtHint(madeSeconds, nodes.stream().limit(DhtHint.NODES_MAX).toList()));
+                    : new DhtHint(madeSeconds, daemon.snapshot().map().dht().turnedOff(),
+                            nodes.stream().limit(DhtHint.NODES_MAX).toList()));
             boolean _ = daemon.trust().awaitApplied(PATIENCE_MILLIS);
             return report;
         } finally {

@@ -52,7 +52,8 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
         return isMoot
                 ? new Verdict(verdict.cause() == Cause.UDP_BLOCKED ? Cause.NO_ANSWER : verdict.cause(),
                         verdict.reached(), found,
-                        "Check that " + peer.name() + " is on, and see `meshd netcheck` there.")
+                        "Check that " + peer.name()
+                                + " is on, and that `meshd netcheck` there says that the DHT is on and reached.")
                 : new Verdict(verdict.cause(), verdict.reached(),
                         verdict.because() == null ? found : verdict.because() + " " + found,
                         verdict.remedy());

@@ -159,7 +159,7 @@ final class DhtHomes {
                         "", List.of(),
                         false, Invitation.EXPIRES_MAX, List.of()),
                 isReusable ? new Reuse(false, List.of()) : null,
-                new DhtHint(madeSeconds, inviter.node().inspection().dhtNodes(guest.publicKey()).stream()
+                new DhtHint(madeSeconds, 0, inviter.node().inspection().dhtNodes(guest.publicKey()).stream()
                         .limit(DhtHint.NODES_MAX).toList()));
     }
 

@@ -10,9 +10,10 @@ import java.util.List;
  * What the token of an invitation through the DHT has in addition.
  *
  * @param madeSeconds when it was made, since 1970
+ * @param turnedOff   how often the mesh had turned the DHT off by then, so that the newcomer can tell a later decision
  * @param nodes       some of the DHT, so that the newcomer needs no bootstrap names. They stored its slot then
  */
-public record DhtHint(long madeSeconds, List<InetSocketAddress> nodes) {
+public record DhtHint(long madeSeconds, int turnedOff, List<InetSocketAddress> nodes) {
 
     /** Each makes the line about ten characters longer, one of IPv6 about 25. */
     public static final int NODES_MAX = 12;
@@ -22,11 +23,12 @@ public record DhtHint(long madeSeconds, List<InetSocketAddress> nodes) {
     }
 
     void write(WireWriter writer) {
-        writer.i64(madeSeconds).endpoints(nodes);
+        writer.i64(madeSeconds).i32(turnedOff).endpoints(nodes);
     }
 
     /** The reader is faulty afterwards if the fields are invalid. */
     static DhtHint read(WireReader reader) {
-        return new DhtHint(Math.clamp(reader.i64(), 0, Invitation.EXPIRES_MAX), reader.endpoints(NODES_MAX));
+        return new DhtHint(Math.clamp(reader.i64(), 0, Invitation.EXPIRES_MAX), Math.max(0, reader.i32()),
+                reader.endpoints(NODES_MAX));
     }
 }

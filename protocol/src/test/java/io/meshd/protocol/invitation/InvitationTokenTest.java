@@ -55,7 +55,7 @@ class InvitationTokenTest {
         Property.forAll(20, random -> {
             Identity inviter = Identity.generate(random);
             Identity guest = Identity.generate(random);
-            DhtHint hint = new DhtHint(random.nextInt(Integer.MAX_VALUE),
+            DhtHint hint = new DhtHint(random.nextInt(Integer.MAX_VALUE), random.nextInt(3),
                     List.of(Objects.requireNonNull(HostPort.parseEndpoint("198.51.100.7:6881"))));
             Reuse reuse = random.nextBoolean() ? null : new Reuse(false, List.of());
             InvitationToken read = genuine(InvitationToken.issue(inviter, guest,

@@ -4,19 +4,17 @@ import io.meshd.identity.PublicKey;
 import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
-import java.time.Instant;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What the administrators have decided about the DHT.
  *
- * @param decided   when they last did; null if never
+ * @param turnedOff how often they have turned it off
  * @param seniority the members in the order of their first admissions
  */
-public record DhtChoice(boolean isOn, @Nullable Instant decided, List<PublicKey> seniority) {
+public record DhtChoice(boolean isOn, int turnedOff, List<PublicKey> seniority) {
 
-    public static final DhtChoice NONE = new DhtChoice(false, null, List.of());
+    public static final DhtChoice NONE = new DhtChoice(false, 0, List.of());
 
     public DhtChoice {
         seniority = List.copyOf(seniority);
@@ -30,7 +28,7 @@ public record DhtChoice(boolean isOn, @Nullable Instant decided, List<PublicKey>
         return new DhtChoice(
                 all.reversed().stream().takeWhile(entry -> !off.contains(entry))
                         .anyMatch(entry -> off.stream().allMatch(entry::knows)),
-                all.isEmpty() ? null : all.getLast().decision().time(),
+                off.size(),
                 replay.roster().hosts().stream().filter(Roster.Host::isIn).map(Roster.Host::key).toList());
     }
 }

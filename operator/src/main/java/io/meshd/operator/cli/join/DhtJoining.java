@@ -51,7 +51,10 @@ final class DhtJoining {
     static void remember(Home home, InvitationToken token, JoinAnswer.Welcome answer) throws IOException {
         DhtHint hint = token.dht();
         if (hint != null) {
-            DhtHintFile.write(home, answer.nodes().isEmpty() ? hint : new DhtHint(hint.madeSeconds(), answer.nodes()));
+            DhtHintFile.write(home,
+                    answer.nodes().isEmpty()
+                            ? hint
+                            : new DhtHint(hint.madeSeconds(), hint.turnedOff(), answer.nodes()));
         }
     }
 
@@ -65,7 +68,7 @@ final class DhtJoining {
                         + (silence.isWrittenTo() ? " no longer answers" : " does not answer")
                         + " there: check that meshd runs on that host, that `meshd status` there shows the DHT "
                         + "as reached and "
-                        + "`meshd invite list` the invitation, and that both clocks are right to a day");
+                        + "`meshd invite list` there the invitation, and that both clocks are right to a day");
     }
 
     private static String inviters(InvitationToken token) {
