@@ -3,6 +3,7 @@ package io.meshd.identity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A range of addresses that a peer can own, as in {@code 10.42.1.0/24}. Host bits are always zero.
@@ -116,6 +117,16 @@ public record Prefix(IpAddress address, int length) implements Comparable<Prefix
     /** Whether some address lies in both ranges; of two such prefixes one contains the other. */
     public boolean overlaps(Prefix other) {
         return length <= other.length ? contains(other.address) : other.contains(address);
+    }
+
+    /** The addresses of this prefix that are in none of the others, as few prefixes in order. */
+    public List<Prefix> without(List<Prefix> others) {
+        List<Prefix> overlapping = others.stream().filter(this::overlaps).toList();
+        if (overlapping.isEmpty() || overlapping.stream().anyMatch(other -> other.length <= length)) {
+            return overlapping.isEmpty() ? List.of(this) : List.of();
+        }
+        return Stream.of(new Prefix(address, length + 1), around(last(), length + 1))
+                .flatMap(half -> half.without(overlapping).stream()).toList();
     }
 
     /** Whether this is 0.0.0.0/0 or ::/0. */

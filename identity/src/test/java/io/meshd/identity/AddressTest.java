@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -241,5 +242,23 @@ class AddressTest {
         assertThatIllegalArgumentException().isThrownBy(() -> new HostPort("alpha", 0));
         assertThat(HostPort.parse("a".repeat(64) + ":1")).isInstanceOf(Parsed.Invalid.class);
         assertThat(HostPort.parse("a.".repeat(127) + "a:1")).isInstanceOf(Parsed.Invalid.class);
+    }
+
+    @Test
+    void prefixWithoutOthersHasExactlyTheAddressesInNoneOfThem() {
+        SplittableRandom random = new SplittableRandom(1);
+        for (int round = 0; round < 200; round++) {
+            List<Prefix> some = Stream.generate(() -> Prefix.around(new IpAddress(false, 0, random.nextInt(256)),
+                    random.nextInt(24, 33))).limit(4).toList();
+            List<Prefix> others = some.subList(1, 4);
+            List<Prefix> left = some.getFirst().without(others);
+            for (int i = 0; i < 256; i++) {
+                IpAddress address = new IpAddress(false, 0, i);
+                assertThat(left).filteredOn(one -> one.contains(address)).hasSize(
+                        some.getFirst().contains(address) && others.stream().noneMatch(one -> one.contains(address))
+                                ? 1
+                                : 0);
+            }
+        }
     }
 }

@@ -139,7 +139,7 @@ public final class MeshNode {
         this.delays = new DelayProbes(now, origin.epochOffsetNanos(), own, frameTransport);
         this.traffic = new TrafficCollector(dataPlane, discovery, delays, environment);
         this.routes = new RouteTable(own, neighbours, dataPlane, environment);
-        routes.access(plan.access());
+        routes.access(plan.access(), plan.withdrawn());
         this.decisions = new DecisionExchange(identity.publicKey(), () -> own.settings().networkId(),
                 new DecisionPeers.OfNode(neighbours), environment, counters, random);
         this.logPeers = new LogPeers(neighbours, environment, origin.epochOffsetNanos());
@@ -224,7 +224,7 @@ public final class MeshNode {
         act(nowNanos, () -> {
             NodeSettings before = plan.settings();
             plan = next;
-            routes.access(next.access());
+            routes.access(next.access(), next.withdrawn());
             trust(next.grants());
             // Removes peers that are no longer trusted first, so that they do not learn the new settings.
             settle();

@@ -14,6 +14,7 @@ import io.meshd.node.guests.Guests;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.ip.AddressMapping;
+import io.meshd.trust.policy.Parties;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.PeerSettings;
 import io.meshd.tunnel.Routes;
@@ -217,7 +218,8 @@ public final class Neighbours {
      * @param routes   the routes of this host; null while they are not known
      * @param before   the destinations in the last tables
      */
-    Forwarding forwarding(List<RouteView> plan, NodeSettings settings, @Nullable HostRoutes routes, Destinations before,
+    Forwarding forwarding(List<RouteView> plan, NodeSettings settings, List<Prefix> withdrawn,
+            @Nullable HostRoutes routes, Destinations before,
             @Nullable AccessTable access) {
         List<Routes.Route<Neighbour>> owners = new ArrayList<>();
         List<Routes.Route<Neighbour>> reachable = new ArrayList<>();
@@ -247,6 +249,9 @@ public final class Neighbours {
                 mappings.put(neighbour.tunnel, mapping);
             }
         }
+        List<Prefix> served = settings.prefixes().stream()
+                .flatMap(claim -> Parties.isNetwork(claim) ? claim.without(withdrawn).stream() : Stream.of(claim))
+                .toList();
         Stream<Routes.Route<Neighbour>> ownRoutes = settings.addresses().stream()
                 .map(address -> new Routes.Route<>(Prefix.host(address), null));
         return new Forwarding(Routes.of(Stream.concat(owners.stream(), ownRoutes).toList()), Routes.of(reachable),
@@ -256,6 +261,6 @@ public final class Neighbours {
                                 .map(entry -> new Routes.Route<>(entry.getKey(), List.copyOf(entry.getValue())))
                                 .toList()),
                 Map.copyOf(mappings),
-                before.updated(settings.addresses(), settings.prefixes(), sharers.keySet(), routes), access);
+                before.updated(settings.addresses(), served, sharers.keySet(), routes), access);
     }
 }

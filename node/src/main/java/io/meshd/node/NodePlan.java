@@ -2,6 +2,7 @@ package io.meshd.node;
 
 import io.meshd.discovery.Seed;
 import io.meshd.identity.HostPort;
+import io.meshd.identity.Prefix;
 import io.meshd.nat.rendezvous.DhtPlan;
 import io.meshd.trust.policy.AccessPlan;
 import java.util.List;
@@ -19,22 +20,24 @@ import org.jspecify.annotations.Nullable;
  * @param allowsSignals whether this node sends its endpoints to others in signals, and probes the endpoints in theirs
  * @param access        the policy of the mesh; null if it allows everything
  * @param dht           null while the DHT is off
+ * @param withdrawn     addresses that no peer reaches, although this node claims them
  */
 public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean isOpen, List<Seed> seeds,
         List<String> seedDomains, List<HostPort> stunServers, boolean allowsSignals, @Nullable AccessPlan access,
-        @Nullable DhtPlan dht) {
+        @Nullable DhtPlan dht, List<Prefix> withdrawn) {
 
     public NodePlan {
         grants = List.copyOf(grants);
         seeds = List.copyOf(seeds);
         seedDomains = List.copyOf(seedDomains);
         stunServers = List.copyOf(stunServers);
+        withdrawn = List.copyOf(withdrawn);
     }
 
     /** Creates a plan without a policy. */
     public NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean isOpen, List<Seed> seeds,
             List<String> seedDomains, List<HostPort> stunServers, boolean allowsSignals) {
-        this(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, null, null);
+        this(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, null, null, List.of());
     }
 
     /** Creates a plan with peers, but no seeds or servers. */
@@ -44,16 +47,19 @@ public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean is
 
     /** Returns the same plan with other peers. */
     public NodePlan withGrants(List<PeerGrant> other) {
-        return new NodePlan(settings, other, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, dht);
+        return new NodePlan(settings, other, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, dht,
+                withdrawn);
     }
 
     /** Returns the same plan with another policy. */
     public NodePlan withAccess(@Nullable AccessPlan other) {
-        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, other, dht);
+        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, other, dht,
+                withdrawn);
     }
 
     /** Returns the same plan with another use of the DHT. */
     public NodePlan withDht(@Nullable DhtPlan other) {
-        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, other);
+        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, other,
+                withdrawn);
     }
 }

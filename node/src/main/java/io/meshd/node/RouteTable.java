@@ -29,6 +29,7 @@ final class RouteTable {
     /** The routes of this host; null while they are not known. */
     private @Nullable HostRoutes host;
     private @Nullable AccessTable access;
+    private List<Prefix> withdrawn = List.of();
     /** Computed when it is first asked for after a change. */
     private @Nullable OffloadPolicy offloadPolicy;
     /** The routes of each neighbour by its own state, regardless of other owners of the same prefix. */
@@ -53,8 +54,8 @@ final class RouteTable {
             its.forEach(route -> all.add(new SharedPrefixes.Owned(neighbour, route)));
         }
         List<RouteView> plan = shared.choose(nowNanos, all).stream().map(SharedPrefixes.Owned::route).toList();
-        dataPlane.publish(
-                neighbours.forwarding(plan, own.settings(), host, dataPlane.forwarding().destinations(), access));
+        dataPlane.publish(neighbours.forwarding(plan, own.settings(), withdrawn, host,
+                dataPlane.forwarding().destinations(), access));
         List<RouteView> before = routes == null ? List.of() : routes;
         routes = plan;
         if (!plan.equals(before)) {
@@ -84,8 +85,9 @@ final class RouteTable {
     }
 
     /** Sets the policy. The reader threads get it with the next routes, so that both agree on who has an address. */
-    void access(@Nullable AccessPlan plan) {
-        if (!Objects.equals(plan, access == null ? null : access.plan())) {
+    void access(@Nullable AccessPlan plan, List<Prefix> nowWithdrawn) {
+        if (!Objects.equals(plan, access == null ? null : access.plan()) || !nowWithdrawn.equals(withdrawn)) {
+            withdrawn = nowWithdrawn;
             access = plan == null ? null : new AccessTable(plan);
             environment.offloadDoubted();
         }

@@ -8,6 +8,7 @@ import io.meshd.trust.log.Change;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Roster;
+import io.meshd.trust.replay.WithdrawnNetworks;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -247,15 +248,9 @@ final class Edits {
         Roster.Host host = mesh.roster().host(own.key());
         return host == null || !(mesh instanceof LoggedMesh logged)
                 ? List.of()
-                : own.prefixes().stream()
-                        .filter(prefix -> !host.admitted().prefixes().contains(prefix) && !prefix.isDefaultRoute()
-                                && !logged.replay().isInRanges(prefix))
-                        .filter(prefix -> logged.replay().about(own.key()).stream()
-                                .anyMatch(entry -> switch (entry.change()) {
-                                    case Change.Grant grant -> grant.prefixes().contains(prefix);
-                                    case Change.Admit admit -> admit.facts().prefixes().contains(prefix);
-                                    default -> false;
-                                }))
+                : WithdrawnNetworks.everGranted(logged.replay(), own.key()).stream()
+                        .filter(prefix -> own.prefixes().contains(prefix)
+                                && !host.admitted().prefixes().contains(prefix))
                         .toList();
     }
 

@@ -18,6 +18,7 @@ import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.PolicyReplay;
 import io.meshd.trust.replay.Roster;
+import io.meshd.trust.replay.WithdrawnNetworks;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -81,6 +82,11 @@ public final class PolicyCommands {
             }
         }
         return new MeshPolicy(decided.policy(), decided.members(), decided.removedDevices(), exempt, isAwaited);
+    }
+
+    public WithdrawnNetworks withdrawn() {
+        LoggedMesh mesh = ruling();
+        return mesh == null ? WithdrawnNetworks.NONE : WithdrawnNetworks.of(mesh.replay());
     }
 
     /** The policy as commands show and change it; see {@link PolicyReplay#whole}. */
@@ -153,8 +159,8 @@ public final class PolicyCommands {
     }
 
     /**
-     * Ends the new keys that the operator has given to expired devices, and in a mesh with rules to former ones. The
-     * mesh does not know these keys, and would leave them outside its policy.
+     * Ends the former devices of a mesh with rules, which no administrator sees any more. Also ends the new keys that the
+     * operator has given to them or to expired ones: the mesh does not know these, and would leave them outside its policy.
      */
     private MeshPolicy withoutHeirs(LoggedMesh mesh, MeshPolicy decided) {
         PolicyReplay replay = mesh.replay().policy();
@@ -166,8 +172,11 @@ public final class PolicyCommands {
         decided.policy().all(Statement.Device.class).stream().filter(this::isHere)
                 .forEach(device -> names.remove(device.name()));
         return decided.ending(local.listing().files().stream().map(file -> file.entry().key())
-                .filter(entry -> entry instanceof AuthorizedKey.Stock && names.contains(entry.name()))
-                .map(entry -> Statement.Device.keyOf(entry.tunnelKey())).filter(key -> !known.contains(key)).toList());
+                .filter(entry -> entry instanceof AuthorizedKey.Stock
+                        && (known.contains(Statement.Device.keyOf(entry.tunnelKey()))
+                                ? decided.policy().isClosed()
+                                : names.contains(entry.name())))
+                .map(entry -> Statement.Device.keyOf(entry.tunnelKey())).toList());
     }
 
     private boolean isHere(Statement.Device device) {

@@ -46,6 +46,13 @@ final class PolicyWarnings {
         }
         if (commands.isAdministrator()) {
             ofAdministrator(mesh.replay(), warnings);
+        } else {
+            commands.withdrawn().among(local.host().key(), local.host().self().configuredPrefixes()).stream()
+                    .limit(TrustWarnings.EACH_MAX)
+                    .forEach(prefix -> warnings.add("this host forwards nothing that an administrator has withdrawn of "
+                            + prefix + ": run `meshd claim --remove " + prefix
+                            + "`, or on an administrator `meshd approve "
+                            + name(local.host().key()) + " --prefix " + prefix + "`"));
         }
         return warnings;
     }
@@ -81,8 +88,12 @@ final class PolicyWarnings {
         Policy policy = replay.policy().statements();
         keeper.meshes.deciding().stream().flatMap(mesh -> Edits.withdrawn(mesh, local.host().facts()).stream())
                 .limit(TrustWarnings.EACH_MAX).forEach(prefix -> warnings.add("the configuration claims " + prefix
-                        + ", which a later decision has withdrawn: run `meshd claim " + prefix
+                        + ", which a later decision has withdrawn, so nobody reaches it: run `meshd claim " + prefix
                         + "`, or the same with --remove"));
+        replay.policy().displacedDevices().stream().limit(TrustWarnings.EACH_MAX)
+                .forEach(device -> warnings.add("a device at " + name(device.home()) + " is called " + device.name()
+                        + ", because another got its name at the same time: run `meshd rename " + device.name()
+                        + " NAME`"));
         List<PublicKey> earlier = commands.earlierHosts();
         if (policy.isClosed() && !earlier.isEmpty()) {
             warnings.add("the policy does not protect "

@@ -6,6 +6,7 @@ import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TunnelKey;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.replay.DhtChoice;
+import io.meshd.trust.replay.WithdrawnNetworks;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -22,19 +23,21 @@ import org.jspecify.annotations.Nullable;
  * @param deviceBlocks the prefixes that administrators name for themselves, among them those of their devices
  */
 public record TrustMap(@Nullable List<TrustEntry> admitted, List<TrustEntry> ephemeral, List<Facts> held,
-        Map<PublicKey, List<Prefix>> deviceBlocks, MeshPolicy policy, boolean isAdministrator, DhtChoice dht) {
+        Map<PublicKey, List<Prefix>> deviceBlocks, MeshPolicy policy, boolean isAdministrator, DhtChoice dht,
+        WithdrawnNetworks withdrawn) {
 
     /** Stands in place of the name of a trust file that could not be written. */
     public static final String UNWRITTEN = "the decision of an administrator";
 
     /** That of a host that has not read its decisions. */
     public static TrustMap unknown(MeshPolicy policy) {
-        return new TrustMap(null, List.of(), List.of(), Map.of(), policy, false, DhtChoice.NONE);
+        return new TrustMap(null, List.of(), List.of(), Map.of(), policy, false, DhtChoice.NONE,
+                WithdrawnNetworks.NONE);
     }
 
     /** The same for a host whose trust files alone say whom administrators admit. */
     public TrustMap withoutAdmitted() {
-        return new TrustMap(null, ephemeral, held, deviceBlocks, policy, isAdministrator, dht);
+        return new TrustMap(null, ephemeral, held, deviceBlocks, policy, isAdministrator, dht, withdrawn);
     }
 
     /** Whether something has expired, so that a new map is due. */

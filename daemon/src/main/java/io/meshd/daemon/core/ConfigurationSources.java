@@ -54,7 +54,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -200,7 +199,7 @@ public final class ConfigurationSources implements AutoCloseable {
         Parties parties = MeshParties.of(policy, config, self, trust, grants);
         NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),
                 config.nat().stunServers(), config.policy().allowSignalingUpgrade(),
-                MeshParties.access(policy, parties, self, isExit), dht);
+                MeshParties.access(policy, parties, self, isExit), dht, map.withdrawn().of(self));
         return new Snapshot(setup, reading, trust, node, map, parties, overlays,
                 ExitGrants.of(config, setup.store(), ExitGrants.read(home.state().resolve(StateFiles.EXITS))),
                 Stream.concat(warnings.stream().map(Warning::of),
@@ -214,7 +213,7 @@ public final class ConfigurationSources implements AutoCloseable {
         isDhtTried = isTried;
     }
 
-    /** Null if the DHT is off. Of an invitation and a decision, the later one counts. */
+    /** Null if the DHT is off. An invitation turns it on until a decision comes that its author did not know. */
     private @Nullable DhtPlan dht(Config config, DhtChoice choice, List<String> warnings) {
         DhtHint hint = null;
         try {
@@ -222,9 +221,9 @@ public final class ConfigurationSources implements AutoCloseable {
         } catch (IOException e) {
             warnings.add("cannot read how this host was invited: " + FileException.line(e));
         }
-        Instant decided = choice.decided();
+
         boolean isOn = choice.isOn() || isDhtTried || config.nat().dht() == Config.Nat.DhtUse.ALWAYS
-                || (hint != null && (decided == null || hint.madeSeconds() > decided.getEpochSecond()));
+                || (hint != null && choice.turnedOff() <= hint.turnedOff());
         return isOn && config.dhtRefusal() == null
                 ? new DhtPlan(config.nat().dhtBootstrap(), hint == null ? List.of() : hint.nodes(), choice.seniority())
                 : null;

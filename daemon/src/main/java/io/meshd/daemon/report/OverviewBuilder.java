@@ -8,6 +8,7 @@ import io.meshd.operator.control.DevicesReport;
 import io.meshd.operator.control.Overview;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.trust.replay.WithdrawnNetworks;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -26,7 +27,8 @@ public final class OverviewBuilder {
 
     /** {@code ownNetworks} are granted, and left out because this host is in them. So they are no offers. */
     public Overview build(Collection<NeighbourView> neighbours, List<RouteView> routes, ExitGrants exits,
-            List<Overview.Removed> removed, List<DevicesReport.Device> devices, List<Prefix> ownNetworks) {
+            List<Overview.Removed> removed, List<DevicesReport.Device> devices, List<Prefix> ownNetworks,
+            WithdrawnNetworks withdrawn) {
         List<String> reached = new ArrayList<>();
         List<Overview.Missing> notReached = new ArrayList<>();
         List<Overview.Offer> offers = new ArrayList<>();
@@ -42,7 +44,8 @@ public final class OverviewBuilder {
                     ? view.ungranted().stream().filter(prefix -> !ownNetworks.contains(prefix)).toList()
                     : List.of();
             if (!offered.isEmpty()) {
-                offers.add(new Overview.Offer(name, offered.stream().map(Prefix::toString).toList()));
+                offers.add(new Overview.Offer(name, offered.stream().map(Prefix::toString).toList(),
+                        withdrawn.among(view.grant().key(), offered).stream().map(Prefix::toString).toList()));
             }
         }
         return new Overview(reached, notReached, exit(routes, exits), offers, removed,

@@ -213,7 +213,8 @@ final class ControlHandler implements NodeControl {
                 (int) neighbours.stream().filter(reportBuilder::isByKernel).count());
         Overview overview = new OverviewBuilder(reportBuilder, why).build(neighbours, node.routes(),
                 daemon.snapshot().exits(), log.removed().list(), devices,
-                log.present().stream().flatMap(one -> StatusWarnings.ownNetworks(one).stream()).toList());
+                log.present().stream().flatMap(one -> StatusWarnings.ownNetworks(one).stream()).toList(),
+                daemon.snapshot().map().withdrawn());
         DhtReport ofDht = DhtStatus.of(daemon.snapshot(), node.inspection().dht(reportBuilder.nowNanos()), false);
         List<Warning> warnings = StatusWarnings.of(node, reportBuilder, neighbours, log.present(),
                 Stream.of(StatusWarnings.ownExpiry(daemon.snapshot(), clock.instant()),

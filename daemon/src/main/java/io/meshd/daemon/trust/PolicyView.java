@@ -26,6 +26,7 @@ import io.meshd.trust.policy.Ports;
 import io.meshd.trust.policy.Reach;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.policy.Subject;
+import io.meshd.trust.replay.WithdrawnNetworks;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -52,6 +53,7 @@ final class PolicyView {
     final String domain;
     final Instant now;
     final PublicKey self;
+    private final WithdrawnNetworks withdrawn;
 
     PolicyView(TrustKeeper keeper, LocalTrust local, Snapshot snapshot, OtherAddresses addresses) {
         MeshPolicy mesh = new PolicyCommands(keeper, local).whole();
@@ -62,6 +64,7 @@ final class PolicyView {
         this.expected = new FleetCommands(keeper, local).expected();
         this.domain = snapshot.config().names().domain();
         this.now = local.now();
+        this.withdrawn = snapshot.map().withdrawn();
     }
 
     PolicyWords words(Policy of) {
@@ -153,6 +156,8 @@ final class PolicyView {
                         : "this host is no member of the mesh");
             }
         }
+        Stream.of(source, destination).flatMap(subject -> Stream.ofNullable(withdrawal(reach.places(subject))))
+                .forEach(obstacles::add);
         List<AccessReport.Pair> pairs = reach.places(source).stream()
                 .flatMap(sender -> reach.places(destination).stream().filter(sender::canSendTo)
                         .flatMap(receiver -> byAddress(reach, sender, receiver, ports)))
@@ -166,6 +171,21 @@ final class PolicyView {
                 .toList();
         return new AccessReport(words.word(source), words.word(destination), ports.toString(), of.isClosed(), pairs,
                 obstacles);
+    }
+
+    /** Null unless all these places are in withdrawn networks to which no other host leads. */
+    private @Nullable String withdrawal(List<Place> places) {
+        for (Party host : parties.members()) {
+            List<Prefix> closed = withdrawn.of(host.key());
+            if (!places.isEmpty() && places.stream()
+                    .allMatch(place -> (place.site() == null || place.site().equals(host.key()))
+                            && (place.party().kind() == Party.Kind.NETWORK || place.isOtherAddress())
+                            && place.prefixes().stream().allMatch(prefix -> prefix.without(closed).isEmpty()))) {
+                return "an administrator has withdrawn that network behind " + host.name()
+                        + ": see `meshd approve --help`";
+            }
+        }
+        return null;
     }
 
     /** One pair of places, or one for each pair of their addresses if those differ. */

@@ -288,6 +288,59 @@ class PolicyIT {
     }
 
     @Test
+    void aWithdrawnNetworkIsClosedAlsoForAMemberThatHasApprovedIt() {
+        MeshdHost anna = office.member("anna");
+        MeshdHost nas = office.member("nas");
+        office.addAdministrator(nas, "nas");
+        office.inLan("192.168.50.30");
+        type(hq, "claim 192.168.50.0/24");
+        type(hq, "allow anna 192.168.50.30 tcp/631 --yes");
+        type(anna, "trust hq --add --prefix 192.168.50.0/24");
+        await(LabOffice.LIMIT, () -> assertThat(PortScan.open(anna.host(), "192.168.50.30")).containsOnly("tcp/631"));
+
+        type(nas, "approve hq --remove");
+        await(LabOffice.LIMIT, () -> assertThat(PortScan.open(anna.host(), "192.168.50.30")).isEmpty());
+        assertThat(nas.meshd("why", "192.168.50.30", "tcp/631", "--from", "anna").out()).contains("has withdrawn");
+        assertThat(type(nas, "status").out()).contains("192.168.50.0/24 behind hq").doesNotContain("meshd approve");
+
+        assertThat(type(nas, "approve hq").err()).contains("opens 192.168.50.0/24 again");
+        await(LabOffice.LIMIT, () -> assertThat(PortScan.open(anna.host(), "192.168.50.30")).containsOnly("tcp/631"));
+    }
+
+    @Test
+    void twoDevicesOfOneNameAreToldApart() {
+        MeshdHost nas = office.member("nas");
+        office.addAdministrator(nas, "nas");
+        nas.host().impairment().cut(NetworkImpairment.Way.BOTH);
+        type(hq, "peer add ipad");
+        type(nas, "peer add ipad");
+        nas.host().impairment().end();
+        LabOffice.awaitSameLog(hq, nas);
+
+        await(LabOffice.LIMIT, () -> assertThat(type(hq, "status").out()).contains("at the same time"));
+        type(hq, type(hq, "status").out().replaceFirst("(?s).* (rename ipad-\\w+) NAME.*", "$1 tablet"));
+        await(LabOffice.LIMIT, () -> assertThat(type(hq, "status").out()).doesNotContain("at the same time"));
+        assertThat(type(hq, "group list").out()).contains("ipad", "tablet");
+    }
+
+    @Test
+    void aNewOfferDoesNotBringAWithdrawnNetworkBack() {
+        MeshdHost anna = office.member("anna");
+        MeshdHost bob = office.member("bob");
+        type(bob, "claim 192.168.70.0/24");
+        type(hq, "approve bob");
+        type(hq, "approve bob --remove");
+        LabOffice.awaitSameLog(hq, anna);
+        assertThat(anna.meshd("approve", "bob").err()).contains("stays closed", "nothing was approved");
+        assertThat(type(bob, "status").out()).contains("meshd approve bob --prefix 192.168.70.0/24");
+
+        type(bob, "claim 192.168.71.0/24");
+        await(LabOffice.LIMIT, () -> assertThat(type(hq, "status").out()).contains("192.168.71.0/24"));
+        assertThat(type(hq, "approve bob").out()).contains("192.168.71.0/24").doesNotContain("192.168.70.0/24");
+        assertThat(type(hq, "approve bob --prefix 192.168.70.0/24").out()).contains("reaches 192.168.70.0/24");
+    }
+
+    @Test
     void aDeviceThatItsHostHasUntrustedDoesNotReturnAndItsSuccessorEndsWithIt() {
         MeshdHost bob = office.member("bob");
         type(hq, "allow hq bob icmp --yes");

@@ -2,6 +2,7 @@ package io.meshd.operator.control;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,10 +50,18 @@ public record Overview(List<String> reached, List<Missing> notReached, @Nullable
      *
      * @param peer     its name
      * @param prefixes the networks
+     * @param withdrawn those of them that an administrator has withdrawn
      */
-    public record Offer(String peer, List<String> prefixes) {
+    public record Offer(String peer, List<String> prefixes, List<String> withdrawn) {
         public Offer {
             prefixes = List.copyOf(prefixes);
+            // A daemon of version 0.2.0 reports none.
+            withdrawn = List.copyOf(Objects.requireNonNullElse(withdrawn, List.of()));
+        }
+
+        /** The networks about which nobody has decided. */
+        public List<String> undecided() {
+            return prefixes.stream().filter(prefix -> !withdrawn.contains(prefix)).toList();
         }
     }
 

@@ -219,9 +219,11 @@ final class MeshChecks {
         }
         Overview overview = status.overview();
         for (Overview.Offer offer : overview == null ? List.<Overview.Offer>of() : overview.offers()) {
-            findings.warn(Topic.PREFIXES, offer.peer() + " claims " + Phrases.list(offer.prefixes())
-                    + ", which the trust here does not grant",
-                    "meshd approve " + offer.peer() + ", if it belongs there");
+            if (!offer.undecided().isEmpty()) {
+                findings.warn(Topic.PREFIXES, offer.peer() + " claims " + Phrases.list(offer.undecided())
+                        + ", which the trust here does not grant",
+                        "meshd approve " + offer.peer() + ", if it belongs there");
+            }
         }
         Long quiet = snapshot.secondsSinceRejectedHandshake();
         boolean isKnocking = quiet != null && quiet < KNOCK_SECONDS;

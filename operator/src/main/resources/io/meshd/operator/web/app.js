@@ -10,7 +10,7 @@ import { announce, byId, element, prose, replace, setText, update } from './dom.
 import { count } from './format.js';
 import { prepareMap, showMap } from './map.js';
 import { membersView } from './members.js';
-import { describe, matching } from './mesh.js';
+import { describe, matching, waitingOffers } from './mesh.js';
 import { prepareTable, showTable } from './table.js';
 
 const PEER_VIEWS = ['map', 'table'];
@@ -64,8 +64,9 @@ function showHeader(view) {
 
 function showNotices() {
   const { warnings, overview } = mesh.status;
+  const waiting = waitingOffers(overview);
   const offers = () =>
-    overview.offers.map(({ peer, prefixes }) =>
+    waiting.map(({ peer, prefixes }) =>
       element(
         'li',
         {},
@@ -87,11 +88,11 @@ function showNotices() {
       ),
       element('ul', {}, items),
     );
-  update(byId('notices'), [warnings, overview.offers], () => [
+  update(byId('notices'), [warnings, waiting], () => [
     warnings.length > 0 && folded(faults(), 'warning', prose(warnings[0])),
-    overview.offers.length > OFFERS_MAX
+    waiting.length > OFFERS_MAX
       ? folded(offers(), 'offer', '')
-      : overview.offers.length > 0 && element('ul', {}, offers()),
+      : waiting.length > 0 && element('ul', {}, offers()),
   ]);
 }
 

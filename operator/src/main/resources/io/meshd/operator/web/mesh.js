@@ -31,12 +31,18 @@ function rates(peer, before, seconds) {
     : { rx: null, tx: null };
 }
 
+/** The offers without the networks that an administrator has withdrawn, which no button opens again. */
+export const waitingOffers = ({ offers }) =>
+  offers
+    .map(({ peer, prefixes, withdrawn = [] }) => ({ peer, prefixes: prefixes.filter(one => !withdrawn.includes(one)) }))
+    .filter(offer => offer.prefixes.length > 0);
+
 /** Describes the mesh. `before` is the last description, from which rates are computed. */
 export function describe(report, before) {
   const { overview } = report.status;
   const reached = new Set(overview.reached);
   const byName = new Map(report.peers.peers.map(peer => [peer.name, peer]));
-  const offers = new Map(overview.offers.map(offer => [offer.peer, offer.prefixes]));
+  const offers = new Map(waitingOffers(overview).map(offer => [offer.peer, offer.prefixes]));
   const exits = new Map(report.exits.exits.map(exit => [exit.name, exit]));
   const networks = new Map();
   for (const route of report.routes.routes.filter(one => !/^[^:]*\/32$|\/128$|\/0$/.test(one.prefix))) {

@@ -169,6 +169,14 @@ public final class PolicyReplay {
         return renamed.isEmpty() ? decided : decided.with(renamed);
     }
 
+    /** The devices that have lost their name to another one, under the name that they have instead. */
+    public List<Statement.Device> displacedDevices() {
+        return policy.all(Statement.Device.class).stream().filter(device -> {
+            Statement.Device decided = merged.device(device.key());
+            return decided != null && !decided.name().equals(device.name());
+        }).toList();
+    }
+
     /** The statements in force, also those about hosts on hold and about what has expired. */
     public Policy statements() {
         return policy;

@@ -21,8 +21,11 @@ import io.meshd.trust.policy.PolicyWords;
 import io.meshd.trust.policy.Ports;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.policy.Subject;
+import io.meshd.trust.replay.DhtChoice;
 import io.meshd.trust.replay.Replay;
+import io.meshd.trust.replay.WithdrawnNetworks;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -208,5 +211,31 @@ class PolicyReplayTest {
             assertThat(reader.isFaulty()).isFalse();
             assertThat(PolicyText.of(policy, nobody, new PolicyWords(policy, nobody, "mesh"))).matches("[ -~\n]+");
         }
+    }
+
+    @Test
+    void networkStaysWithdrawnAsFarAsNoLaterGrantCoversIt() {
+        List<List<String>> withdrawn = new ArrayList<>();
+        for (String granted : List.of("192.168.0.0/24 0.0.0.0/0", "192.168.0.0/25", "0.0.0.0/0", "192.168.0.0/23")) {
+            alpha.decide(new Change.Grant(carl.key, Prefix.parseList(granted).orThrow(), false));
+            withdrawn.add(WithdrawnNetworks.of(alpha.replay()).of(carl.key).stream().map(Prefix::toString).toList());
+        }
+        assertThat(withdrawn).containsExactly(List.of(), List.of("192.168.0.128/25"),
+                List.of("192.168.0.0/24", "192.168.0.0/25"), List.of());
+    }
+
+    @Test
+    void dhtIsOnOnlyByADecisionThatKnewAllAgainstIt() {
+        alpha.decide(new Change.UseDht(true));
+        beta.learn(alpha);
+        beta.decide(new Change.UseDht(false));
+        alpha.decide(new Change.UseDht(true));
+        alpha.decide(new Change.UseDht(true));
+        assertThat(DhtChoice.of(alpha.replay())).returns(true, DhtChoice::isOn).returns(0, DhtChoice::turnedOff);
+
+        alpha.learn(beta);
+        assertThat(DhtChoice.of(alpha.replay())).returns(false, DhtChoice::isOn).returns(1, DhtChoice::turnedOff);
+        alpha.decide(new Change.UseDht(true));
+        assertThat(DhtChoice.of(alpha.replay()).isOn()).isTrue();
     }
 }

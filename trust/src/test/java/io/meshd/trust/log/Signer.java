@@ -93,8 +93,12 @@ final class Signer {
         }
     }
 
+    Replay replay() {
+        return new Replay(log, Map.of(), OverlayAddresses.DEFAULT);
+    }
+
     Roster roster() {
-        return new Replay(log, Map.of(), OverlayAddresses.DEFAULT).roster();
+        return replay().roster();
     }
 
     List<String> names(Roster.State state) {

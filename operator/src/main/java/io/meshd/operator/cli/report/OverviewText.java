@@ -44,7 +44,13 @@ final class OverviewText {
         }
         StringBuilder commands = new StringBuilder();
         for (Overview.Offer offer : overview.offers()) {
-            String prefixes = Texts.list(offer.prefixes());
+            if (!offer.withdrawn().isEmpty()) {
+                table.row("withdrawn", Texts.list(offer.withdrawn()) + " behind " + offer.peer());
+            }
+            if (offer.undecided().isEmpty()) {
+                continue;
+            }
+            String prefixes = Texts.list(offer.undecided());
             table.row("offered", prefixes + " by " + offer.peer());
             // Not in the table, which would break the command.
             commands.append("to use ").append(prefixes).append(", if it belongs to ").append(offer.peer())

@@ -129,7 +129,7 @@ public final class WhyCommand implements Command {
                         ? ""
                         : report.peer() + " sent to addresses that this host does not claim: " + addresses
                                 + ". To give all peers access, run `meshd claim PREFIX`, for the internet"
-                                + " `meshd claim 0.0.0.0/0`\n");
+                                + " `meshd claim 0.0.0.0/0`. `meshd status` says if an administrator has withdrawn it\n");
     }
 
     private static String rules(String peer, String accept, String refused) {

@@ -23,10 +23,13 @@ import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.plan.ComparedSetup;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Grants a host the networks that it claims: here, and if this is an administrator, in the whole mesh. */
@@ -42,7 +45,10 @@ public final class ApproveCommand implements Command {
                 .taking("NAME", 1, 1)
                 .saying("These are the networks behind the host that it claims with `meshd claim`. `meshd status` shows",
                         "which offers wait. On an administrator of the mesh, the approval applies to all hosts. To use",
-                        "an exit node, run `meshd exit NAME` instead.")
+                        "an exit node, run `meshd exit NAME` instead.",
+                        "",
+                        "What an administrator has withdrawn with --remove, the host no longer forwards to. Only an",
+                        "administrator opens it again, and needs --prefix if the host offers other networks too.")
                 .reporting()
                 .with(CommandSpec.values(PREFIX, "CIDR", "approve only this network of the offer"),
                         CommandSpec.flag(REMOVE, "take back the approval of all networks of the host, or of --prefix"))
@@ -52,19 +58,33 @@ public final class ApproveCommand implements Command {
     }
 
     /** Returns the networks that a host offers. It may have claimed them a moment ago. */
-    private static List<Prefix> offered(Invocation invocation, String name)
+    private static Overview.Offer offer(Invocation invocation, String name)
             throws CommandException, ControlException, IOException, InterruptedException {
         for (int left = LOOKS;; left--) {
             Overview overview = invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).overview();
-            List<Prefix> offered = overview == null
-                    ? List.of()
-                    : overview.offers().stream().filter(offer -> offer.peer().equals(name))
-                            .flatMap(offer -> offer.prefixes().stream()).map(text -> Prefix.parse(text).orThrow())
-                            .toList();
-            if (!offered.isEmpty() || left == 0) {
-                return offered;
+            Optional<Overview.Offer> offer = Stream.ofNullable(overview).flatMap(one -> one.offers().stream())
+                    .filter(one -> one.peer().equals(name)).findFirst();
+            if (offer.isPresent() || left == 0) {
+                return offer.orElseGet(() -> new Overview.Offer(name, List.of(), List.of()));
             }
+
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        }
+    }
+
+    private static List<Prefix> parsed(List<String> texts) {
+        return texts.stream().map(text -> Prefix.parse(text).orThrow()).toList();
+    }
+
+    /** Tells what becomes of the networks of an offer that an administrator has withdrawn. */
+    private static void tellWithdrawn(Invocation invocation, Overview.Offer offer, List<Prefix> approved,
+            boolean isAdministrator) {
+        for (Prefix network : parsed(offer.withdrawn())) {
+            invocation.note(isAdministrator && approved.contains(network)
+                    ? "this opens " + network + " again, which an administrator had withdrawn"
+                    : network + " stays closed, because an administrator has withdrawn it. To open it, run "
+                            + (isAdministrator ? "" : "on an administrator ") + "`meshd approve " + offer.peer()
+                            + " --prefix " + network + "`");
         }
     }
 
@@ -114,7 +134,8 @@ public final class ApproveCommand implements Command {
         }
         List<Prefix> chosen = invocation.prefixes(PREFIX);
         boolean isRemoval = invocation.has(REMOVE);
-        List<Prefix> all = isRemoval ? approved(invocation, present.key()) : offered(invocation, name);
+        Overview.Offer offer = isRemoval ? new Overview.Offer(name, List.of(), List.of()) : offer(invocation, name);
+        List<Prefix> all = isRemoval ? approved(invocation, present.key()) : parsed(offer.prefixes());
         if (!all.containsAll(chosen)) {
             throw CommandException
                     .failed((isRemoval ? "the approval of " + name : "the offer of " + name + " that waits")
@@ -122,9 +143,18 @@ public final class ApproveCommand implements Command {
                             + (all.isEmpty() ? "empty" : Texts.list(all.stream().map(Prefix::toString).toList()))
                             + ": give only such networks with --prefix");
         }
-        List<Prefix> offered = chosen.isEmpty() ? all : chosen;
+
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
         boolean isAdministrator = administrators != null && administrators.includesThisHost();
+        // Beside a new offer, the command does not mean the withdrawn networks.
+        List<Prefix> offered = !chosen.isEmpty()
+                ? chosen
+                : isRemoval || (isAdministrator && offer.undecided().isEmpty()) ? all : parsed(offer.undecided());
+        tellWithdrawn(invocation, offer, offered, isAdministrator);
+        if (!isAdministrator && !offer.withdrawn().isEmpty()
+                && (offered.isEmpty() || !Collections.disjoint(offered, parsed(offer.withdrawn())))) {
+            throw CommandException.failed("nothing was approved: " + name + " does not forward to a withdrawn network");
+        }
         MeshDecisions decisions = new MeshDecisions(invocation);
         if (!offered.isEmpty() && present.key() instanceof AuthorizedKey.Member member) {
             AuthorizedKey.Member changed = isRemoval
@@ -149,11 +179,6 @@ public final class ApproveCommand implements Command {
             invocation
                     .line((isAdministrator ? "the mesh " : "this host ") + (isRemoval ? "no longer " : "") + "reaches "
                             + Texts.list(offered.stream().map(Prefix::toString).toList()) + " through " + name);
-            if (isRemoval && isAdministrator) {
-                invocation.note(name + " still forwards there for its own devices, and for hosts that approve for "
-                        + "themselves, as far as the rules allow. To end that, use "
-                        + "`meshd disallow`, or `meshd claim --remove` there");
-            }
         }
         return ExitStatus.DONE;
     }
