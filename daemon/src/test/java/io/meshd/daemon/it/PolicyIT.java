@@ -361,7 +361,7 @@ class PolicyIT {
     }
 
     @Test
-    void aDeviceThatAStolenAdministratorHasAddedStaysUnderThePolicy() {
+    void aDeviceThatAStolenAdministratorHasAddedReachesNothing() {
         MeshdHost bob = office.member("bob");
         type(hq, "allow hq bob icmp --yes");
         type(hq, type(bob, "peer add tablet").err().replaceFirst("(?s).*run there: meshd.*? (peer add .*?)\\n.*",
@@ -372,7 +372,7 @@ class PolicyIT {
         LabOffice.endTheft(nas, "hq", null, recovery);
 
         await(LabOffice.LIMIT, () -> assertThat(type(bob, "status").out())
-                .contains("the device tablet is no member of the mesh, so its rules do not apply"));
+                .contains("the device tablet has expired or has lost its place in the mesh, so it reaches nothing"));
     }
 
     @Test
