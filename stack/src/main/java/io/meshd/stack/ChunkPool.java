@@ -2,22 +2,24 @@ package io.meshd.stack;
 
 import java.util.ArrayDeque;
 
-/** The memory of all buffers of a stack, in chunks that are used again. */
+/**
+ * The memory of all buffers of a stack, in chunks that are used again. A window counts from the moment that it is offered,
+ * so that there is always room for what a peer sends into it.
+ */
 final class ChunkPool {
     static final int CHUNK_BYTES = 4_096;
-    /** A quarter of the daemon's heap. Each buffer can have one chunk more, so that none is stuck. */
-    static final int BYTES_MAX = 64 << 20;
     /** Twice what a line of 100 Mbit/s and 300 ms holds, because data goes on arriving while a loss is repaired. */
     static final int BUFFER_BYTES_MAX = 8 << 20;
     private static final int SPARE_CHUNKS_MAX = 1_024;
 
+    /** The window with which each connection begins. Idle ones have only this, and so do not slow the others. */
+    final BufferBudget firstWindows = new BufferBudget(CHUNK_BYTES, TcpReceiver.UNSCALED_MAX, 4 << 20);
+    /** By how much the windows have grown. */
+    final BufferBudget grownWindows = new BufferBudget(0, BUFFER_BYTES_MAX, 8 << 20);
+    final BufferBudget sending = new BufferBudget(CHUNK_BYTES, BUFFER_BYTES_MAX, 4 << 20);
+
     private final ArrayDeque<byte[]> spare = new ArrayDeque<>();
     private int usedBytes;
-
-    /** What one buffer should hold at most. It shrinks as memory is used, so peers that never read leave room. */
-    int share() {
-        return Math.clamp((BYTES_MAX - usedBytes) / 4, CHUNK_BYTES, BUFFER_BYTES_MAX);
-    }
 
     int usedBytes() {
         return usedBytes;

@@ -12,12 +12,14 @@ final class IcmpLayer {
     private static final int V4_ECHO_REPLY = 0;
     private static final int V4_UNREACHABLE = 3;
     private static final int V4_ECHO = 8;
+    private static final int V4_TIME_EXCEEDED = 11;
     private static final int V4_PORT = 3;
     private static final int V4_NEEDS_FRAGMENTS = 4;
     private static final int V4_PROHIBITED = 13;
 
     private static final int V6_UNREACHABLE = 1;
     private static final int V6_TOO_BIG = 2;
+    private static final int V6_TIME_EXCEEDED = 3;
     private static final int V6_ECHO = 128;
     private static final int V6_ECHO_REPLY = 129;
     private static final int V6_PROHIBITED = 1;
@@ -29,7 +31,7 @@ final class IcmpLayer {
         this.stack = stack;
     }
 
-    void receive(byte[] packet, int offset, int at, int end) {
+    void receive(long nowNanos, byte[] packet, int offset, int at, int end) {
         boolean isV6 = IpPacket.isV6(packet, offset);
         int protocol = isV6 ? IpPacket.ICMPV6 : IpPacket.ICMP;
         if (end - at < HEADER_BYTES || IpPacket.protocol(packet, offset) != protocol
@@ -47,11 +49,14 @@ final class IcmpLayer {
             InternetChecksum.store(reply, replyAt + 2, IpHeader.sum(reply, 0, protocol, replyAt, reply.length));
             stack.enqueue(reply);
         } else if (isV6 ? type == V6_UNREACHABLE || type == V6_TOO_BIG : type == V4_UNREACHABLE) {
-            receiveError(isV6, packet, at, end);
+            receiveError(nowNanos, isV6, packet, at, end);
+        } else if (type == (isV6 ? V6_TIME_EXCEEDED : V4_TIME_EXCEEDED) && packet[at + 1] == 0) {
+            // The code of a routing loop is also that of "no route".
+            receiveError(nowNanos, isV6, packet, at, end);
         }
     }
 
-    private void receiveError(boolean isV6, byte[] packet, int at, int end) {
+    private void receiveError(long nowNanos, boolean isV6, byte[] packet, int at, int end) {
         int quote = at + HEADER_BYTES;
         if (end - quote < IpPacket.V4_HEADER_BYTES_MIN
                 || end - quote < IpPacket.headerLength(packet, quote) + QUOTED_BYTES_MIN) {
@@ -67,7 +72,7 @@ final class IcmpLayer {
         if (IpPacket.protocol(packet, quote) == IpPacket.TCP) {
             int sequence = IpHeader.i32(packet, portsAt + 4);
             stack.tcp().update(tuple, isTooBig
-                    ? connection -> connection.tooBig(sequence, IpHeader.u16(packet, at + 6))
+                    ? connection -> connection.tooBig(nowNanos, sequence, IpHeader.u16(packet, at + 6))
                     : connection -> connection.unreachable(sequence, why));
         } else if (IpPacket.protocol(packet, quote) == IpPacket.UDP && !isTooBig) {
             stack.udpUnreachable(tuple, why);

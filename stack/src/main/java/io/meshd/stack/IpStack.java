@@ -46,8 +46,12 @@ public final class IpStack {
 
     /** Peers must not be able to guess {@code random}, from which ports and sequence numbers come. */
     public IpStack(RandomGenerator random) {
+        this(random, InitialSequence.keyed(random));
+    }
+
+    IpStack(RandomGenerator random, InitialSequence sequences) {
         this.random = random;
-        this.tcp = new TcpLayer(this, random);
+        this.tcp = new TcpLayer(this, random, sequences);
         this.packetId = random.nextInt();
     }
 
@@ -127,7 +131,7 @@ public final class IpStack {
         switch (IpPacket.protocol(packet, offset)) {
             case IpPacket.TCP -> tcp.receive(nowNanos, packet, offset, at, end);
             case IpPacket.UDP -> receiveUdp(nowNanos, packet, offset, at, end);
-            case IpPacket.ICMP, IpPacket.ICMPV6 -> icmp.receive(packet, offset, at, end);
+            case IpPacket.ICMP, IpPacket.ICMPV6 -> icmp.receive(nowNanos, packet, offset, at, end);
             default -> {}
         }
     }

@@ -6,10 +6,13 @@ final class RttEstimator {
     static final long MARGIN_NANOS = 200_000_000L;
 
     private static final long FIRST_TIMEOUT_NANOS = 1_000_000_000L;
+    /** RFC 6298 section 5.7. */
+    private static final long AFTER_LOST_SYN_NANOS = 3_000_000_000L;
     private static final long TIMEOUT_NANOS_MAX = 60_000_000_000L;
     /** The minimum is forgotten after this time, because the mesh may have moved to a slower path. */
     private static final long MINIMUM_KEPT_NANOS = 60_000_000_000L;
 
+    private long unmeasuredNanos = FIRST_TIMEOUT_NANOS;
     private long smoothed;
     private long variation;
     private long minimum;
@@ -24,6 +27,11 @@ final class RttEstimator {
         smoothed = Math.max(1, smoothed == 0 ? nanos : (7 * smoothed + nanos) / 8);
     }
 
+    /** The handshake has given no sample, because its SYN was repeated. */
+    void missedSample() {
+        unmeasuredNanos = AFTER_LOST_SYN_NANOS;
+    }
+
     /** 0 before the first sample. */
     long smoothedNanos() {
         return smoothed;
@@ -34,7 +42,7 @@ final class RttEstimator {
     }
 
     long timeoutNanos(int doublings) {
-        long nanos = smoothed == 0 ? FIRST_TIMEOUT_NANOS : smoothed + Math.max(MARGIN_NANOS, 4 * variation);
+        long nanos = smoothed == 0 ? unmeasuredNanos : smoothed + Math.max(MARGIN_NANOS, 4 * variation);
         return Math.min(TIMEOUT_NANOS_MAX, nanos << Math.min(doublings, 10));
     }
 }

@@ -207,6 +207,13 @@ final class Scoreboard {
         return flightBytes < before;
     }
 
+    /** Replaces {@link #detectLoss} without SACK, where an acknowledgement tells nothing of later segments. */
+    void forgetDelivered() {
+        while (!flying.isEmpty() && flying.element().fate != Fate.IN_FLIGHT) {
+            flying.remove();
+        }
+    }
+
     private void lose(Sent one) {
         if (one.fate == Fate.IN_FLIGHT) {
             one.fate = Fate.LOST;

@@ -26,28 +26,26 @@ final class StreamBuffer {
         return end;
     }
 
+    long length() {
+        return end - start;
+    }
+
     private static int slot(long offset, int slots) {
         return (int) (offset / CHUNK_BYTES) & (slots - 1);
     }
 
-    /** Stores bytes at or after {@link #start}. Returns how many: fewer if the pool is used up. */
-    int put(long offset, byte[] from, int at, int length) {
-        int done = 0;
-        while (done < length) {
-            byte[] chunk = chunkFor(offset + done);
-            if (chunk == null) {
-                break;
-            }
+    /** Stores bytes at or after {@link #start}. */
+    void put(long offset, byte[] from, int at, int length) {
+        for (int done = 0; done < length;) {
             int within = (int) ((offset + done) % CHUNK_BYTES);
             int count = Math.min(length - done, CHUNK_BYTES - within);
-            System.arraycopy(from, at + done, chunk, within, count);
+            System.arraycopy(from, at + done, chunkFor(offset + done), within, count);
             done += count;
             end = Math.max(end, offset + done);
         }
-        return done;
     }
 
-    private byte @Nullable [] chunkFor(long offset) {
+    private byte[] chunkFor(long offset) {
         int number = (int) (offset / CHUNK_BYTES - start / CHUNK_BYTES);
         if (number >= chunks.length) {
             byte[] @Nullable [] more = new byte[2 * Integer.highestOneBit(number)][];
@@ -57,10 +55,9 @@ final class StreamBuffer {
             chunks = more;
         }
         int slot = slot(offset, chunks.length);
-        if (chunks[slot] == null && (number == 0 || pool.usedBytes() < ChunkPool.BYTES_MAX)) {
-            chunks[slot] = pool.take();
-        }
-        return chunks[slot];
+        byte[] chunk = Objects.requireNonNullElseGet(chunks[slot], pool::take);
+        chunks[slot] = chunk;
+        return chunk;
     }
 
     /** Copies bytes that are stored. */

@@ -21,14 +21,16 @@ public final class TcpConnection extends DeadlineHeap.Member {
     private static final long KEEPALIVE_NANOS = 600 * SECOND_NANOS;
     private static final long KEEPALIVE_AGAIN_NANOS = 60 * SECOND_NANOS;
     private static final int PROBES_MAX = 15;
-    /** About a minute. */
-    private static final int SYNS_MAX = 6;
+    /** As in Linux, about two minutes. Answers to a peer's SYN end after one. */
+    private static final int SYNS_MAX = 7;
+    /** After this time, a path may carry larger packets again (RFC 1191 section 6.3). */
+    private static final long MTU_KEPT_NANOS = 600 * SECOND_NANOS;
     /** After so many timeouts, the path may drop large packets without a message (RFC 4821). */
     private static final int BLACK_HOLE_TIMEOUTS = 3;
     /** Limits answers to invalid segments for each connection, since a common limit would tell of the others. */
     private static final long CHALLENGE_NANOS = SECOND_NANOS / 10;
-    /** RFC 9293 section 3.7.1. */
-    private static final int DEFAULT_MSS = 536;
+    /** What every host with IPv4 accepts (RFC 9293 section 3.7.1). */
+    private static final int V4_MTU_MIN = 576;
 
     private enum State {
         SYN_SENT, SYN_RECEIVED, ESTABLISHED, TIME_WAIT, CLOSED
@@ -52,11 +54,17 @@ public final class TcpConnection extends DeadlineHeap.Member {
     private boolean hasTimestamps = true;
     private int recentTimestamp;
 
+    /** The largest packet that both ends take, and since when the path limits that. */
+    private int fullMtu = Integer.MAX_VALUE;
+    private long limitedNanos = Deadlines.NEVER;
+
     private boolean owesSyn = true;
     private int syns;
     private long synNanos;
     private boolean hasPeerEndedFirst;
     private boolean isOrphan;
+    /** Whether a SYN has come in TIME-WAIT, so that the peer has probably forgotten the connection. */
+    private boolean isDoubted;
     /** The end of TIME-WAIT, or of an orphan. */
     private long endNanos = Deadlines.NEVER;
     private long challengeNanos;
@@ -71,7 +79,7 @@ public final class TcpConnection extends DeadlineHeap.Member {
         this.tuple = tuple;
         this.listener = listener;
         this.sender = new TcpSender(layer.pool, initialSequence);
-        this.receiver = new TcpReceiver(layer.pool);
+        this.receiver = new TcpReceiver(nowNanos, layer.pool);
         this.challengeNanos = nowNanos;
     }
 
@@ -116,6 +124,16 @@ public final class TcpConnection extends DeadlineHeap.Member {
         return count;
     }
 
+    /** The bytes that were written and that the peer has not acknowledged, also after a failure. */
+    public long undeliveredBytes() {
+        return sender.undeliveredBytes();
+    }
+
+    /** Whether the peer may still acknowledge data or the FIN that it lacks. */
+    public boolean isDelivering() {
+        return state == State.ESTABLISHED && (sender.isShut() ? !sender.hasEnded() : undeliveredBytes() > 0);
+    }
+
     /** Sends a FIN after all data. */
     public void shutdownOutput() {
         sender.shut();
@@ -126,7 +144,7 @@ public final class TcpConnection extends DeadlineHeap.Member {
     public void close(long nowNanos) {
         if (isConnecting() || available() > 0 || state == State.CLOSED) {
             abort();
-        } else if (state == State.ESTABLISHED) {
+        } else if (state == State.ESTABLISHED && !isOrphan) {
             isOrphan = true;
             endNanos = nowNanos + ORPHAN_NANOS;
             shutdownOutput();
@@ -152,17 +170,13 @@ public final class TcpConnection extends DeadlineHeap.Member {
             state = State.CLOSED;
             failure = why;
             sender.release();
+            receiver.stop();
             if (isOrphan) {
                 receiver.release();
             }
             layer.remove(this);
             changed.run();
         }
-    }
-
-    /** Whether the program has closed it, and the peer has not acknowledged everything yet. */
-    boolean isLingering() {
-        return isOrphan && !sender.hasEnded();
     }
 
     // Segments from the peer.
@@ -216,11 +230,11 @@ public final class TcpConnection extends DeadlineHeap.Member {
             receiver.begin(segment);
             sender.begin(segment);
             limitMtu(Math.min(layer.mtu(),
-                    headerBytes() + (segment.mss == TcpHeader.ABSENT ? DEFAULT_MSS : segment.mss)));
+                    segment.mss == TcpHeader.ABSENT ? leastMtu() : headerBytes() + segment.mss));
             state = State.SYN_RECEIVED;
             owesSyn = true;
             if (segment.has(ACK)) {
-                establish(nowNanos);
+                establish(nowNanos, segment);
                 receiver.ackNow();
             }
         }
@@ -230,26 +244,53 @@ public final class TcpConnection extends DeadlineHeap.Member {
         return IpHeader.length(tuple.local()) + TcpHeader.BYTES_MIN;
     }
 
-    void limitMtu(int bytes) {
-        sender.limitMss(bytes - headerBytes() - (hasTimestamps ? TcpHeader.TIMESTAMPS_BYTES : 0));
+    private int leastMtu() {
+        return tuple.local().isV6() ? IpHeader.SAFE_MTU : V4_MTU_MIN;
     }
 
-    private void establish(long nowNanos) {
+    private int mss(int mtu) {
+        return mtu - headerBytes() - (hasTimestamps ? TcpHeader.TIMESTAMPS_BYTES : 0);
+    }
+
+    /** One of the two ends takes no larger packets. */
+    void limitMtu(int bytes) {
+        fullMtu = Math.min(fullMtu, bytes);
+        sender.limitMss(mss(fullMtu));
+    }
+
+    private void limitPathMtu(long nowNanos, int bytes) {
+        limitedNanos = nowNanos;
+        sender.limitMss(mss(bytes));
+    }
+
+    private void establish(long nowNanos, TcpHeader segment) {
         state = State.ESTABLISHED;
         owesSyn = false;
         quietNanos = nowNanos;
-        if (syns == 1) {
-            sender.rtt.sample(nowNanos, nowNanos - synNanos);
+        long sample = syns == 1 ? nowNanos - synNanos : echoNanos(nowNanos, segment);
+        if (sample >= 0) {
+            sender.rtt.sample(nowNanos, sample);
+        } else {
+            sender.rtt.missedSample();
         }
         changed.run();
     }
 
-    /** RFC 5961 section 3.2, and RFC 1337 for TIME-WAIT. */
+    /** The age of the timestamp that a segment echoes; negative if it has none, or one that cannot be true. */
+    private long echoNanos(long nowNanos, TcpHeader segment) {
+        long nanos = (layer.timestamp(nowNanos) - segment.echoed + 1L) * TcpLayer.TICK_NANOS;
+        return hasTimestamps && segment.hasTimestamps && nanos > 0 && nanos < TIME_WAIT_NANOS ? nanos : -1;
+    }
+
+    /** RFC 5961 section 3.2, and RFC 1337 for TIME-WAIT. macOS sends the number of its FIN again. */
     private void receiveReset(long nowNanos, TcpHeader segment) {
+        boolean isExact = segment.sequence == receiver.nextSequence()
+                || (receiver.hasEnded() && segment.sequence + 1 == receiver.nextSequence());
         if (state == State.TIME_WAIT) {
-            return;
-        }
-        if (segment.sequence == receiver.nextSequence()) {
+            if (isExact && isDoubted) {
+                end(null);
+            }
+        } else if (isExact) {
             end(isConnecting() ? SocketFailure.REFUSED : SocketFailure.RESET);
         } else if (receiver.isAcceptable(segment)) {
             challenge(nowNanos);
@@ -261,8 +302,9 @@ public final class TcpConnection extends DeadlineHeap.Member {
         if (state == State.SYN_RECEIVED && listener == null && segment.has(ACK)
                 && segment.acknowledged == sender.unacknowledgedSequence()
                 && segment.sequence + 1 == receiver.nextSequence()) {
-            establish(nowNanos);
+            establish(nowNanos, segment);
         }
+        isDoubted = state == State.TIME_WAIT;
         challenge(nowNanos);
     }
 
@@ -287,7 +329,7 @@ public final class TcpConnection extends DeadlineHeap.Member {
             if (listener != null && !listener.complete(this)) {
                 return;
             }
-            establish(nowNanos);
+            establish(nowNanos, segment);
         }
         if (isOrphan && state == State.ESTABLISHED && receiver.hasNewData(segment)) {
             abort();
@@ -298,13 +340,14 @@ public final class TcpConnection extends DeadlineHeap.Member {
         if (segment.hasTimestamps && receiver.isEchoed(segment) && segment.timestamp - recentTimestamp > 0) {
             recentTimestamp = segment.timestamp;
         }
-        boolean advances = sender.acknowledge(nowNanos, segment);
+        boolean advances = sender.acknowledge(nowNanos, segment, echoNanos(nowNanos, segment));
         if (advances) {
             windowProbes = 0;
             endNanos = isOrphan ? nowNanos + ORPHAN_NANOS : endNanos;
         }
         if (segment.span() > 0) {
             receiver.receive(nowNanos, segment, packet);
+            endNanos = state == State.TIME_WAIT && segment.has(TcpHeader.FIN) ? nowNanos + TIME_WAIT_NANOS : endNanos;
         }
         if (segment.span() > 0 || (advances && sender.hasRoom())) {
             changed.run();
@@ -333,9 +376,9 @@ public final class TcpConnection extends DeadlineHeap.Member {
     }
 
     /** RFC 1191 and RFC 8201, with the check of RFC 5927 section 4.1. */
-    void tooBig(int sequence, int mtu) {
+    void tooBig(long nowNanos, int sequence, int mtu) {
         if (sender.isOutstanding(sequence)) {
-            limitMtu(Math.max(mtu, tuple.local().isV6() ? IpHeader.SAFE_MTU : DEFAULT_MSS + headerBytes()));
+            limitPathMtu(nowNanos, Math.max(mtu, leastMtu()));
         }
     }
 
@@ -348,6 +391,10 @@ public final class TcpConnection extends DeadlineHeap.Member {
 
     /** Sends one segment, after {@link #hasOutput}. */
     void send(long nowNanos, TcpHeader segment, PacketOutput output) {
+        if (limitedNanos != Deadlines.NEVER && nowNanos - limitedNanos > MTU_KEPT_NANOS) {
+            limitedNanos = Deadlines.NEVER;
+            sender.restoreMss(mss(fullMtu));
+        }
         segment.reset(ACK, sender.nextSequence(), 0);
         segment.hasTimestamps = hasTimestamps;
         segment.timestamp = layer.timestamp(nowNanos);
@@ -372,7 +419,7 @@ public final class TcpConnection extends DeadlineHeap.Member {
         segment.flags = state == State.SYN_SENT ? SYN : SYN | ACK;
         segment.sequence = sender.unacknowledgedSequence() - 1;
         segment.acknowledged = receiver.nextSequence();
-        segment.window = TcpReceiver.UNSCALED_MAX;
+        segment.window = receiver.firstWindow();
         segment.mss = layer.mtu() - headerBytes();
         segment.scale = scales ? TcpReceiver.SCALE : TcpHeader.ABSENT;
         segment.permitsSack = sacks;
@@ -386,7 +433,7 @@ public final class TcpConnection extends DeadlineHeap.Member {
     void handleTimeout(long nowNanos) {
         if (isConnecting()) {
             owesSyn = true;
-            if (syns >= SYNS_MAX) {
+            if (syns >= SYNS_MAX - (listener == null ? 0 : 1)) {
                 end(SocketFailure.TIMED_OUT);
             }
         } else if (state == State.TIME_WAIT) {
@@ -395,7 +442,7 @@ public final class TcpConnection extends DeadlineHeap.Member {
             receiver.handleTimeout(nowNanos);
             sender.handleTimeout(nowNanos);
             if (sender.timeouts() >= BLACK_HOLE_TIMEOUTS) {
-                limitMtu(IpHeader.SAFE_MTU);
+                limitPathMtu(nowNanos, IpHeader.SAFE_MTU);
             }
             if (Deadlines.isDue(probeNanos(), nowNanos)) {
                 owesProbe = true;

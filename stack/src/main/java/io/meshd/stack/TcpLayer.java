@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /** All TCP connections of a stack: finds the one for a segment, and lets them send by turns. */
 public final class TcpLayer {
     public static final int CONNECTIONS_MAX = 8_192;
+    /** The unit of timestamps. */
+    static final long TICK_NANOS = 1_000_000;
     /** Peers cannot take the last connections from the programs of this host. */
     private static final int ACCEPTED_BELOW = CONNECTIONS_MAX - 1_024;
     /** Connections in TIME-WAIT do not count against the limit. The oldest ends early. */
@@ -28,7 +30,7 @@ public final class TcpLayer {
     final ChunkPool pool = new ChunkPool();
 
     private final IpStack stack;
-    private final RandomGenerator random;
+    private final InitialSequence sequences;
     private final int timestampOffset;
     private final Map<FourTuple, TcpConnection> connections = new HashMap<>();
     private final Map<Integer, TcpListener> listeners = new HashMap<>();
@@ -38,9 +40,9 @@ public final class TcpLayer {
     private final TcpHeader incoming = new TcpHeader();
     private final TcpHeader outgoing = new TcpHeader();
 
-    TcpLayer(IpStack stack, RandomGenerator random) {
-        this.stack = stack;
-        this.random = random;
+    TcpLayer(IpStack stack, RandomGenerator random, InitialSequence sequences) {
+ this.stack = stack;
+ this.sequences = sequences;
         this.timestampOffset = random.nextInt();
     }
 
@@ -59,9 +61,15 @@ public final class TcpLayer {
                 : listeners.computeIfAbsent(own, _ -> new TcpListener(this, own));
     }
 
-    /** Whether a connection that its program has closed still has something to deliver. */
-    public boolean isLingering() {
-        return connections.values().stream().anyMatch(TcpConnection::isLingering);
+    /** The connections whose peers may still acknowledge something. */
+    public List<TcpConnection> delivering() {
+        return connections.values().stream().filter(TcpConnection::isDelivering).toList();
+    }
+
+    /** Closes all ports and connections, as a kernel does when their program exits. */
+    public void closeAll(long nowNanos) {
+        List.copyOf(listeners.values()).forEach(TcpListener::close);
+        updateAll(connection -> connection.close(nowNanos));
     }
 
     /** The number of connections, with the half-open ones. */
@@ -70,7 +78,7 @@ public final class TcpLayer {
     }
 
     private TcpConnection add(long nowNanos, FourTuple tuple, @Nullable TcpListener listener) {
-        TcpConnection connection = new TcpConnection(nowNanos, this, tuple, random.nextInt(), listener);
+        TcpConnection connection = new TcpConnection(nowNanos, this, tuple, sequences.of(nowNanos, tuple), listener);
         connections.put(tuple, connection);
         schedule(connection);
         return connection;
@@ -179,7 +187,7 @@ public final class TcpLayer {
     }
 
     int timestamp(long nowNanos) {
-        return timestampOffset + (int) (nowNanos / 1_000_000);
+        return timestampOffset + (int) Math.floorDiv(nowNanos, TICK_NANOS);
     }
 
     boolean hasOutput() {

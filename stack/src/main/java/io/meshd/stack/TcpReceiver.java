@@ -2,7 +2,9 @@ package io.meshd.stack;
 
 import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The receiving half of a connection: puts bytes in order, and decides about window and acknowledgements. Offsets count
@@ -15,7 +17,8 @@ final class TcpReceiver {
 
     /** Long enough for an answer to carry the acknowledgement, and short for a sender that waits for it (Nagle). */
     private static final long ACK_DELAY_NANOS = 5_000_000L;
-    private static final int FIRST_WINDOW_BYTES = 128 << 10;
+    /** A window grows to twice what arrives in this time, which is longer than most round trips. */
+    private static final long PERIOD_NANOS = 1_000_000_000L;
     /** A sender that leaves more holes must repeat what follows them. */
     private static final int RANGES_MAX = 2_048;
     private static final long NO_FIN = Long.MAX_VALUE;
@@ -34,7 +37,15 @@ final class TcpReceiver {
     private long next;
     private long acknowledged;
     /** The right edge of the window, which never moves back. */
-    private long edge = UNSCALED_MAX;
+    private long edge;
+    private final int firstWindow;
+    /** What the budgets of the pool hold for this half. */
+    private long heldBytes;
+    private boolean isStopped;
+    private long periodNanos;
+    /** The value of {@link #next} at the beginning of this period, and of the one before. */
+    private long periodStart;
+    private long lastPeriodStart;
     private long fin = NO_FIN;
     private long duplicateStart;
     private long duplicateEnd;
@@ -42,9 +53,26 @@ final class TcpReceiver {
     private int acksOwed;
     private long ackNanos = Deadlines.NEVER;
 
-    TcpReceiver(ChunkPool pool) {
+    TcpReceiver(long nowNanos, ChunkPool pool) {
         this.pool = pool;
         this.buffer = new StreamBuffer(pool);
+        this.firstWindow = pool.firstWindows.share(0);
+        this.edge = firstWindow;
+        this.periodNanos = nowNanos;
+        hold();
+    }
+
+    /** The window in the SYN. */
+    int firstWindow() {
+        return firstWindow;
+    }
+
+    /** Brings the budgets up to date. */
+    private void hold() {
+        long bytes = isStopped || hasEnded() ? buffer.length() : edge - buffer.start();
+        pool.firstWindows.add(Math.min(bytes, firstWindow) - Math.min(heldBytes, firstWindow));
+        pool.grownWindows.add(Math.max(bytes, firstWindow) - Math.max(heldBytes, firstWindow));
+        heldBytes = bytes;
     }
 
     void begin(TcpHeader syn) {
@@ -83,16 +111,23 @@ final class TcpReceiver {
         long end = start + segment.dataBytes;
         boolean isPlain = start == next && ahead.size() == 0 && !segment.has(TcpHeader.FIN);
         noteDuplicate(segment);
+        if (nowNanos - periodNanos >= PERIOD_NANOS) {
+            lastPeriodStart = nowNanos - periodNanos < 2 * PERIOD_NANOS ? periodStart : next;
+            periodStart = next;
+            periodNanos = nowNanos;
+        }
         long from = ahead.endOf(Math.max(start, next));
         long to = Math.min(end, Math.min(edge, fin));
         if (from < to && (from == next || ahead.size() < RANGES_MAX || ahead.startOf(from) < from)) {
-            store(from, from + buffer.put(from, packet, segment.dataAt + (int) (from - start), (int) (to - from)));
+            buffer.put(from, packet, segment.dataAt + (int) (from - start), (int) (to - from));
+            store(from, to);
         }
         if (segment.has(TcpHeader.FIN) && fin == NO_FIN && end <= edge && end >= buffer.end()) {
             fin = end;
         }
         if (next == fin) {
             next++;
+            hold();
         }
         if (!sacks && start > next) {
             // Such a sender counts duplicate acknowledgements.
@@ -122,7 +157,7 @@ final class TcpReceiver {
             ahead.dropBefore(end);
             next = ahead.endOf(end);
             ahead.dropBefore(next);
-        } else if (start < end) {
+        } else {
             ahead.add(start, end);
             if (sacks) {
                 noteRange(start);
@@ -151,16 +186,18 @@ final class TcpReceiver {
         int count = Math.min(length, available());
         buffer.get(buffer.start(), to, at, count);
         buffer.dropBefore(buffer.start() + count);
+        hold();
         if (count > 0 && !hasEnded() && wantedEdge() - next > 2 * (edge - next)) {
             ackNow();
         }
         return count;
     }
 
-    /** The window grows with what the program reads, faster than a slow start, and in no small steps (RFC 813). */
+    /** The window grows as the program reads a fast stream, faster than a slow start, and in no small steps (RFC 813). */
     private long wantedEdge() {
-        long wanted = Math.min(buffer.start() + Math.min(FIRST_WINDOW_BYTES + 2 * buffer.start(), pool.share()),
-                next + ((long) UNSCALED_MAX << scale));
+        long growth = Math.min(2 * Math.min(buffer.start(), next - lastPeriodStart),
+                pool.grownWindows.share(Math.max(0, heldBytes - firstWindow)));
+        long wanted = Math.min(buffer.start() + firstWindow + growth, next + ((long) UNSCALED_MAX << scale));
         return wanted - edge >= ChunkPool.CHUNK_BYTES / 2 ? wanted : edge;
     }
 
@@ -180,6 +217,7 @@ final class TcpReceiver {
     /** Fills in what a segment says about this half. */
     void acknowledge(TcpHeader segment) {
         edge = wantedEdge();
+        hold();
         segment.acknowledged = nextSequence();
         segment.window = (int) (Math.max(0, edge - next) >> scale);
         if (segment.dataBytes == 0) {
@@ -198,13 +236,16 @@ final class TcpReceiver {
             duplicateEnd = duplicateStart;
         }
         unreported = ahead.size() == 0 ? 0 : Math.max(0, unreported - 1);
-        long last = -1;
+        if (ahead.size() == 0) {
+            return;
+        }
+        Set<Long> reported = new HashSet<>();
         for (int i = unreported; i < recent.size() && segment.blocks < TcpHeader.BLOCKS_SENT_MAX; i++) {
             long start = ahead.startOf(recent.get(i));
-            if (start > next && start != last) {
+            if (start > next && reported.add(start)) {
                 long end = ahead.endOf(start);
                 segment.addBlock(first + (int) start, first + (int) (end == fin ? end + 1 : end));
-                last = start;
+                
             }
         }
     }
@@ -220,8 +261,15 @@ final class TcpReceiver {
         return ackNanos;
     }
 
+    /** Nothing more arrives. What has come can still be read. */
+    void stop() {
+        isStopped = true;
+        hold();
+    }
+
     /** Drops all bytes. */
     void release() {
         buffer.dropBefore(Long.MAX_VALUE);
+        stop();
     }
 }

@@ -48,6 +48,10 @@ final class TcpSender {
     private long sentNanos;
 
     private int timeouts;
+    /** Doublings of the timeout. They last until a round trip is measured again (Karn's rule). */
+    private int backoff;
+    /** Whether none was measured since the last probe. Further probes would keep it so (RFC 8985 section 7.3). */
+    private boolean lacksSample;
     private long timeoutNanos = Deadlines.NEVER;
     private long probeNanos = Deadlines.NEVER;
     private boolean owesProbe;
@@ -65,6 +69,7 @@ final class TcpSender {
         scale = Math.max(0, syn.scale);
         sacks = syn.permitsSack;
         edge = syn.window;
+        largestWindow = syn.window;
         edgeSequence = syn.sequence;
     }
 
@@ -74,6 +79,11 @@ final class TcpSender {
             mss = Math.max(MSS_MIN, bytes);
             board.loseAll(mss);
         }
+    }
+
+    /** Lets new segments have this size, even if that is more than before. */
+    void restoreMss(int bytes) {
+        mss = Math.max(MSS_MIN, bytes);
     }
 
     int unacknowledgedSequence() {
@@ -102,7 +112,7 @@ final class TcpSender {
     // The program's side.
 
     private long room() {
-        return Math.min(pool.share() - (buffer.end() - buffer.start()),
+        return Math.min(pool.sending.share(buffer.length()) - buffer.length(),
                 UNSENT_BYTES + (long) (cubic.window() * mss) / 2 - (buffer.end() - next));
     }
 
@@ -112,7 +122,10 @@ final class TcpSender {
     }
 
     int write(byte[] from, int at, int length) {
-        return buffer.put(buffer.end(), from, at, Math.clamp(room(), 0, length));
+        int count = Math.clamp(room(), 0, length);
+        buffer.put(buffer.end(), from, at, count);
+        pool.sending.add(count);
+        return count;
     }
 
     void shut() {
@@ -121,6 +134,11 @@ final class TcpSender {
 
     boolean isShut() {
         return isShut;
+    }
+
+    /** The bytes that were written and that the peer has not acknowledged, also after {@link #release}. */
+    long undeliveredBytes() {
+        return Math.max(0, buffer.end() - unacknowledged);
     }
 
     /** Whether the FIN is acknowledged. */
@@ -139,11 +157,21 @@ final class TcpSender {
 
     // Acknowledgements.
 
-    /** Handles an acceptable acknowledgement. Returns whether it advances. */
-    boolean acknowledge(long nowNanos, TcpHeader segment) {
+    /**
+     * Handles an acceptable acknowledgement. Returns whether it advances.
+     *
+     * @param echoNanos the age of the timestamp that it echoes; negative if it has none
+     */
+    boolean acknowledge(long nowNanos, TcpHeader segment, long echoNanos) {
         long offset = offset(segment.acknowledged);
         boolean advances = offset > unacknowledged;
+        boolean wasClosed = edge <= unacknowledged;
         boolean movesWindow = offset >= unacknowledged && updateWindow(segment, offset);
+        if (wasClosed && movesWindow && !advances && unacknowledged < next) {
+            // The peer has dropped what was sent before its window shrank.
+            backoff = 0;
+            board.loseAll(mss);
+        }
         if (unacknowledged == next && segment.blocks == 0) {
             return false;
         }
@@ -151,13 +179,18 @@ final class TcpSender {
         int outstanding = board.size();
         if (advances) {
             board.acknowledge(nowNanos, offset);
-            buffer.dropBefore(offset);
+            drop(offset);
             unacknowledged = offset;
         }
         long sample = board.endAcknowledgement(takeBlocks(nowNanos, segment, offset));
         if (sample >= 0) {
-            rtt.sample(nowNanos, sample);
             cubic.sampled(sample);
+        }
+        // For repeated segments, only the timestamp tells which transmission has arrived (RFC 7323 section 4.1).
+        if (sample >= 0 || (advances && echoNanos >= 0)) {
+            rtt.sample(nowNanos, sample >= 0 ? sample : echoNanos);
+            backoff = 0;
+            lacksSample = false;
         }
         long delivered = board.deliveredBytes() - before;
         boolean wasFast = recovery.isFast();
@@ -216,7 +249,7 @@ final class TcpSender {
 
     private void advance(long nowNanos, TcpHeader segment) {
         timeouts = 0;
-        timeoutNanos = unacknowledged == next ? Deadlines.NEVER : nowNanos + rtt.timeoutNanos(0);
+        timeoutNanos = unacknowledged == next ? Deadlines.NEVER : nowNanos + rtt.timeoutNanos(backoff);
         owesProbe = false;
         if (probeEnd != 0 && unacknowledged >= probeEnd + (hasProbeRepeated ? 1 : 0)) {
             probeEnd = 0;
@@ -250,7 +283,9 @@ final class TcpSender {
     }
 
     private void detectLoss(long nowNanos, long delivered) {
-        if (board.detectLoss(nowNanos, !recovery.isOpen())) {
+        if (!sacks) {
+            board.forgetDelivered();
+        } else if (board.detectLoss(nowNanos, !recovery.isOpen())) {
             recovery.begin(unacknowledged, next);
             probeEnd = 0;
         }
@@ -268,8 +303,10 @@ final class TcpSender {
     /** How many offsets the next new segment takes; 0 if it should wait. */
     private int newLength() {
         long waiting = end() - next;
-        int length = Math.clamp(Math.min(waiting, edge - next), 0, mss);
-        boolean isWorthIt = length == mss || unacknowledged == next
+        // As in Linux, a small window gets two segments, so that its receiver does not delay the acknowledgement.
+        long full = largestWindow > 2 * MSS_MIN ? Math.min(mss, largestWindow / 2) : mss;
+        int length = Math.clamp(Math.min(waiting, edge - next), 0, (int) full);
+        boolean isWorthIt = length == full || unacknowledged == next
                 || (length == waiting && (isShut || board.size() < SHORT_SEGMENTS_MAX || shortEnd <= unacknowledged));
         return isWorthIt ? length : 0;
     }
@@ -289,10 +326,11 @@ final class TcpSender {
         roundFlightBytes = Math.max(roundFlightBytes, flightBytes());
         recovery.sent(sent.length(), isRepeated, segment.timestamp);
         if (sent.start == unacknowledged || owesProbe) {
-            timeoutNanos = nowNanos + rtt.timeoutNanos(timeouts);
+            timeoutNanos = nowNanos + rtt.timeoutNanos(backoff);
         }
         if (owesProbe) {
             owesProbe = false;
+            lacksSample = true;
             probeEnd = next;
             hasProbeRepeated = isRepeated;
         }
@@ -311,8 +349,8 @@ final class TcpSender {
     /** RFC 8985 section 7.2. */
     private void armProbe(long nowNanos) {
         probeNanos = sacks && unacknowledged < next && probeEnd <= unacknowledged && recovery.isOpen()
-                && rtt.smoothedNanos() > 0
-                        ? nowNanos + Math.max(PROBE_NANOS_MIN, 2 * rtt.smoothedNanos())
+                && rtt.smoothedNanos() > 0 && !lacksSample
+ ? nowNanos + Math.max(PROBE_NANOS_MIN, 2 * rtt.smoothedNanos())
                                 + (board.size() == 1 ? RttEstimator.MARGIN_NANOS / 2 : 0)
                         : Deadlines.NEVER;
     }
@@ -325,13 +363,15 @@ final class TcpSender {
         if (Deadlines.isDue(probeNanos, nowNanos)
                 || (probeNanos != Deadlines.NEVER && Deadlines.isDue(timeoutNanos, nowNanos))) {
             probeNanos = Deadlines.NEVER;
-            timeoutNanos = unacknowledged == next ? Deadlines.NEVER : nowNanos + rtt.timeoutNanos(timeouts);
+            timeoutNanos = unacknowledged == next ? Deadlines.NEVER : nowNanos + rtt.timeoutNanos(backoff);
             if (newLength() == 0) {
                 board.loseLast();
             }
             owesProbe = board.hasLost() || newLength() > 0;
         } else if (Deadlines.isDue(timeoutNanos, nowNanos)) {
-            timeoutNanos = nowNanos + rtt.timeoutNanos(++timeouts);
+            timeouts++;
+            backoff = Math.min(backoff + 1, TIMEOUTS_MAX);
+            timeoutNanos = nowNanos + rtt.timeoutNanos(backoff);
             probeEnd = 0;
             duplicateAcks = 0;
             recovery.timedOut(unacknowledged, next);
@@ -354,6 +394,12 @@ final class TcpSender {
 
     /** Drops all bytes. */
     void release() {
-        buffer.dropBefore(Long.MAX_VALUE);
+        drop(Long.MAX_VALUE);
+    }
+
+    private void drop(long beforeOffset) {
+        long before = buffer.length();
+        buffer.dropBefore(beforeOffset);
+        pool.sending.add(buffer.length() - before);
     }
 }

@@ -13,8 +13,10 @@ public final class UdpBinding {
     public static final int DATA_BYTES_MAX = 65_507;
     static final int HEADER_BYTES = 8;
 
-    private static final int QUEUE_BYTES_MAX = 512 << 10;
-    /** For all ports together. */
+    /** How much may wait for a program that asks for no more, and for one that does. */
+    public static final int QUEUE_BYTES = 512 << 10;
+    public static final int QUEUE_BYTES_MAX = 8 << 20;
+    /** For all ports together. Twice as much for those that are read, so that others cannot shut them out. */
     private static final int ALL_BYTES_MAX = 16 << 20;
     /** What a waiting datagram costs besides its data. */
     private static final int OVERHEAD_BYTES = 192;
@@ -26,6 +28,7 @@ public final class UdpBinding {
     private final int port;
     private final ArrayDeque<Received> queue = new ArrayDeque<>(1);
     private int queuedBytes;
+    private int limitBytes = QUEUE_BYTES;
     private Runnable changed = () -> {};
     private @Nullable FourTuple connected;
     private @Nullable SocketFailure failure;
@@ -37,6 +40,11 @@ public final class UdpBinding {
 
     public int port() {
         return port;
+    }
+
+    /** Lets so many bytes wait, up to {@link #QUEUE_BYTES_MAX}. */
+    public void limitQueue(int bytes) {
+        limitBytes = Math.min(bytes, QUEUE_BYTES_MAX);
     }
 
     /** Sets who is told of a datagram or an error. It must not call the stack. */
@@ -105,7 +113,7 @@ public final class UdpBinding {
     }
 
     void arrived(FourTuple tuple, byte[] packet, int at, int end) {
-        if (queuedBytes < QUEUE_BYTES_MAX && stack.datagramBytes < ALL_BYTES_MAX) {
+        if (queuedBytes < limitBytes && (stack.datagramBytes < ALL_BYTES_MAX || (queue.isEmpty() && stack.datagramBytes < 2 * ALL_BYTES_MAX))) {
             queue.add(new Received(tuple, Bytes.copyOf(packet, at, end - at)));
             charge(OVERHEAD_BYTES + end - at);
             changed.run();

@@ -11,9 +11,12 @@ import io.meshd.protocol.ip.IcmpPackets;
 import io.meshd.protocol.ip.IpPacket;
 import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -74,7 +77,9 @@ class TcpTest {
         line.run(1_000 * SECOND);
         for (IpStack stack : List.of(line.client, line.server)) {
             assertThat(stack.nextDeadlineNanos()).isEqualTo(Deadlines.NEVER);
-            assertThat(stack.tcp().pool.usedBytes()).isZero();
+            ChunkPool pool = stack.tcp().pool;
+ assertThat(pool.usedBytes()).isZero();
+ assertThat(List.of(pool.firstWindows, pool.grownWindows, pool.sending)).allMatch(budget -> budget.heldBytes() == 0);
         }
     }
 
@@ -127,8 +132,71 @@ class TcpTest {
         net.run(10 * SECOND);
         assertThat(List.of(net.client, net.server))
                 .allSatisfy(
-                        stack -> assertThat(stack.tcp().pool.usedBytes()).isLessThan(ChunkPool.BYTES_MAX + (3 << 20)));
+                        stack -> assertThat(stack.tcp().pool.usedBytes()).isLessThan(64 << 20));
         net.await(20 * SECOND, new CheckedStream(net.connect(), net.accept(), 1_000_000)::pump);
+    }
+
+    /** Each has read a fast stream before, so that its window has grown. */
+    @ParameterizedTest
+    @CsvSource({"30, 6000000", "1500, 1"})
+    @Tag("slow")
+    void readersThatPauseLoseNothingAndStallNobody(int count, int readBytes) {
+        net.megabits = 10_000;
+        List<CheckedStream> streams = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            CheckedStream stream = new CheckedStream(net.connect(), net.accept(), Long.MAX_VALUE);
+            net.await(10 * SECOND, () -> stream.pump() || stream.read >= readBytes);
+            streams.add(stream);
+        }
+        Set<List<Object>> seen = new HashSet<>();
+        net.router = packet -> {
+            TcpHeader header = header(packet);
+            assertThat(header.dataBytes == 0 || seen.add(List.of(FourTuple.of(packet, 0, 20), header.sequence)))
+                    .as("sent only once").isTrue();
+            return packet;
+        };
+        for (int turn = 0; turn < 300; turn++) {
+            streams.forEach(stream -> stream.write(Integer.MAX_VALUE));
+            net.run(100 * MILLI);
+        }
+        assertThat(net.server.tcp().pool.usedBytes()).isLessThan(64 << 20);
+
+        // This is the other direction, because the paused senders share a budget too.
+        TcpConnection client = net.connect();
+        net.await(3 * SECOND, new CheckedStream(net.accept(), client, 10_000_000)::pump);
+        CheckedStream resumed = streams.getLast();
+        long before = resumed.read;
+        net.await(3 * SECOND, () -> resumed.pump() || resumed.read > before + 500_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void learnsALongerRoundTrip(boolean sacks, boolean hasTimestamps) {
+        UnaryOperator<byte[]> options = without(!sacks, !hasTimestamps, false);
+        AtomicLong sent = new AtomicLong();
+        net.router = packet -> {
+            sent.addAndGet(header(packet).dataBytes);
+            return options.apply(packet);
+        };
+        CheckedStream stream = new CheckedStream(net.connect(), net.accept(), 5_100_000);
+        for (int request = 0; request < 100; request++) {
+            net.delay = (request < 50 ? 1 : 300) * MILLI;
+            sent.set(request == 60 ? stream.written : sent.get());
+            stream.write(1_000);
+            net.run(SECOND, stream::read);
+        }
+        // Only one of the two options tells that the first timeouts were needless.
+        net.await((sacks || hasTimestamps ? 12 : 90) * SECOND, stream::pump);
+        assertThat(sent.get()).isEqualTo(stream.read);
+    }
+
+    @Test
+    void firstSequenceNumbersRiseWithTheClockAndDifferByTupleAndKey() {
+        InitialSequence sequences = InitialSequence.keyed(net.random);
+        FourTuple tuple = new FourTuple(net.clientAddress, 40_000, net.serverAddress, 80);
+        assertThat(sequences.of(SECOND, tuple) - sequences.of(0, tuple)).isEqualTo(SECOND / 64);
+        assertThat(List.of(sequences.of(0, tuple), sequences.of(0, tuple.reversed()),
+                InitialSequence.keyed(net.random).of(0, tuple))).doesNotHaveDuplicates();
     }
 
     @Test

@@ -15,7 +15,6 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
-import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /** A client and a server on a line with faults, in virtual time. */
@@ -53,9 +52,9 @@ final class TwoStacks {
         random = new SplittableRandom(seed);
         clientAddress = IpAddress.parse(isV6 ? "fd00::1" : "10.0.0.1").orThrow();
         serverAddress = IpAddress.parse(isV6 ? "fd00::2" : "10.0.0.2").orThrow();
-        RandomGenerator nearWrap = () -> (random.nextLong(2) * Integer.MIN_VALUE - random.nextInt(50_000)) << 32;
-        client = new IpStack(nearWrap);
-        server = new IpStack(nearWrap);
+        InitialSequence nearWrap = (_, _) -> random.nextInt(2) * Integer.MIN_VALUE - random.nextInt(50_000);
+        client = new IpStack(random, nearWrap);
+        server = new IpStack(random, nearWrap);
         client.configure(List.of(clientAddress), 1_420);
         server.configure(List.of(serverAddress), 1_420);
         listener = server.tcp().listen(PORT);

@@ -211,7 +211,7 @@ public final class SharedStack implements Part {
         try (Locked _ = locked()) {
             long endNanos = System.nanoTime() + LINGER_NANOS;
             try {
-                while (stack.tcp().isLingering() && !Deadlines.isDue(endNanos, System.nanoTime())) {
+                while (!stack.tcp().delivering().isEmpty() && !Deadlines.isDue(endNanos, System.nanoTime())) {
                     awaitUntil(sent, System.nanoTime() + LOOK_NANOS);
                 }
             } catch (InterruptedIOException _) {
