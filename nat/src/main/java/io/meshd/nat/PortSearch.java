@@ -46,6 +46,9 @@ public final class PortSearch {
      */
     static final long REFUSED_PAUSE_NANOS = 300 * SECONDS;
 
+    /** The same without a relay. The question has probably gone by a path that had just failed. */
+    static final long URGENT_PAUSE_NANOS = 10 * SECONDS;
+
     private final PublicKey self;
     private final Paths paths;
     private final SignallingContext context;
@@ -126,6 +129,13 @@ public final class PortSearch {
             asked(nowNanos, peer, current, out);
         } else if (current != null) {
             handleStep(nowNanos, signal, current, out);
+        } else if (search == null && signal.search().step() == PortSearchMessage.Step.OPEN) {
+            // The peer has begun on a call in the DHT, while this node was busy with another.
+            Search planned = plan(nowNanos, peer, Search.Phase.READY);
+            if (planned != null && planned.role == SearchRole.EASY) {
+                begin(planned);
+                opened(nowNanos, planned);
+            }
         }
     }
 
@@ -133,7 +143,7 @@ public final class PortSearch {
         if (current != null) {
             // Both sides asked at the same time, or the answer was lost.
             sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.READY), 0, out);
-            current.askedAgain(nowNanos);
+            current.announceAgain(nowNanos);
             agreeIfAsking(nowNanos, current, out);
             return;
         }
@@ -154,7 +164,7 @@ public final class PortSearch {
 
     private void handleStep(long nowNanos, Frame.Signal signal, Search current, Outbox out) {
         switch (signal.search().step()) {
-            case NONE, ASK -> {}
+            case NONE, ASK -> current.announceAgain(nowNanos);
             case READY -> agreeIfAsking(nowNanos, current, out);
             case AIM -> {
                 agreeIfAsking(nowNanos, current, out);
@@ -336,7 +346,7 @@ public final class PortSearch {
         if (!current.isSpent) {
             current.isSpent = true;
             budget.spend(nowNanos, current.peer, context.network(), current.outside);
-            if (current.third() == null) {
+            if (isOnlyWay) {
                 // No relay carries the packets meanwhile, so the next search must not wait for an hour.
                 budget.cutShort(nowNanos, current.peer);
             }
@@ -346,7 +356,10 @@ public final class PortSearch {
     }
 
     private void holdOff(long nowNanos, PublicKey peer) {
-        heldOff.put(peer, nowNanos + REFUSED_PAUSE_NANOS);
+        heldOff.put(peer, nowNanos + (isOnlyWay ? URGENT_PAUSE_NANOS : REFUSED_PAUSE_NANOS));
+        if (isOnlyWay) {
+            wanted.put(peer, nowNanos + URGENT_PAUSE_NANOS);
+        }
     }
 
     // Deadlines.
@@ -370,7 +383,7 @@ public final class PortSearch {
             // A laptop without a relay needs a search each time that it wakes.
             if (current.isSpent && isOnlyWay && peerPaths != null
                     && peerPaths.isAliveAt(at -> at.getAddress().equals(current.outside))) {
-                budget.refund(current.peer);
+                budget.refund(current.peer, current.outside);
             }
             end(nowNanos, current, "a direct path works", out);
             return;

@@ -183,8 +183,8 @@ final class Search {
         return begins;
     }
 
-    /** The peer asks again, because it has not heard that this node holds its ports open, or has missed them. */
-    void askedAgain(long nowNanos) {
+    /** Signals of the peer arrive, so it can be told again that this node holds its ports open. */
+    void announceAgain(long nowNanos) {
         if (routerLoad == null && role == SearchRole.HARD && phase == Phase.OPEN && messagesSent > 0) {
             messagesSent = 0;
             nextMessageNanos = nowNanos;

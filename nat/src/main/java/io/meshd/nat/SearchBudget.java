@@ -75,12 +75,9 @@ final class SearchBudget {
         }
     }
 
-    /** Takes back the last search, because the peer has answered from that address. So it was no victim's. */
-    void refund(PublicKey peer) {
-        Spent last = spent.peekLast();
-        if (last != null && last.peer.equals(peer)) {
-            spent.removeLast();
-        }
+    /** Takes back the searches for a peer that has answered from this address. So it is no victim's. */
+    void refund(PublicKey peer, InetAddress target) {
+        spent.removeIf(past -> past.peer.equals(peer) && (past.target == null || past.target.equals(target)));
     }
 
     /** Counts a search. */

@@ -180,9 +180,11 @@ class MeshDhtTest {
             List<SimulatedHost> home = homes.lan("server", servers, homes.router(Gate.EASY));
             List<SimulatedHost> laptops = homes.lan("laptop", travellers, hotspot);
             homes.settle(Stream.concat(home.stream(), laptops.stream()).toArray(SimulatedHost[]::new));
-            for (int nap = 0; nap < 4; nap++) {
+            for (int nap = 0; nap < 8; nap++) {
+                // After a short nap, searches are asked for by paths that seem to work.
+                boolean isShort = nap < 6;
                 laptops.forEach(SimulatedHost::suspend);
-                homes.network.run(3 * MINUTE);
+                homes.network.run(isShort ? 5 * SECOND : 3 * MINUTE);
                 hotspot.restart();
                 laptops.forEach(SimulatedHost::wake);
                 long tookNanos = 0;
@@ -195,7 +197,7 @@ class MeshDhtTest {
                 }
                 tell(travellers + " laptops and " + servers + " servers: " + tookNanos / SECOND + " s");
                 assertThat(tookNanos).as("nap " + nap).isLessThan(MEETING_NANOS);
-                homes.network.run(MINUTE);
+                homes.network.run(homes.network.random.nextLong(isShort ? 5 * SECOND : MINUTE));
             }
         });
     }
