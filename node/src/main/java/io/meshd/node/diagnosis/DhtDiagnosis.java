@@ -9,6 +9,7 @@ import io.meshd.node.dht.DhtView;
 import io.meshd.node.dht.NodeDht;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.time.Deadlines;
+import java.net.Inet4Address;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -69,6 +70,12 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
             return new Reason(Cause.HARD_NATS,
                     answered + " Both NATs use another port for each destination, so no direct path is possible.",
                     "Use IPv6 on both hosts, " + RELAY);
+        }
+        if (call.endpoints().stream().anyMatch(at -> at.getAddress() instanceof Inet4Address && endpoints.all(nowNanos)
+                .stream().anyMatch(own -> own.endpoint().getAddress().equals(at.getAddress())))) {
+            return new Reason(Cause.NO_ANSWER, answered + " This host has that outside address too. Unless both are in "
+                    + "one network, the NAT must pass packets between them, and many do not.",
+                    "If this lasts, use IPv6 on both hosts, or add a relay that both reach.");
         }
         return nowNanos - call.heardNanos() < MEETING_NANOS
                 ? new Reason(Cause.TRYING, answered + " Both hosts try to connect.")

@@ -382,7 +382,13 @@ public final class PathDiagnosis {
                 ? forbidden
                 : areHard
                         ? new Reason(Cause.HARD_NATS, BOTH_HARD, "Map a port on one of the routers.")
-                        : silent(peer, direct, isHere);
+                        : isHere && call != null && call.heardNanos() != Deadlines.NEVER
+                                && (endpoints.mapping().isDependent() || call.farMapping().isDependent())
+                                        ? new Reason(Cause.HARD_NAT,
+                                                "It answers through other peers, but one of the NATs uses another "
+                                                        + "port for each destination, and no search has found it yet.",
+                                                "Map a port on one of the routers.")
+                                        : silent(peer, direct, isHere);
         return join(direction, relayDiagnosis.none(nowNanos, peer));
     }
 
