@@ -252,6 +252,12 @@ public final class Neighbours {
         List<Prefix> served = settings.prefixes().stream()
                 .flatMap(claim -> Parties.isNetwork(claim) ? claim.without(withdrawn).stream() : Stream.of(claim))
                 .toList();
+        // A device may be a router, whose network this host claims for it.
+        List<Prefix> ofPeers = sharers.entrySet().stream().flatMap(one -> Parties.isNetwork(one.getKey())
+                && one.getValue().getFirst().isStock()
+                        ? one.getKey().without(withdrawn).stream()
+                        : Stream.of(one.getKey()))
+                .toList();
         Stream<Routes.Route<Neighbour>> ownRoutes = settings.addresses().stream()
                 .map(address -> new Routes.Route<>(Prefix.host(address), null));
         return new Forwarding(Routes.of(Stream.concat(owners.stream(), ownRoutes).toList()), Routes.of(reachable),
@@ -261,6 +267,6 @@ public final class Neighbours {
                                 .map(entry -> new Routes.Route<>(entry.getKey(), List.copyOf(entry.getValue())))
                                 .toList()),
                 Map.copyOf(mappings),
-                before.updated(settings.addresses(), served, sharers.keySet(), routes), access);
+                before.updated(settings.addresses(), served, ofPeers, routes), access);
     }
 }

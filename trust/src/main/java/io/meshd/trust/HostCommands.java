@@ -18,6 +18,7 @@ import io.meshd.trust.replay.Replay;
 import io.meshd.trust.replay.Roster;
 import java.io.IOException;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -117,6 +118,37 @@ public final class HostCommands {
             }
         }
         return new Outcome(isDecided && isHome(entry.key()), present.origin() == null ? null : write(file, present));
+    }
+
+    /**
+     * Takes networks of a host out of the mesh, and returns those that it had. An edit of its file cannot do that for a
+     * network that the file leaves out, such as one that this host is in.
+     *
+     * @param chosen empty for all that the file lacks
+     */
+    public List<Prefix> withdraw(PublicKey key, List<Prefix> chosen) throws DecisionRefused {
+        TrustFile file = local.file(key);
+        List<Prefix> kept = file == null ? List.of() : file.host().prefixes();
+        Set<Prefix> withdrawn = new LinkedHashSet<>();
+        for (Mesh mesh : meshes.deciding()) {
+            Roster.Host host = mesh.roster().host(key);
+            if (host == null || !host.isIn()) {
+                continue;
+            }
+            Facts facts = host.facts(local.host().ranges());
+
+            List<Prefix> ending = facts.prefixes().stream()
+                    .filter(prefix -> !prefix.isDefaultRoute() && !kept.contains(prefix)
+                            && (chosen.isEmpty() || chosen.contains(prefix))
+                            && local.host().ranges().of(key).stream().noneMatch(prefix::contains))
+                    .toList();
+            if (!ending.isEmpty() && mesh.decide(new Change.Grant(key,
+                    facts.prefixes().stream().filter(prefix -> !ending.contains(prefix)).toList(), facts.relay()),
+                    local.now())) {
+                withdrawn.addAll(ending);
+            }
+        }
+        return List.copyOf(withdrawn);
     }
 
     /** Grants this administrator again the prefixes of its configuration that it has withdrawn. Returns whether it had. */

@@ -84,9 +84,20 @@ public final class PolicyCommands {
         return new MeshPolicy(decided.policy(), decided.members(), decided.removedDevices(), exempt, isAwaited);
     }
 
+    /** See {@link TrustMap#names}. */
+    Set<String> names() {
+        LoggedMesh mesh = ruling();
+        return mesh == null
+                ? Set.of()
+                : Stream.of(mesh.roster().hosts().stream().map(Roster.Host::name),
+                        mesh.replay().policy().everDevices().stream().map(Statement.Device::name),
+                        mesh.replay().policy().statements().names().keySet().stream())
+                        .flatMap(Function.identity()).collect(Collectors.toUnmodifiableSet());
+    }
+
     public WithdrawnNetworks withdrawn() {
         LoggedMesh mesh = ruling();
-        return mesh == null ? WithdrawnNetworks.NONE : WithdrawnNetworks.of(mesh.replay());
+        return mesh == null ? WithdrawnNetworks.NONE : WithdrawnNetworks.of(mesh.replay(), local.host().key());
     }
 
     /** The policy as commands show and change it; see {@link PolicyReplay#whole}. */

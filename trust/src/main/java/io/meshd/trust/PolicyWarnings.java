@@ -87,9 +87,15 @@ final class PolicyWarnings {
     private void ofAdministrator(Replay replay, List<String> warnings) {
         Policy policy = replay.policy().statements();
         keeper.meshes.deciding().stream().flatMap(mesh -> Edits.withdrawn(mesh, local.host().facts()).stream())
-                .limit(TrustWarnings.EACH_MAX).forEach(prefix -> warnings.add("the configuration claims " + prefix
-                        + ", which a later decision has withdrawn, so nobody reaches it: run `meshd claim " + prefix
-                        + "`, or the same with --remove"));
+                .limit(TrustWarnings.EACH_MAX)
+                .forEach(prefix -> warnings.add(!local.host().self().configuredPrefixes().contains(prefix)
+                        ? "another administrator has withdrawn " + prefix
+                                + " behind a device of this host: to open it, run `meshd approve "
+                                + name(local.host().key()) + " --prefix " + prefix + "` there"
+                        : "the configuration claims " + prefix
+                                + ", which a later decision has withdrawn, so nobody reaches it: run `meshd claim "
+                                + prefix
+                                + "`, or the same with --remove"));
         replay.policy().displacedDevices().stream().limit(TrustWarnings.EACH_MAX)
                 .forEach(device -> warnings.add("a device at " + name(device.home()) + " is called " + device.name()
                         + ", because another got its name at the same time: run `meshd rename " + device.name()

@@ -10,6 +10,7 @@ import io.meshd.trust.replay.WithdrawnNetworks;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,10 +22,11 @@ import org.jspecify.annotations.Nullable;
  * @param ephemeral    the hosts with tickets
  * @param held         the hosts on hold, which get sessions and no prefixes
  * @param deviceBlocks the prefixes that administrators name for themselves, among them those of their devices
+ * @param names        those of all hosts and devices of the mesh, also of removed ones, and those of its policy
  */
 public record TrustMap(@Nullable List<TrustEntry> admitted, List<TrustEntry> ephemeral, List<Facts> held,
         Map<PublicKey, List<Prefix>> deviceBlocks, MeshPolicy policy, boolean isAdministrator, DhtChoice dht,
-        WithdrawnNetworks withdrawn) {
+        WithdrawnNetworks withdrawn, Set<String> names) {
 
     /** Stands in place of the name of a trust file that could not be written. */
     public static final String UNWRITTEN = "the decision of an administrator";
@@ -32,12 +34,12 @@ public record TrustMap(@Nullable List<TrustEntry> admitted, List<TrustEntry> eph
     /** That of a host that has not read its decisions. */
     public static TrustMap unknown(MeshPolicy policy) {
         return new TrustMap(null, List.of(), List.of(), Map.of(), policy, false, DhtChoice.NONE,
-                WithdrawnNetworks.NONE);
+                WithdrawnNetworks.NONE, Set.of());
     }
 
     /** The same for a host whose trust files alone say whom administrators admit. */
     public TrustMap withoutAdmitted() {
-        return new TrustMap(null, ephemeral, held, deviceBlocks, policy, isAdministrator, dht, withdrawn);
+        return new TrustMap(null, ephemeral, held, deviceBlocks, policy, isAdministrator, dht, withdrawn, names);
     }
 
     /** Whether something has expired, so that a new map is due. */

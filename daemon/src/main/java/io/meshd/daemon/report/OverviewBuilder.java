@@ -45,7 +45,8 @@ public final class OverviewBuilder {
                     : List.of();
             if (!offered.isEmpty()) {
                 offers.add(new Overview.Offer(name, offered.stream().map(Prefix::toString).toList(),
-                        withdrawn.among(view.grant().key(), offered).stream().map(Prefix::toString).toList()));
+                        withdrawn.among(view.grant().key(), offered).stream().map(Prefix::toString).toList(),
+                        withdrawn.isOnlyOwn(view.grant().key())));
             }
         }
         return new Overview(reached, notReached, exit(routes, exits), offers, removed,

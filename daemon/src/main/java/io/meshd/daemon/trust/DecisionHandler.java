@@ -2,6 +2,7 @@ package io.meshd.daemon.trust;
 
 import io.meshd.daemon.core.NodeThread;
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.node.NeighbourView;
 import io.meshd.operator.control.AdministratorRequest;
@@ -153,6 +154,12 @@ public final class DecisionHandler {
         if (request.action() == DecideRequest.Action.DHT_ON || request.action() == DecideRequest.Action.DHT_OFF) {
             return new DecideReport(List.of(), trust.command((keeper, local) -> new HostCommands(keeper, local)
                     .useDht(request.action() == DecideRequest.Action.DHT_ON)), null, delivery());
+        }
+        if (request.action() == DecideRequest.Action.WITHDRAW) {
+            List<Prefix> withdrawn = trust.command((keeper, local) -> new HostCommands(keeper, local)
+                    .withdraw(find(keeper, local, String.valueOf(request.host())), request.networks()));
+            return new DecideReport(List.of(), !withdrawn.isEmpty(), null, null,
+                    withdrawn.stream().map(Prefix::toString).toList());
         }
         if (request.action() == DecideRequest.Action.LEAVE) {
             return new DecideReport(List.of(), trust.command((keeper, _) -> keeper.ephemeral().leave()), null, null);

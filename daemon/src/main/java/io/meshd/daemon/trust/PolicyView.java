@@ -178,7 +178,8 @@ final class PolicyView {
         for (Party host : parties.members()) {
             List<Prefix> closed = withdrawn.of(host.key());
             if (!places.isEmpty() && places.stream()
-                    .allMatch(place -> (place.site() == null || place.site().equals(host.key()))
+                    .allMatch(place -> (place.site() == null || place.site().equals(host.key())
+                            || policy.device(place.site()) != null)
                             && (place.party().kind() == Party.Kind.NETWORK || place.isOtherAddress())
                             && place.prefixes().stream().allMatch(prefix -> prefix.without(closed).isEmpty()))) {
                 return "an administrator has withdrawn that network behind " + host.name()

@@ -308,6 +308,27 @@ class PolicyIT {
     }
 
     @Test
+    void anAdministratorWithdrawsANetworkThatItIsIn() {
+        MeshdHost bob = office.member("bob");
+        MeshdHost nas = office.member("nas");
+        office.addAdministrator(nas, "nas");
+        office.inLan("192.168.50.30");
+        type(bob, "claim 192.168.50.0/24");
+        type(nas, "approve bob");
+        LabOffice.awaitSameLog(nas, hq);
+
+        assertThat(type(hq, "approve bob --remove").out()).contains("the mesh no longer reaches 192.168.50.0/24");
+        await(LabOffice.LIMIT, () -> assertThat(type(nas, "status").out()).contains("192.168.50.0/24 behind bob"));
+        assertThat(nas.meshd("approve", "bob").err()).contains("nothing was approved", "--prefix 192.168.50.0/24");
+
+        type(bob, "down");
+        MeshdHost next = office.machine("next");
+        type(next, "join " + office.invite("--replace bob --yes"));
+        type(next, "claim 192.168.50.0/24");
+        await(LabOffice.LIMIT, () -> assertThat(type(nas, "status").out()).contains("192.168.50.0/24 behind bob"));
+    }
+
+    @Test
     void twoDevicesOfOneNameAreToldApart() {
         MeshdHost nas = office.member("nas");
         office.addAdministrator(nas, "nas");

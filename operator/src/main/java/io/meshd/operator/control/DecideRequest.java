@@ -1,6 +1,7 @@
 package io.meshd.operator.control;
 
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Prefix;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -17,10 +18,11 @@ import org.jspecify.annotations.Nullable;
  * @param keep     hosts about which its decisions since then stay, and IDs of other decisions that stay
  * @param reopens  whether the access returns that its void decisions have closed
  * @param recovery the recovery line, if the operator typed it
+ * @param networks those to withdraw
  */
 public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.@Nullable Member entry,
         @Nullable Instant since, List<String> keep, boolean reopens,
-        @Nullable String recovery) implements ControlRequest {
+        @Nullable String recovery, List<Prefix> networks) implements ControlRequest {
     static final String COMMAND = "decide";
 
     /** What to do. */
@@ -38,6 +40,8 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
         CONFIRM,
         /** Grants an administrator all that its configuration claims, also what the mesh has withdrawn. */
         CLAIM,
+        /** Takes {@code networks} of a host out of the mesh; without any, all that its trust file here leaves out. */
+        WITHDRAW,
         /** Tells the members that this host leaves, if it is ephemeral. */
         LEAVE,
         /** Turns the DHT on for the mesh. */
@@ -49,13 +53,23 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
 
     public DecideRequest {
         keep = List.copyOf(keep);
+        networks = List.copyOf(networks);
         if (switch (action) {
             case CHANGE, SHARE -> entry == null;
-            case REMOVE, REVIEW, ADMIT -> entry == null && host == null;
+            case REMOVE, REVIEW, ADMIT, WITHDRAW -> entry == null && host == null;
             case CONFIRM, CLAIM, LEAVE, DHT_ON, DHT_OFF, AWAIT -> false;
         }) {
             throw new IllegalArgumentException("this action needs \"host\", or \"name\" and \"entry\"");
         }
+    }
+
+    public DecideRequest(Action action, @Nullable String host, AuthorizedKey.@Nullable Member entry,
+            @Nullable Instant since, List<String> keep, boolean reopens, @Nullable String recovery) {
+        this(action, host, entry, since, keep, reopens, recovery, List.of());
+    }
+
+    public static DecideRequest withdrawing(String host, List<Prefix> networks) {
+        return new DecideRequest(Action.WITHDRAW, host, null, null, List.of(), false, null, networks);
     }
 
     public static DecideRequest of(Action action, @Nullable String host) {
@@ -80,6 +94,9 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
         if (since != null) {
             arguments.putAll(Map.of("since", since.toString(), "keep", keep, "reopen", reopens));
         }
+        if (!networks.isEmpty()) {
+            arguments.put("networks", Arguments.texts(networks));
+        }
         return arguments;
     }
 
@@ -91,7 +108,8 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
     static DecideRequest read(Arguments arguments) {
         return new DecideRequest(arguments.choice("action", Action.class), arguments.textOrNull("host"),
                 entry(arguments), arguments.timeOrNull("since"),
-                arguments.names("keep"), arguments.flag("reopen"), arguments.textOrNull("recovery"));
+                arguments.names("keep"), arguments.flag("reopen"), arguments.textOrNull("recovery"),
+                arguments.prefixes("networks"));
     }
 
     private static AuthorizedKey.@Nullable Member entry(Arguments arguments) {

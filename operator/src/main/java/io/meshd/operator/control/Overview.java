@@ -51,8 +51,9 @@ public record Overview(List<String> reached, List<Missing> notReached, @Nullable
      * @param peer     its name
      * @param prefixes the networks
      * @param withdrawn those of them that an administrator has withdrawn
+     * @param withdrawnHere whether only this host has withdrawn any
      */
-    public record Offer(String peer, List<String> prefixes, List<String> withdrawn) {
+    public record Offer(String peer, List<String> prefixes, List<String> withdrawn, boolean withdrawnHere) {
         public Offer {
             prefixes = List.copyOf(prefixes);
             // A daemon of version 0.2.0 reports none.

@@ -78,7 +78,7 @@ public final class FakeNode implements NodeControl {
                         StatusReport.OpenSsl.USED)),
                 warnings, warnings.stream().map(Warning::of).toList(), null, List.of(),
                 new Overview(List.of("beta"), List.of(new Overview.Missing("phone", null)), null,
-                        List.of(new Overview.Offer("beta", List.of("192.168.50.0/24"), List.of())),
+                        List.of(new Overview.Offer("beta", List.of("192.168.50.0/24"), List.of(), false)),
                         List.of(new Overview.Removed("gamma", "g".repeat(52), THEN))));
     }
 

@@ -330,7 +330,8 @@ final class PlantedFaultsTest {
                         p -> p.up().routes.set(0, new RoutesReport.Route("10.42.1.0/24", "beta", null,
                                 PathClass.DIRECT, false, "its owner is of another network"))),
                 warns(Topic.PREFIXES, "beta claims 192.168.50.0/24", " approve beta",
-                        p -> p.up().offers.add(new Overview.Offer("beta", List.of("192.168.50.0/24"), List.of()))),
+                        p -> p.up().offers
+                                .add(new Overview.Offer("beta", List.of("192.168.50.0/24"), List.of(), false))),
                 fails(Topic.ROUTES, "the route to 10.42.1.0/24 of beta is not installed: taken by eth0",
                         "ip route show",
                         p -> p.up().routes.set(0, new RoutesReport.Route("10.42.1.0/24", "beta", null,

@@ -219,7 +219,12 @@ public final class PolicyReplay {
 
     /** Whether a host has given its place to another since it was last admitted. */
     public boolean hasSuccessor(PublicKey host) {
-        return !successors.holder(host, replay.about(host).getLast()).equals(host);
+        return !successor(host).equals(host);
+    }
+
+    /** The key that has the place of a host now. */
+    PublicKey successor(PublicKey host) {
+        return successors.holder(host, replay.about(host).getLast());
     }
 
     /** The names that got a target from somebody who knew that this host was removed. */

@@ -218,7 +218,8 @@ class PolicyReplayTest {
         List<List<String>> withdrawn = new ArrayList<>();
         for (String granted : List.of("192.168.0.0/24 0.0.0.0/0", "192.168.0.0/25", "0.0.0.0/0", "192.168.0.0/23")) {
             alpha.decide(new Change.Grant(carl.key, Prefix.parseList(granted).orThrow(), false));
-            withdrawn.add(WithdrawnNetworks.of(alpha.replay()).of(carl.key).stream().map(Prefix::toString).toList());
+            withdrawn.add(WithdrawnNetworks.of(alpha.replay(), alpha.key).of(carl.key).stream().map(Prefix::toString)
+                    .toList());
         }
         assertThat(withdrawn).containsExactly(List.of(), List.of("192.168.0.128/25"),
                 List.of("192.168.0.0/24", "192.168.0.0/25"), List.of());

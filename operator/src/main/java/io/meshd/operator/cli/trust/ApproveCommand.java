@@ -13,6 +13,7 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.Prompt;
 import io.meshd.operator.cli.common.Texts;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
@@ -22,6 +23,7 @@ import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.plan.ComparedSetup;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -48,7 +50,7 @@ public final class ApproveCommand implements Command {
                         "an exit node, run `meshd exit NAME` instead.",
                         "",
                         "What an administrator has withdrawn with --remove, the host no longer forwards to. Only an",
-                        "administrator opens it again, and needs --prefix if the host offers other networks too.")
+                        "administrator opens it again, by naming it with --prefix.")
                 .reporting()
                 .with(CommandSpec.values(PREFIX, "CIDR", "approve only this network of the offer"),
                         CommandSpec.flag(REMOVE, "take back the approval of all networks of the host, or of --prefix"))
@@ -65,7 +67,7 @@ public final class ApproveCommand implements Command {
             Optional<Overview.Offer> offer = Stream.ofNullable(overview).flatMap(one -> one.offers().stream())
                     .filter(one -> one.peer().equals(name)).findFirst();
             if (offer.isPresent() || left == 0) {
-                return offer.orElseGet(() -> new Overview.Offer(name, List.of(), List.of()));
+                return offer.orElseGet(() -> new Overview.Offer(name, List.of(), List.of(), false));
             }
 
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
@@ -132,54 +134,116 @@ public final class ApproveCommand implements Command {
         if (present == null) {
             throw EphemeralPeers.withoutFile(invocation, name, "there is no host " + name + ": see `meshd peers`");
         }
-        List<Prefix> chosen = invocation.prefixes(PREFIX);
-        boolean isRemoval = invocation.has(REMOVE);
-        Overview.Offer offer = isRemoval ? new Overview.Offer(name, List.of(), List.of()) : offer(invocation, name);
-        List<Prefix> all = isRemoval ? approved(invocation, present.key()) : parsed(offer.prefixes());
-        if (!all.containsAll(chosen)) {
-            throw CommandException
-                    .failed((isRemoval ? "the approval of " + name : "the offer of " + name + " that waits")
-                            + " is "
-                            + (all.isEmpty() ? "empty" : Texts.list(all.stream().map(Prefix::toString).toList()))
-                            + ": give only such networks with --prefix");
-        }
-
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
         boolean isAdministrator = administrators != null && administrators.includesThisHost();
-        // Beside a new offer, the command does not mean the withdrawn networks.
-        List<Prefix> offered = !chosen.isEmpty()
-                ? chosen
-                : isRemoval || (isAdministrator && offer.undecided().isEmpty()) ? all : parsed(offer.undecided());
-        tellWithdrawn(invocation, offer, offered, isAdministrator);
-        if (!isAdministrator && !offer.withdrawn().isEmpty()
-                && (offered.isEmpty() || !Collections.disjoint(offered, parsed(offer.withdrawn())))) {
-            throw CommandException.failed("nothing was approved: " + name + " does not forward to a withdrawn network");
-        }
-        MeshDecisions decisions = new MeshDecisions(invocation);
-        if (!offered.isEmpty() && present.key() instanceof AuthorizedKey.Member member) {
-            AuthorizedKey.Member changed = isRemoval
-                    ? without(member, offered)
-                    : files.adding(new AuthorizedKey.Member(name, member.key(), offered, TrafficOptions.NONE, false,
-                            false, null, null, null, name));
-            new PolicyNotes(invocation).tellWhoReaches(isRemoval ? List.of() : offered);
-            isAdministrator = decisions.change(files, changed, present, !isRemoval);
-        }
-        Delivery delivery = isAdministrator && !offered.isEmpty() ? decisions.await() : null;
-        if (!isRemoval) {
-            new PolicyNotes(invocation).tellFailedTests();
-        }
+        boolean isRemoval = invocation.has(REMOVE);
+        Approved result = isRemoval
+                ? withdraw(invocation, files, present, isAdministrator)
+                : approve(invocation, files, present, isAdministrator);
         if (asJson) {
-            invocation.json(
-                    new Approved(name, offered.stream().map(Prefix::toString).toList(), isAdministrator, delivery));
-        } else if (offered.isEmpty()) {
+            invocation.json(result);
+        } else if (result.prefixes.isEmpty()) {
             invocation.line(name + (isRemoval
                     ? " has no approved network"
                     : " offers no network that this host does not grant already"));
         } else {
-            invocation
-                    .line((isAdministrator ? "the mesh " : "this host ") + (isRemoval ? "no longer " : "") + "reaches "
-                            + Texts.list(offered.stream().map(Prefix::toString).toList()) + " through " + name);
+            invocation.line(
+                    (result.everywhere ? "the mesh " : "this host ") + (isRemoval ? "no longer " : "") + "reaches "
+                            + Texts.list(result.prefixes) + " through " + name);
         }
         return ExitStatus.DONE;
+    }
+
+    private static CommandException notAmong(String what, List<Prefix> all) {
+        return CommandException.failed(what + " is " + (all.isEmpty() ? "empty" : Texts.list(texts(all)))
+                + ": give only such networks with --prefix");
+    }
+
+    private static List<String> texts(List<Prefix> prefixes) {
+        return prefixes.stream().map(Prefix::toString).toList();
+    }
+
+    private static Approved approve(Invocation invocation, TrustFiles files, TrustEntry present,
+            boolean isAdministrator)
+            throws CommandException, ControlException, IOException, InterruptedException {
+        String name = present.key().name();
+        List<Prefix> chosen = invocation.prefixes(PREFIX);
+        Overview.Offer offer = offer(invocation, name);
+        if (!parsed(offer.prefixes()).containsAll(chosen)) {
+            throw notAmong("the offer of " + name + " that waits", parsed(offer.prefixes()));
+        }
+        List<Prefix> offered = !chosen.isEmpty()
+                ? chosen
+                : parsed(isAdministrator && meansWithdrawn(invocation, offer) ? offer.prefixes() : offer.undecided());
+        tellWithdrawn(invocation, offer, offered, isAdministrator);
+        if (!offer.withdrawn().isEmpty() && (offered.isEmpty()
+                || (!isAdministrator && !Collections.disjoint(offered, parsed(offer.withdrawn()))))) {
+            throw CommandException.failed("nothing was approved: " + name + " does not forward to a withdrawn network");
+        }
+        MeshDecisions decisions = new MeshDecisions(invocation);
+        boolean isDecided = isAdministrator;
+        if (!offered.isEmpty() && present.key() instanceof AuthorizedKey.Member member) {
+            AuthorizedKey.Member changed = files.adding(new AuthorizedKey.Member(name, member.key(), offered,
+                    TrafficOptions.NONE, false, false, null, null, null, name));
+            new PolicyNotes(invocation).tellWhoReaches(offered);
+            isDecided = decisions.change(files, changed, present, true);
+        }
+        Delivery delivery = isDecided && !offered.isEmpty() ? decisions.await() : null;
+        new PolicyNotes(invocation).tellFailedTests();
+        return new Approved(name, texts(offered), isDecided, delivery);
+    }
+
+    /** Beside a new offer, the command does not mean them. A script means only what its own host has withdrawn. */
+    private static boolean meansWithdrawn(Invocation invocation, Overview.Offer offer) throws IOException {
+        return !offer.withdrawn().isEmpty() && offer.undecided().isEmpty() && (invocation.environment().isInteractive()
+                ? Prompt.confirms(invocation,
+                        "An administrator has withdrawn " + Texts.list(offer.withdrawn()) + ". Open it again?")
+                : offer.withdrawnHere());
+    }
+
+    private static Approved withdraw(Invocation invocation, TrustFiles files, TrustEntry present,
+            boolean isAdministrator)
+            throws CommandException, ConfigException, ControlException, IOException {
+        String name = present.key().name();
+        List<Prefix> chosen = invocation.prefixes(PREFIX);
+        List<Prefix> here = approved(invocation, present.key());
+        if (!isAdministrator && !here.containsAll(chosen)) {
+            throw notAmong("the approval of " + name, here);
+        }
+        List<Prefix> ended = new ArrayList<>(
+                here.stream().filter(one -> chosen.isEmpty() || chosen.contains(one)).toList());
+        MeshDecisions decisions = new MeshDecisions(invocation);
+        boolean isDecided = isAdministrator;
+        if (!ended.isEmpty() && present.key() instanceof AuthorizedKey.Member member) {
+            isDecided = decisions.change(files, without(member, ended), present, false);
+        }
+        if (isAdministrator && present.key() instanceof AuthorizedKey.Member) {
+            List<Prefix> leftOut = parsed(decisions.withdraw(name, chosen));
+            isDecided |= !leftOut.isEmpty();
+            leftOut.stream().filter(one -> !ended.contains(one)).forEach(ended::add);
+        }
+        Delivery delivery = isDecided && !ended.isEmpty() ? decisions.await() : null;
+        if (isAdministrator) {
+            tellWhatStaysOpen(invocation, name, ended);
+        }
+        if (!ended.containsAll(chosen)) {
+            throw ended.isEmpty()
+                    ? notAmong("the approval of " + name, here)
+                    : CommandException
+                            .failed("only " + Texts.list(texts(ended)) + " was approved, and is withdrawn now");
+        }
+        return new Approved(name, texts(ended), isDecided, delivery);
+    }
+
+    private static void tellWhatStaysOpen(Invocation invocation, String name, List<Prefix> ended)
+            throws CommandException {
+        String remedy = " as far as the rules allow. To end that, use `meshd disallow`, or `meshd claim --remove` there";
+        if (ended.isEmpty()) {
+            invocation.note("what the mesh has never approved, the devices of " + name
+                    + " and hosts that approve for themselves still reach" + remedy);
+        } else if (new PolicyNotes(invocation).hasEarlierVersion(name)) {
+            invocation.warn(name + " has an earlier version of meshd. It still forwards there for its devices, and for "
+                    + "hosts that approve for themselves," + remedy);
+        }
     }
 }

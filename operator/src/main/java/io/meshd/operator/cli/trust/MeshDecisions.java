@@ -1,6 +1,7 @@
 package io.meshd.operator.cli.trust;
 
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Prefix;
 import io.meshd.identity.TrustEntry;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
@@ -57,6 +58,18 @@ public final class MeshDecisions {
             files.replace(entry, present);
         }
         return report != null && report.everywhere();
+    }
+
+    /** See {@link DecideRequest.Action#WITHDRAW}. Returns the networks; none if the daemon is of an earlier version. */
+    List<String> withdraw(String host, List<Prefix> networks) throws CommandException, IOException {
+        try {
+            return invocation.daemon().ask(DecideRequest.withdrawing(host, networks), DecideReport.class).networks();
+        } catch (ControlException e) {
+            if (e.code() == ControlException.Code.FAILED || e.code() == ControlException.Code.TIMEOUT) {
+                throw CommandException.failed(String.valueOf(e.getMessage()));
+            }
+            return List.of();
+        }
     }
 
     /** Waits a moment for the members, and says who has this host's decisions. Null if the daemon does not say. */

@@ -80,6 +80,11 @@ public final class PolicyNotes {
         }
     }
 
+    boolean hasEarlierVersion(String name) throws CommandException {
+        PolicyReport report = ask(PolicyRequest.SHOW, PolicyReport.class);
+        return report != null && report.earlierVersion().contains(name);
+    }
+
     /** Whether the policy knows an open invitation for this name. */
     public boolean isInvited(String name) throws CommandException {
         PolicyReport report = ask(PolicyRequest.SHOW, PolicyReport.class);

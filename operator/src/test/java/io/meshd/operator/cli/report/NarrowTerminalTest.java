@@ -192,7 +192,7 @@ final class NarrowTerminalTest {
                         List.of(new Overview.Missing(NAMES.get(1), NOW.minusSeconds(200_000)),
                                 new Overview.Missing("laptop", null)),
                         new Overview.Exit(NAMES.getFirst(), true),
-                        List.of(new Overview.Offer("nas", List.of("192.168.50.0/24"), List.of())),
+                        List.of(new Overview.Offer("nas", List.of("192.168.50.0/24"), List.of(), false)),
                         List.of(new Overview.Removed("old-phone", "b".repeat(52), NOW.minusSeconds(5000)))));
 
         assertThat(fits(ReportText.status(status, TERMINAL, NOW)).lines().map(line -> line.replaceAll(" {2,}.*", "")))
