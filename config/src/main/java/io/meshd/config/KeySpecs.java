@@ -123,6 +123,9 @@ public final class KeySpecs {
 
     static final KeySpec.One<Integer> PROXY_PORT = one("userspace.proxy_port", ValueType.number(0, 65_535), 0,
             "Port of the SOCKS5 and HTTP proxy at 127.0.0.1; 0: none. --userspace sets the first free one from 1080.");
+    static final KeySpec.One<IpAddress> PROXY_ADDRESS = one("userspace.proxy_address",
+            ValueType.parsed("an IP address", IpAddress::parse), IpAddress.of(UserspaceConfig.LOOPBACK),
+            "Where the proxy listens too, such as \"0.0.0.0\" for other containers. They need its password.");
     static final KeySpec.Many<PortForward> FORWARDED = many("userspace.forward",
             ValueType.parsed("a port with its target, such as \"tcp/5432=db:5432\"", PortForward::parse), List.of(), "",
             "Ports at 127.0.0.1 that lead into the mesh. `meshd forward` changes this list.");
@@ -295,7 +298,7 @@ public final class KeySpecs {
     public static final List<KeySpec> ALL = List.of(NAME, NETWORK_ID, IDENTITY_PATH, FINGERPRINT_KEY, LISTEN_PORT,
             PREFIXES, FORWARD, MASQUERADE, EXIT,
             INTERFACE, ADDRESS, PREFIX_LEN, ADDRESSES, DERIVE_FROM, MTU, IN_USERSPACE, ENABLED,
-            PROXY_PORT, FORWARDED, EXPOSED, ALL_USERS,
+            PROXY_PORT, PROXY_ADDRESS, FORWARDED, EXPOSED, ALL_USERS,
             SEED_PEER, SEED_ADDRESS, ALLOWED_NAME,
             ALLOWED_PEER_ID, ALLOWED_PREFIX, ALLOWED_PREFIXES, ALLOWED_AS, ALLOWED_METRIC,
             ALLOWED_ACCEPT, ALLOWED_RELAY, ALLOWED_EXPIRES, ALLOWED_SEED, STRICT,

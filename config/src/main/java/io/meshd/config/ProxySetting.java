@@ -1,6 +1,7 @@
 package io.meshd.config;
 
 import io.meshd.identity.HostPort;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Parsed;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +20,8 @@ public final class ProxySetting {
     /** Longer than any name or password; every proxy accepts a header of this length. */
     private static final int LENGTH_MAX = 2_000;
     private static final String SCHEME = "http://";
-    /** In the order in which curl reads them. */
+    /** In the order in which curl reads them. It ignores HTTP_PROXY, which a request to a CGI program can set. */
+    private static final List<String> PLAIN_VARIABLES = List.of("http_proxy", "all_proxy", "ALL_PROXY");
     private static final List<String> VARIABLES = List.of("https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY");
     private static final List<String> EXCEPTIONS = List.of("no_proxy", "NO_PROXY");
 
@@ -94,10 +96,17 @@ public final class ProxySetting {
      * {@code NO_PROXY}, where names in lower case take precedence. Null for a direct connection.
      */
     public static @Nullable Parsed<ProxySetting> ofEnvironment(Map<String, String> environment, HttpsUrl url) {
+        return ofEnvironment(environment, url.address(), false);
+    }
+
+    /** The same for any target. {@code isPlainHttp} selects {@code http_proxy}. */
+    public static @Nullable Parsed<ProxySetting> ofEnvironment(Map<String, String> environment, HostPort target,
+            boolean isPlainHttp) {
         String exceptions = first(environment, EXCEPTIONS);
-        String variable = VARIABLES.stream().filter(name -> !environment.getOrDefault(name, "").isEmpty()).findFirst()
+        String variable = (isPlainHttp ? PLAIN_VARIABLES : VARIABLES).stream()
+                .filter(name -> !environment.getOrDefault(name, "").isEmpty()).findFirst()
                 .orElse(null);
-        if (variable == null || (exceptions != null && NoProxyList.covers(exceptions, url.address()))) {
+        if (variable == null || (exceptions != null && NoProxyList.covers(exceptions, target))) {
             return null;
         }
         return switch (parse(Objects.requireNonNull(environment.get(variable)))) {
@@ -115,6 +124,13 @@ public final class ProxySetting {
     /** Where the proxy listens. */
     public HostPort address() {
         return address;
+    }
+
+    /** Whether it is at this port of loopback, as the daemon's own is once a user has set the variables to it. */
+    public boolean isAtLocalPort(int port) {
+        IpAddress literal = address.address();
+        return address.port() == port
+                && (literal == null ? address.host().equals("localhost") : literal.toInetAddress().isLoopbackAddress());
     }
 
     /** The value of {@code Proxy-Authorization}, or null without a user. */

@@ -1,6 +1,7 @@
 package io.meshd.config;
 
 import io.meshd.config.ports.PortForward;
+import io.meshd.identity.IpAddress;
 import java.net.InetAddress;
 import java.util.List;
 
@@ -8,11 +9,13 @@ import java.util.List;
  * How programs use the mesh on a host in user space.
  *
  * @param proxyPort of the proxy on loopback; 0: none
+ * @param proxyAddress where it listens too
  * @param forward   ports on loopback that lead into the mesh
  * @param expose    ports in the mesh that lead to local services
  * @param allUsers  the ports on loopback that other users of this host may use
  */
-public record UserspaceConfig(int proxyPort, List<PortForward> forward, List<PortForward> expose,
+public record UserspaceConfig(int proxyPort, IpAddress proxyAddress, List<PortForward> forward,
+        List<PortForward> expose,
         List<PortForward.Port> allUsers) {
 
     /** Where the proxy and the forwarded ports listen. */
@@ -26,6 +29,7 @@ public record UserspaceConfig(int proxyPort, List<PortForward> forward, List<Por
 
     static UserspaceConfig read(Section section) {
         UserspaceConfig config = new UserspaceConfig(section.read(KeySpecs.PROXY_PORT),
+                section.read(KeySpecs.PROXY_ADDRESS),
                 ports(section, KeySpecs.FORWARDED), ports(section, KeySpecs.EXPOSED),
                 section.readList(KeySpecs.ALL_USERS));
         config.forward.stream().filter(PortForward::isLocal)

@@ -1,8 +1,8 @@
 package io.meshd.library;
 
 import java.io.IOException;
-import java.net.BindException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.Objects;
 import javax.net.SocketFactory;
@@ -34,10 +34,15 @@ public class MeshSocketFactory extends SocketFactory {
 
     @Override
     public Socket createSocket(String host, int port, @Nullable InetAddress local, int localPort) throws IOException {
-        if (localPort != 0 || (local != null && !local.isAnyLocalAddress())) {
-            throw new BindException("A connection in the mesh cannot choose its own address or port");
+        Socket socket = createSocket();
+        try {
+            socket.bind(new InetSocketAddress(local, localPort));
+            socket.connect(InetSocketAddress.createUnresolved(host, port));
+            return socket;
+        } catch (IOException e) {
+            socket.close();
+            throw e;
         }
-        return createSocket(host, port);
     }
 
     @Override

@@ -78,8 +78,12 @@ public final class IpStack {
         return addresses.stream().filter(own -> own.isV6() == destination.isV6()).findFirst().orElse(null);
     }
 
+    public boolean isOwn(IpAddress address) {
+        return addresses.contains(address);
+    }
+
     public boolean isForThisHost(byte[] packet, int offset) {
-        return addresses.contains(IpPacket.destination(packet, offset));
+        return isOwn(IpPacket.destination(packet, offset));
     }
 
     public TcpLayer tcp() {

@@ -63,6 +63,7 @@ public final class TcpConnection extends DeadlineHeap.Member {
     private long synNanos;
     private boolean hasPeerEndedFirst;
     private boolean isOrphan;
+    private boolean resetsOnClose;
     /** Whether a SYN has come in TIME-WAIT, so that the peer has probably forgotten the connection. */
     private boolean isDoubted;
     /** The end of TIME-WAIT, or of an orphan. */
@@ -134,15 +135,24 @@ public final class TcpConnection extends DeadlineHeap.Member {
         return state == State.ESTABLISHED && (sender.isShut() ? !sender.hasEnded() : undeliveredBytes() > 0);
     }
 
+    public boolean isShut() {
+        return sender.isShut();
+    }
+
     /** Sends a FIN after all data. */
     public void shutdownOutput() {
         sender.shut();
         layer.schedule(this);
     }
 
+    /** Makes {@link #close} a reset, as a linger time of 0 does. */
+    public void resetOnClose(boolean resets) {
+        resetsOnClose = resets;
+    }
+
     /** Ends the program's use. Data that nobody will read resets the connection (RFC 2525 section 2.17). */
     public void close(long nowNanos) {
-        if (isConnecting() || available() > 0 || state == State.CLOSED) {
+        if (isConnecting() || available() > 0 || state == State.CLOSED || resetsOnClose) {
             abort();
         } else if (state == State.ESTABLISHED && !isOrphan) {
             isOrphan = true;

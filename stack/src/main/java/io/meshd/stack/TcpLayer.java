@@ -41,24 +41,39 @@ public final class TcpLayer {
     private final TcpHeader outgoing = new TcpHeader();
 
     TcpLayer(IpStack stack, RandomGenerator random, InitialSequence sequences) {
- this.stack = stack;
- this.sequences = sequences;
+        this.stack = stack;
+        this.sequences = sequences;
         this.timestampOffset = random.nextInt();
     }
 
     /** Begins a connection from an address of this host. Null if there are too many. */
     public @Nullable TcpConnection connect(long nowNanos, IpAddress from, IpAddress to, int port) {
-        int own = stack.freePort(one -> one != port && !listeners.containsKey(one)
-                && !connections.containsKey(new FourTuple(from, one, to, port)));
-        return own == 0 || size() >= CONNECTIONS_MAX ? null : add(nowNanos, new FourTuple(from, own, to, port), null);
+        int own = stack.freePort(one -> one != port && !isListening(one) && isFree(new FourTuple(from, one, to, port)));
+        return own == 0 ? null : connect(nowNanos, new FourTuple(from, own, to, port));
+    }
+
+    /** The same from a chosen port. Null also if there is such a connection. */
+    public @Nullable TcpConnection connect(long nowNanos, FourTuple tuple) {
+        return size() >= CONNECTIONS_MAX || !isFree(tuple) ? null : add(nowNanos, tuple, null);
+    }
+
+    public boolean isFree(FourTuple tuple) {
+        return !connections.containsKey(tuple);
+    }
+
+    public boolean isListening(int port) {
+        return listeners.containsKey(port);
+    }
+
+    /** A client port without a listener; 0 if there is none. */
+    public int freePort() {
+        return stack.freePort(one -> !isListening(one));
     }
 
     /** Opens a port, or any for 0. Null if it is taken. */
     public @Nullable TcpListener listen(int port) {
-        int own = port == 0 ? stack.freePort(one -> !listeners.containsKey(one)) : port;
-        return own == 0 || listeners.containsKey(own)
-                ? null
-                : listeners.computeIfAbsent(own, _ -> new TcpListener(this, own));
+        int own = port == 0 ? freePort() : port;
+        return own == 0 || isListening(own) ? null : listeners.computeIfAbsent(own, _ -> new TcpListener(this, own));
     }
 
     /** The connections whose peers may still acknowledge something. */

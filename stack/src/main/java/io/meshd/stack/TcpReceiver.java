@@ -245,7 +245,7 @@ final class TcpReceiver {
             if (start > next && reported.add(start)) {
                 long end = ahead.endOf(start);
                 segment.addBlock(first + (int) start, first + (int) (end == fin ? end + 1 : end));
-                
+
             }
         }
     }

@@ -350,7 +350,7 @@ final class TcpSender {
     private void armProbe(long nowNanos) {
         probeNanos = sacks && unacknowledged < next && probeEnd <= unacknowledged && recovery.isOpen()
                 && rtt.smoothedNanos() > 0 && !lacksSample
- ? nowNanos + Math.max(PROBE_NANOS_MIN, 2 * rtt.smoothedNanos())
+                        ? nowNanos + Math.max(PROBE_NANOS_MIN, 2 * rtt.smoothedNanos())
                                 + (board.size() == 1 ? RttEstimator.MARGIN_NANOS / 2 : 0)
                         : Deadlines.NEVER;
     }

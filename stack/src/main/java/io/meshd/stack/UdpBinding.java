@@ -113,7 +113,8 @@ public final class UdpBinding {
     }
 
     void arrived(FourTuple tuple, byte[] packet, int at, int end) {
-        if (queuedBytes < limitBytes && (stack.datagramBytes < ALL_BYTES_MAX || (queue.isEmpty() && stack.datagramBytes < 2 * ALL_BYTES_MAX))) {
+        if (queuedBytes < limitBytes && (stack.datagramBytes < ALL_BYTES_MAX
+                || (queue.isEmpty() && stack.datagramBytes < 2 * ALL_BYTES_MAX))) {
             queue.add(new Received(tuple, Bytes.copyOf(packet, at, end - at)));
             charge(OVERHEAD_BYTES + end - at);
             changed.run();

@@ -65,6 +65,7 @@ public final class DatagramStreams implements Part, AutoCloseable {
     private volatile @Nullable Function<DataPlane, StreamInbound> readers;
     private volatile @Nullable Supplier<DataPlane> plane;
     private volatile @Nullable ProxySetting proxy;
+    private volatile int ownProxyPort;
     private @Nullable EventLoopGroup loop;
     /** Used only by the thread of the connections. */
     private @Nullable StreamClient client;
@@ -96,6 +97,7 @@ public final class DatagramStreams implements Part, AutoCloseable {
     /** Applies the configuration of the listener and of the proxy. */
     void want(Config config) {
         proxy = config.nat().proxy();
+        ownProxyPort = config.userspace().proxyPort();
         port.want(config.relay());
     }
 
@@ -142,7 +144,7 @@ public final class DatagramStreams implements Part, AutoCloseable {
         }
         return switch (ProxySetting.ofEnvironment(System.getenv(), url)) {
             case null -> null;
-            case Parsed.Valid(ProxySetting found) -> found;
+            case Parsed.Valid(ProxySetting found) -> found.isAtLocalPort(ownProxyPort) ? null : found;
             case Parsed.Invalid<ProxySetting> invalid -> {
                 log.warning(invalid.message());
                 yield null;

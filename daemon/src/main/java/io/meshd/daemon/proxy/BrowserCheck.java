@@ -1,6 +1,5 @@
 package io.meshd.daemon.proxy;
 
-import io.meshd.config.ports.PortForward;
 import io.meshd.netio.HttpHead;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -8,15 +7,19 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.SequenceInputStream;
 import java.net.ProtocolException;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
  * Keeps foreign web pages from a forwarded port, which the user's browser could reach for them: by a request across
  * sites, or by a name of theirs that leads to loopback (DNS rebinding). Sees only the first request, in plain HTTP.
+ *
+ * @param names those of the target
  */
-record BrowserCheck(PortForward forward, Runnable onRefusal) implements Splicer.Opening {
+record BrowserCheck(Socket client, Set<String> names, Runnable onRefusal) implements Splicer.Opening {
 
     private static final int FIRST_BYTES = 32;
     private static final Pattern REQUEST = Pattern.compile("[A-Za-z-]{3,} /[!-~]*( .*)?", Pattern.DOTALL);
@@ -37,10 +40,10 @@ record BrowserCheck(PortForward forward, Runnable onRefusal) implements Splicer.
         read.transferTo(out);
     }
 
-    private byte[] checked(HttpHead head) throws ProtocolException {
+    private byte[] checked(HttpHead head) throws IOException {
         String host = head.value("Host");
         String origin = head.value("Origin");
-        int port = forward.port().number();
+        int port = client.getLocalPort();
         boolean isRebound = (host.endsWith(":" + port) || port == 80) && !isOwn(host);
         boolean isLink = head.word(0).equals("GET") && head.value("Sec-Fetch-Dest").equals("document");
         boolean isForeign = origin.isEmpty()
@@ -48,6 +51,8 @@ record BrowserCheck(PortForward forward, Runnable onRefusal) implements Splicer.
                 : !isOwn(origin) && !head.value("Sec-Fetch-Site").equals("same-origin");
         if (isRebound || isForeign) {
             onRefusal.run();
+            client.getOutputStream().write(HttpProxyRequest.refusal("403 Forbidden",
+                    "meshd forwards this port only for localhost and the name of its target, and not for other web pages"));
             throw new ProtocolException("a request of a foreign web page");
         }
         return head.bytes();
@@ -55,6 +60,6 @@ record BrowserCheck(PortForward forward, Runnable onRefusal) implements Splicer.
 
     private boolean isOwn(String place) {
         String host = place.toLowerCase(Locale.ROOT).replaceAll("^https?://|:[0-9]+$", "");
-        return LOCAL.matcher(host).matches() || host.equals(forward.target().host());
+        return LOCAL.matcher(host).matches() || names.contains(host);
     }
 }

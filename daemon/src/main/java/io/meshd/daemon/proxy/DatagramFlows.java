@@ -29,16 +29,20 @@ final class DatagramFlows {
     /** Only for the thread that reads {@link #front}. */
     private final SequencedMap<InetSocketAddress, Sender> senders = new LinkedHashMap<>();
 
-    /** Makes a socket that is connected to the target. */
+    /** The way to the target. Sockets are not connected to it, because those of the JDK then drop empty datagrams. */
     interface Opener {
         DatagramSocket open() throws IOException;
+
+        InetSocketAddress target() throws IOException;
     }
 
     private static final class Sender {
         final DatagramSocket socket;
+        volatile InetSocketAddress target;
         volatile long checkedNanos;
 
-        Sender(DatagramSocket socket) {
+        Sender(InetSocketAddress target, DatagramSocket socket) {
+            this.target = target;
             this.socket = socket;
         }
     }
@@ -72,28 +76,36 @@ final class DatagramFlows {
                 if (!admits.test(from)) {
                     return;
                 }
-                sender = sender == null || sender.socket.isClosed() ? open(from) : sender;
+                if (sender == null || sender.socket.isClosed()) {
+                    sender = open(from);
+                } else if (sender.target.getAddress().isLoopbackAddress()) {
+                    // The service may have started since.
+                    sender.target = opener.target();
+                }
                 sender.checkedNanos = now;
                 senders.putLast(from, sender);
                 if (senders.size() > FLOWS_MAX) {
                     senders.pollFirstEntry().getValue().socket.close();
                 }
             }
-            sender.socket.send(new DatagramPacket(packet.getData(), packet.getLength()));
+            sender.socket.send(new DatagramPacket(packet.getData(), packet.getLength(), sender.target));
         } catch (IOException _) {
             // The datagram is lost.
         }
     }
 
     private Sender open(InetSocketAddress from) throws IOException {
-        Sender sender = new Sender(opener.open());
+        Sender sender = new Sender(opener.target(), opener.open());
         port.start(() -> {
             try (DatagramSocket back = sender.socket) {
                 back.setSoTimeout(IDLE_MILLIS);
                 byte[] buffer = new byte[DATAGRAM_BYTES];
                 while (true) {
                     try {
-                        front.send(new DatagramPacket(buffer, receive(back, buffer).getLength(), from));
+                        DatagramPacket answer = receive(back, buffer);
+                        if (answer.getSocketAddress().equals(sender.target)) {
+                            front.send(new DatagramPacket(buffer, answer.getLength(), from));
+                        }
                     } catch (SocketTimeoutException _) {
                         if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sender.checkedNanos) > IDLE_MILLIS) {
                             return;

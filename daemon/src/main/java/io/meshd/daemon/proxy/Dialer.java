@@ -1,24 +1,29 @@
 package io.meshd.daemon.proxy;
 
+import io.meshd.config.ProxySetting;
 import io.meshd.config.UserspaceConfig;
 import io.meshd.config.ports.PortForward;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.identity.HostPort;
+import io.meshd.nat.AddressScope;
+import io.meshd.netio.netlink.SocketOwner;
 import java.io.IOException;
-import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
 import java.net.Proxy;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /** Connects to targets, in the mesh or by the host's own network. Thread-safe. */
 final class Dialer {
 
+    private static final System.Logger LOG = System.getLogger(Dialer.class.getName());
     private static final int CONNECT_MILLIS = 30_000;
     /** For an address after which the name has further ones. */
     private static final int NEXT_MILLIS = 8_000;
@@ -30,6 +35,14 @@ final class Dialer {
     private final long startedNanos = System.nanoTime();
     private final MeshSockets sockets;
     private final MeshResolver resolver;
+    private volatile UpstreamProxy upstream = UpstreamProxy.NONE;
+
+    /**
+     * A connection for the proxy.
+     *
+     * @param upstream the proxy at its other end, which expects a request; null if the target is there
+     */
+    record Dialed(Socket socket, @Nullable ProxySetting upstream) {}
 
     /** Where a target may be. */
     enum Scope {
@@ -45,11 +58,79 @@ final class Dialer {
         this.resolver = resolver;
     }
 
-    Socket connect(HostPort target, Scope scope) throws IOException {
-        List<InetAddress> addresses = addresses(target, scope);
+    void follow(UpstreamProxy now) {
+        upstream = now;
+    }
+
+    /** Connects for a client of the proxy that wants a tunnel. */
+    Socket tunnel(HostPort target) throws IOException {
+        Dialed dialed = proxy(target, false);
+        if (dialed.upstream != null) {
+            try {
+                dialed.socket.setSoTimeout(CONNECT_MILLIS);
+                UpstreamProxy.tunnel(dialed.socket, dialed.upstream, target);
+            } catch (IOException e) {
+                dialed.socket.close();
+                throw e;
+            }
+        }
+        return dialed.socket;
+    }
+
+    /** Connects to a target for a client of the proxy, or to the company's proxy if that leads there. */
+    Dialed proxy(HostPort target, boolean isPlainHttp) throws IOException {
+        ProxySetting by;
+        try {
+            List<InetAddress> found = patiently(() -> addresses(target, Scope.PROXY));
+            boolean isInMesh = found.stream().anyMatch(resolver::isInMesh);
+            by = isInMesh
+                    ? null
+                    : upstream.choose(target, isPlainHttp, AddressScope.of(found.getFirst()) == AddressScope.GLOBAL);
+            if (by == null) {
+                return new Dialed(patiently(() -> connect(found, target.port(), Scope.PROXY, Preparation.none())),
+                        null);
+            }
+        } catch (IOException e) {
+            // Behind a proxy, often only that can look names up.
+            by = e instanceof UnknownHostException && !resolver.isOfMesh(target.host())
+                    ? upstream.choose(target, isPlainHttp, target.host().contains("."))
+                    : null;
+            if (by == null) {
+                LOG.log(resolver.isOfMesh(target.host()) ? System.Logger.Level.INFO : System.Logger.Level.DEBUG,
+                        "the proxy {0}", failure(target, e));
+                throw e;
+            }
+        }
+        try {
+            return new Dialed(
+                    connect(addresses(by.address(), Scope.HOST), by.address().port(), Scope.HOST, Preparation.none()),
+                    by);
+        } catch (IOException e) {
+            throw new IOException("the proxy " + by + " is not reached: " + reason(e), e);
+        }
+    }
+
+    /** {@code beforeConnect} gets each socket that is tried. */
+    Socket connect(HostPort target, Scope scope, Preparation beforeConnect) throws IOException {
+        return patiently(() -> connect(addresses(target, scope), target.port(), scope, beforeConnect));
+    }
+
+    interface Preparation {
+        void prepare(Socket socket, InetAddress target) throws IOException;
+
+        static Preparation none() {
+            return (_, _) -> {};
+        }
+    }
+
+    private interface Attempt<T> {
+        T make() throws IOException;
+    }
+
+    private <T> T patiently(Attempt<T> attempt) throws IOException {
         while (true) {
             try {
-                return connect(addresses, target.port(), scope);
+                return attempt.make();
             } catch (NoRouteToHostException e) {
                 if (System.nanoTime() - startedNanos > START_NANOS || Thread.currentThread().isInterrupted()) {
                     throw e;
@@ -59,13 +140,15 @@ final class Dialer {
         }
     }
 
-    private Socket connect(List<InetAddress> addresses, int port, Scope scope) throws IOException {
+    private Socket connect(List<InetAddress> addresses, int port, Scope scope, Preparation beforeConnect)
+            throws IOException {
         IOException first = null;
         for (InetAddress address : addresses) {
             Socket socket = scope == Scope.MESH || (scope == Scope.PROXY && resolver.isInMesh(address))
                     ? sockets.socket()
                     : new Socket(Proxy.NO_PROXY);
             try {
+                beforeConnect.prepare(socket, address);
                 socket.connect(new InetSocketAddress(address, port),
                         address.equals(addresses.getLast()) ? CONNECT_MILLIS : NEXT_MILLIS);
                 return socket;
@@ -77,16 +160,13 @@ final class Dialer {
         throw Objects.requireNonNull(first);
     }
 
-    DatagramSocket datagrams(HostPort target, Scope scope) throws IOException {
-        InetAddress address = addresses(target, scope).getFirst();
-        DatagramSocket socket = scope == Scope.MESH ? sockets.datagrams(0) : new DatagramSocket();
-        try {
-            socket.connect(new InetSocketAddress(address, target.port()));
-            return socket;
-        } catch (IOException e) {
-            socket.close();
-            throw e;
-        }
+    /** Where datagrams for a target go. A service of this host may listen at only one of the addresses of localhost. */
+    InetSocketAddress datagramTarget(HostPort target, Scope scope) throws IOException {
+        List<InetSocketAddress> all = addresses(target, scope).stream()
+                .map(address -> new InetSocketAddress(address, target.port())).toList();
+        return scope == Scope.HOST && target.host().equals(PortForward.LOCALHOST) && SocketOwner.isKnown()
+                ? all.stream().filter(SocketOwner::takesDatagrams).findFirst().orElse(all.getFirst())
+                : all.getFirst();
     }
 
     private List<InetAddress> addresses(HostPort target, Scope scope) throws IOException {
@@ -100,15 +180,19 @@ final class Dialer {
                         && (scope == Scope.PROXY || resolver.isInMesh(address)))
                 .toList();
         if (found.isEmpty()) {
-            throw new NoRouteToHostException(
-                    scope == Scope.MESH ? "it is not in the mesh" : "the proxy does not lead to loopback");
+            throw scope == Scope.MESH
+                    ? new NoRouteToHostException("it is not in the mesh")
+                    : new SocketException("the proxy does not lead to loopback: add it to no_proxy");
         }
         return found;
     }
 
     /** Says why a target was not reached. */
     static String failure(HostPort target, IOException cause) {
-        return "cannot reach " + target + ": "
-                + (cause instanceof UnknownHostException ? "the name is unknown" : cause.getMessage());
+        return "cannot reach " + target + ": " + reason(cause);
+    }
+
+    private static @Nullable String reason(IOException cause) {
+        return cause instanceof UnknownHostException ? "the name is unknown" : cause.getMessage();
     }
 }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.proxy;
 
+import io.meshd.config.ProxySetting;
 import io.meshd.config.ports.ProxyPassword;
 import io.meshd.identity.HostPort;
 import io.meshd.netio.HttpHead;
@@ -7,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
@@ -46,22 +48,25 @@ final class HttpProxyRequest {
                     "Proxy-Authenticate: Basic realm=\"meshd\"");
             return null;
         }
-        Socket server;
+        Dialer.Dialed server;
         try {
-            server = dialer.connect(target, Dialer.Scope.PROXY);
+            server = isTunnel ? new Dialer.Dialed(dialer.tunnel(target), null) : dialer.proxy(target, true);
         } catch (IOException e) {
             refuse(client, "502 Bad Gateway", Dialer.failure(target, e));
             return null;
         }
         if (isTunnel) {
-            return new Splicer.Target(server, Splicer.Opening.none(),
+            return new Splicer.Target(server.socket(), Splicer.Opening.none(),
                     (_, out) -> out.write(new HttpHead("HTTP/1.1 200 Connected", List.of()).bytes()));
         }
-        byte[] request = new HttpHead(head.word(0) + " /" + url.group(2) + " " + head.word(2), head.fields())
+        ProxySetting upstream = server.upstream();
+        HttpHead passed = new HttpHead(head.word(0) + (upstream == null ? " /" : " http://" + authority + "/")
+                + url.group(2) + " " + head.word(2), head.fields())
                 .without(AUTHORIZATION, "Proxy-Connection", "Keep-Alive")
-                .with(CONNECTION, head.value("Upgrade").isEmpty() ? "close" : "Upgrade").with("Host", authority)
-                .bytes();
-        return new Splicer.Target(server, (_, out) -> out.write(request), HttpProxyRequest::passResponse);
+                .with(CONNECTION, head.value("Upgrade").isEmpty() ? "close" : "Upgrade").with("Host", authority);
+        byte[] request = (upstream == null ? passed : UpstreamProxy.authorized(passed, upstream)).bytes();
+
+        return new Splicer.Target(server.socket(), (_, out) -> out.write(request), HttpProxyRequest::passResponse);
     }
 
     /** Makes the client close the connection. Its next request may be for another host, and has the password. */
@@ -89,13 +94,19 @@ final class HttpProxyRequest {
     }
 
     private static void refuse(Socket client, String status, String reason, String... fields) throws IOException {
-        byte[] body = (reason + "\n").getBytes(StandardCharsets.UTF_8);
-        client.getOutputStream().write(new HttpHead("HTTP/1.1 " + status, List.of(fields)).with(CONNECTION, "close")
-                .with("Content-Type", "text/plain; charset=utf-8").with("Content-Length", Integer.toString(body.length))
-                .bytes());
-        client.getOutputStream().write(body);
+        client.getOutputStream().write(refusal(status, reason, fields));
+
         client.shutdownOutput();
         // An unread body would reset the connection before the client has the answer (RFC 9112 section 9.6).
         long _ = client.getInputStream().skip(DRAINED_BYTES_MAX);
+    }
+
+    /** A whole response that gives a reason. */
+    static byte[] refusal(String status, String reason, String... fields) {
+        byte[] body = (reason + "\n").getBytes(StandardCharsets.UTF_8);
+        byte[] head = new HttpHead("HTTP/1.1 " + status, List.of(fields)).with(CONNECTION, "close")
+                .with("Content-Type", "text/plain; charset=utf-8").with("Content-Length", Integer.toString(body.length))
+                .bytes();
+        return ByteBuffer.allocate(head.length + body.length).put(head).put(body).array();
     }
 }

@@ -26,6 +26,7 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
@@ -44,15 +45,17 @@ final class MeshResolver implements MeshSockets.Resolver {
     private final MeshSockets sockets;
     private final SecureRandom random = new SecureRandom();
     private final Semaphore lookups = new Semaphore(LOOKUPS_MAX);
-    private volatile View view = new View(null, Prefix.DEFAULT_ROUTES, List.of());
+    private volatile View view = new View(null, Prefix.DEFAULT_ROUTES, List.of(), null);
 
     /**
      * The mesh at one moment.
      *
      * @param carried     what never leaves by the host's own network, also while its owner is away
      * @param exitServers those for all other names; null to ask the host's resolver
+     * @param now         null before the first snapshot
      */
-    record View(@Nullable MeshZone zone, List<Prefix> carried, @Nullable List<InetSocketAddress> exitServers) {
+    record View(@Nullable MeshZone zone, List<Prefix> carried, @Nullable List<InetSocketAddress> exitServers,
+            @Nullable Snapshot now) {
 
         static View of(Snapshot now, @Nullable MeshZone zone) {
             if (now.exits().equals(ExitGrants.NONE)) {
@@ -62,13 +65,13 @@ final class MeshResolver implements MeshSockets.Resolver {
                                 Stream.ofNullable(ranges.v6()),
                                 now.node().grants().stream().flatMap(grant -> grant.prefixes().stream()))
                                 .flatMap(Function.identity()).toList(),
-                        null);
+                        null, now);
             }
             List<InetSocketAddress> servers = now.trust().peers().stream()
                     .filter(peer -> peer.prefixes().stream().anyMatch(Prefix::isDefaultRoute))
                     .flatMap(peer -> now.config().addressesOf(peer).stream().limit(1))
                     .map(address -> new InetSocketAddress(address.toInetAddress(), DnsServer.EXIT_PORT)).toList();
-            return new View(zone, Prefix.DEFAULT_ROUTES, now.config().names().throughExit() ? servers : null);
+            return new View(zone, Prefix.DEFAULT_ROUTES, now.config().names().throughExit() ? servers : null, now);
         }
     }
 
@@ -95,6 +98,9 @@ final class MeshResolver implements MeshSockets.Resolver {
         }
         if (now.zone != null) {
             List<IpAddress> own = now.zone.addresses(name);
+            if (now.now != null && (own == null ? !name.contains(".") : own.isEmpty())) {
+                requireOutside(name, now.now);
+            }
             if (own != null) {
                 return own.stream().map(IpAddress::toInetAddress).toList();
             }
@@ -104,6 +110,40 @@ final class MeshResolver implements MeshSockets.Resolver {
             }
         }
         return now.exitServers == null ? askHost(name) : ask(name, now.exitServers);
+    }
+
+    /** Keeps a name that belongs to the mesh from leading to another machine that the host's resolver knows by it. */
+    private static void requireOutside(String name, Snapshot now) throws IOException {
+        if (now.policy().isAwaited()) {
+            throw new NoRouteToHostException("this host does not know the names of its mesh yet: see `meshd status`");
+        }
+        if (now.map().names().contains(name)) {
+            throw new NoRouteToHostException(name + " has left the mesh, or has no access now. For a machine of that "
+                    + "name outside the mesh, use its full name or its address");
+        }
+    }
+
+    /** The short and the full form of a name in the mesh; else only the name. */
+    Set<String> spellings(String name) {
+        MeshZone zone = view.zone;
+        if (zone == null || zone.addresses(name) == null) {
+            return Set.of(name);
+        }
+        String end = "." + zone.domain();
+        return Set.of(name, name.endsWith(end) ? name.substring(0, name.length() - end.length()) : name + end);
+    }
+
+    /** Whether only the mesh may answer for this name. */
+    boolean isOfMesh(String name) {
+        View now = view;
+        return now.exitServers != null || now.carried.containsAll(Prefix.DEFAULT_ROUTES) || (now.zone != null
+                && (now.zone.addresses(name) != null || !now.zone.forwarded().serversOf(name).isEmpty()));
+    }
+
+    @Override
+    public IOException explained(IOException failure, InetAddress address, int port) {
+        Snapshot now = view.now;
+        return now == null ? failure : new FailureReasons(now).explained(failure, IpAddress.of(address), port);
     }
 
     /** Asks the host's resolver on a platform thread, because it would block the carrier of all connections. */

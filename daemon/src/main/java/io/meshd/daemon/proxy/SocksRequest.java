@@ -62,7 +62,7 @@ final class SocksRequest {
             return null;
         }
         try {
-            return new Splicer.Target(dialer.connect(target, Dialer.Scope.PROXY), Splicer.Opening.none(),
+            return new Splicer.Target(dialer.tunnel(target), Splicer.Opening.none(),
                     (_, client) -> client.write(reply(SUCCEEDED)));
         } catch (IOException e) {
             out.write(reply(e instanceof ConnectException ? REFUSED : HOST_UNREACHABLE));

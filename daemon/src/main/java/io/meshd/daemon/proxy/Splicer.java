@@ -5,11 +5,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Copies between pairs of sockets. A direction has a large buffer only while data waits. Thread-safe. */
 final class Splicer {
@@ -20,6 +23,10 @@ final class Splicer {
     private static final int LARGE_MAX = 128;
     private static final int SMALL_BYTES = 2 << 10;
     private static final int SPARE_MAX = 8;
+    /** How long the last words of a side that has failed may take, before the other side is reset. */
+    private static final Duration LAST_WORDS_MAX = Duration.ofSeconds(5);
+    /** In this time, a write that has failed has said so. */
+    private static final long WRITE_MILLIS = 50;
 
     private final Semaphore large = new Semaphore(LARGE_MAX);
     private final Queue<byte[]> spare = new ArrayBlockingQueue<>(SPARE_MAX);
@@ -42,39 +49,101 @@ final class Splicer {
         }
     }
 
-    /** Copies until both directions have ended. A failure resets both sides, so that none takes a part for the whole. */
+    /**
+     * Copies until both directions have ended. A failure resets both sides, so that none takes a part for the whole. What
+     * the failed side has sent is passed on first, because it may say why.
+     */
     void splice(Socket client, Target target) throws IOException, InterruptedException {
         try (client; Socket server = target.socket) {
-            prepare(client);
-            prepare(server);
-            Direction request = new Direction(client, server, target.request);
-            Direction response = new Direction(server, client, target.response);
+            End near = new End(client);
+            End far = new End(server);
+            Direction request = new Direction(near, far, target.request);
+            Direction response = new Direction(far, near, target.response);
+
             // This thread must stay anyway, so it reads the socket that needs one.
             boolean isExposed = client instanceof StackSocket;
             Thread.startVirtualThread(isExposed ? request : response);
             (isExposed ? response : request).run();
             if (!client.isClosed()) {
-                (isExposed ? request : response).ended.await();
+                (isExposed ? near : far).drained.await();
             }
         }
     }
 
-    private static void prepare(Socket socket) throws IOException {
-        socket.setSoLinger(true, 0);
-        socket.setSoTimeout(0);
-        socket.setTcpNoDelay(true);
-        socket.setKeepAlive(true);
+    /** One socket of a pair, and its output. */
+    private static final class End extends OutputStream {
+
+        final Socket socket;
+        /** Counted down when nothing more is read from it. */
+        final CountDownLatch drained = new CountDownLatch(1);
+        private final OutputStream out;
+        private volatile boolean isWriting;
+        private volatile @Nullable IOException failure;
+
+        End(Socket socket) throws IOException {
+            socket.setSoLinger(true, 0);
+            socket.setSoTimeout(0);
+            socket.setTcpNoDelay(true);
+            socket.setKeepAlive(true);
+            this.socket = socket;
+            this.out = socket.getOutputStream();
+        }
+
+        @Override
+        public void write(int one) throws IOException {
+            write(new byte[]{(byte) one}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] bytes, int at, int length) throws IOException {
+            isWriting = true;
+            try {
+                out.write(bytes, at, length);
+            } catch (IOException e) {
+                failure = e;
+                throw e;
+            } finally {
+                isWriting = false;
+            }
+        }
+
+        /**
+         * The kernel reports a reset only once. If a write has got it, a read finds the end of the stream. A pipe is
+         * broken only after a true end.
+         */
+        void requireTrueEnd() throws IOException, InterruptedException {
+            if (socket instanceof StackSocket) {
+                return;
+            }
+            for (long waited = 0; isWriting && waited < WRITE_MILLIS; waited++) {
+                TimeUnit.MILLISECONDS.sleep(1);
+            }
+            IOException seen = failure;
+            if (seen != null && !"Broken pipe".equals(seen.getMessage())) {
+                throw seen;
+            }
+        }
+
+        void reset() {
+            if (socket instanceof StackSocket mesh) {
+                mesh.awaitDelivery(LAST_WORDS_MAX);
+            }
+            try (socket) {
+                socket.setSoLinger(true, 0);
+            } catch (IOException _) {
+                // The other direction has closed it.
+            }
+        }
     }
 
     /** One direction of a connection. It has no thread while it waits for the mesh. */
     private final class Direction implements Runnable {
 
-        private final Socket from;
-        private final Socket to;
-        private final CountDownLatch ended = new CountDownLatch(1);
+        private final End from;
+        private final End to;
         private Opening opening;
 
-        Direction(Socket from, Socket to, Opening opening) {
+        Direction(End from, End to, Opening opening) {
             this.from = from;
             this.to = to;
             this.opening = opening;
@@ -83,29 +152,46 @@ final class Splicer {
         @Override
         public void run() {
             try {
-                InputStream in = from.getInputStream();
-                OutputStream out = to.getOutputStream();
-                opening.pass(in, out);
-                opening = Opening.none();
-                byte[] first = new byte[IDLE_BYTES];
-                while (!(from instanceof StackSocket mesh && mesh.resumeWhenReadable(this))) {
-                    int count = in.read(first);
-                    if (count < 0) {
-                        to.setSoLinger(false, 0);
-                        to.shutdownOutput();
-                        ended.countDown();
-                        return;
-                    } else if (count == first.length && in.available() > 0) {
-                        copyWaiting(first, in, out);
-                    } else {
-                        out.write(first, 0, count);
-                    }
+                if (!copy()) {
+                    return;
                 }
-            } catch (IOException _) {
-                OpenPort.closeQuietly(from);
-                OpenPort.closeQuietly(to);
-                ended.countDown();
+            } catch (IOException | InterruptedException _) {
+                fail();
             }
+            from.drained.countDown();
+        }
+
+        /** Returns false if it is run again when there is more. */
+        private boolean copy() throws IOException, InterruptedException {
+            InputStream in = from.socket.getInputStream();
+            opening.pass(in, to);
+            opening = Opening.none();
+            byte[] first = new byte[IDLE_BYTES];
+            while (!(from.socket instanceof StackSocket mesh && mesh.resumeWhenReadable(this))) {
+                int count = in.read(first);
+                if (count < 0) {
+                    from.requireTrueEnd();
+                    to.socket.setSoLinger(false, 0);
+                    to.socket.shutdownOutput();
+                    return true;
+                } else if (count == first.length && in.available() > 0) {
+                    copyWaiting(first, in, to);
+                } else {
+                    to.write(first, 0, count);
+                }
+            }
+            return false;
+        }
+
+        private void fail() {
+            try {
+                boolean _ = to.failure != null && from.failure == null
+                        && to.drained.await(LAST_WORDS_MAX.toMillis(), TimeUnit.MILLISECONDS);
+            } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+            }
+            to.reset();
+            from.reset();
         }
     }
 

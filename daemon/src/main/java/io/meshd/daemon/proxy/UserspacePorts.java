@@ -2,23 +2,17 @@ package io.meshd.daemon.proxy;
 
 import io.meshd.config.UserspaceConfig;
 import io.meshd.config.files.Home;
-import io.meshd.config.files.Owner;
 import io.meshd.config.ports.PortForward;
-import io.meshd.config.ports.ProxyPassword;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Faults;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.netio.dns.MeshZone;
-import io.meshd.netio.netlink.SocketOwner;
 import io.meshd.operator.control.StatusReport;
 import java.io.IOException;
 import java.net.BindException;
-import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,18 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UserspacePorts implements AutoCloseable {
 
-    private static final int BACKLOG = 1_024;
-    private static final Duration EVENT_AGAIN = Duration.ofMinutes(1);
-
-    private final MeshSockets sockets;
-    private final Home home;
     private final EventLog log;
-    private final Faults faults;
-    private final MeshResolver resolver;
-    private final Dialer dialer;
-    private final Splicer splicer = new Splicer();
-    private final SocketOwner.Lookup owners = new SocketOwner.Lookup();
-    private final int user;
+    private final PortOpener opener;
+    private final ProgramPorts ofProgram;
+
     private final Map<Wanted, OpenPort> open = new LinkedHashMap<>();
     private List<Wanted> wanted = List.of();
     private List<String> problems = List.of();
@@ -51,7 +37,8 @@ public final class UserspacePorts implements AutoCloseable {
 
     private sealed interface Wanted {}
 
-    private record Proxied(int port, boolean isShared) implements Wanted {}
+    /** {@code isFirst} is false for a further address beside loopback. */
+    private record Proxied(InetSocketAddress at, boolean isFirst, boolean isShared) implements Wanted {}
 
     private record Forwarded(PortForward forward, boolean isShared) implements Wanted {}
 
@@ -59,27 +46,36 @@ public final class UserspacePorts implements AutoCloseable {
 
     /** Also gives the sockets their names. */
     public UserspacePorts(MeshSockets sockets, Home home, EventLog log, Faults faults) throws IOException {
-        this.sockets = sockets;
-        this.home = home;
         this.log = log;
-        this.faults = faults;
-        this.user = Owner.ofThisProcess().uid();
-        this.resolver = new MeshResolver(sockets);
-        this.dialer = new Dialer(sockets, resolver);
-        sockets.resolver(resolver);
+        this.opener = new PortOpener(sockets, home, log, faults);
+        this.ofProgram = new ProgramPorts(opener);
+    }
+
+    public ProgramPorts ofProgram() {
+        return ofProgram;
     }
 
     public void follow(Snapshot now, @Nullable MeshZone zone) {
-        follow(now.config().userspace(), MeshResolver.View.of(now, zone));
+        follow(now.config().userspace(), MeshResolver.View.of(now, zone),
+                new UpstreamProxy(System.getenv(), now.config().nat().proxy(), now.config().userspace().proxyPort()));
     }
 
-    synchronized void follow(UserspaceConfig config, MeshResolver.View view) {
-        resolver.follow(view);
+    synchronized void follow(UserspaceConfig config, MeshResolver.View view, UpstreamProxy upstream) {
+        opener.resolver.follow(view);
+        opener.dialer.follow(upstream);
         List<Wanted> all = new ArrayList<>();
         if (config.proxyPort() != 0) {
-            all.add(new Proxied(config.proxyPort(),
-                    config.allUsers().contains(new PortForward.Port(false, config.proxyPort()))));
+            InetAddress address = config.proxyAddress().toInetAddress();
+            boolean isShared = config.allUsers().contains(new PortForward.Port(false, config.proxyPort()));
+            // The commands use loopback.
+            boolean isFirst = address.isAnyLocalAddress() || address.equals(UserspaceConfig.LOOPBACK);
+            if (!isFirst) {
+                all.add(new Proxied(new InetSocketAddress(UserspaceConfig.LOOPBACK, config.proxyPort()), true,
+                        isShared));
+            }
+            all.add(new Proxied(new InetSocketAddress(address, config.proxyPort()), isFirst, isShared));
         }
+
         config.forward().forEach(one -> all.add(new Forwarded(one, config.allUsers().contains(one.port()))));
         config.expose().forEach(one -> all.add(new Exposed(one)));
         if (!isClosed && !all.equals(wanted)) {
@@ -113,9 +109,10 @@ public final class UserspacePorts implements AutoCloseable {
                 switch (one) {
                     case Forwarded(PortForward forward, var _) -> forwarded.add(forward.toString());
                     case Exposed(PortForward forward) -> exposed.add(forward.toString());
-                    case Proxied(int configured, var _) -> {
-                        proxyPort = port.number();
-                        if (proxyPort != configured) {
+                    case Proxied(InetSocketAddress at, boolean isFirst, var _) -> {
+                        int configured = at.getPort();
+                        proxyPort = isFirst ? port.number() : proxyPort;
+                        if (port.number() != configured) {
                             found.add("the proxy uses port " + proxyPort + ", because " + configured
                                     + " was taken: set another userspace.proxy_port, and run `meshd reload`");
                         }
@@ -123,7 +120,8 @@ public final class UserspacePorts implements AutoCloseable {
                 }
             } catch (IOException e) {
                 found.add("cannot " + switch (one) {
-                    case Proxied _ -> "open the proxy";
+                    case Proxied(InetSocketAddress at, var _, var _) ->
+                        "open the proxy at " + at.getAddress().getHostAddress();
                     case Forwarded(PortForward forward, var _) -> "forward " + forward.port();
                     case Exposed(PortForward forward) -> "expose " + forward.port();
                 } + ": " + e.getMessage() + ". The daemon keeps trying");
@@ -137,97 +135,21 @@ public final class UserspacePorts implements AutoCloseable {
 
     private OpenPort open(Wanted one) throws IOException {
         return switch (one) {
-            case Proxied(int port, boolean isShared) -> proxy(port, isShared);
-            case Forwarded(PortForward forward, boolean isShared) -> forward(forward, isShared);
-            case Exposed(PortForward forward) -> expose(forward);
+            case Proxied proxy -> open(proxy);
+            case Forwarded(PortForward forward, boolean isShared) -> opener.forward(forward, isShared);
+            case Exposed(PortForward forward) -> opener.expose(forward, null);
         };
     }
 
-    private OpenPort proxy(int port, boolean isShared) throws IOException {
-        ProxyHandler handler = new ProxyHandler(client -> isShared || isUser(owner(client)),
-                ProxyPassword.readOrCreate(home), dialer);
+    private OpenPort open(Proxied proxy) throws IOException {
         try {
-            return listen(port, handler);
-        } catch (BindException _) {
-            return listen(0, handler);
-        }
-    }
-
-    private OpenPort listen(int port, OpenPort.Handler handler) throws IOException {
-        return OpenPort.tcp(new ServerSocket(port, BACKLOG, UserspaceConfig.LOOPBACK), handler, splicer, faults);
-    }
-
-    private OpenPort forward(PortForward forward, boolean isShared) throws IOException {
-        int port = forward.port().number();
-        if (forward.port().isUdp()) {
-            return DatagramFlows.start(new DatagramSocket(port, UserspaceConfig.LOOPBACK),
-                    from -> isShared || admits(forward, SocketOwner.ofDatagram(from)),
-                    () -> datagrams(forward, Dialer.Scope.MESH), faults);
-        }
-        BrowserCheck check = new BrowserCheck(forward,
-                () -> tell(forward, "refused a request that came from a foreign web page, or was not for localhost"));
-        return listen(port,
-                client -> isShared || admits(forward, owner(client))
-                        ? new Splicer.Target(connect(forward, Dialer.Scope.MESH), check, Splicer.Opening.none())
-                        : null);
-    }
-
-    private OpenPort expose(PortForward forward) throws IOException {
-        int port = forward.port().number();
-        if (forward.port().isUdp()) {
-            return DatagramFlows.start(sockets.datagrams(port), _ -> true, () -> datagrams(forward, Dialer.Scope.HOST),
-                    faults);
-        }
-        return OpenPort.tcp(sockets.listen(port), _ -> {
-            Socket service = connect(forward, Dialer.Scope.HOST);
-            if (service.getPort() == status.proxyPort() && service.getInetAddress().isLoopbackAddress()) {
-                service.close();
-                tell(forward, "refused a peer, which would get the rights of this host from its proxy");
-                return null;
+            return opener.proxy(proxy.at, proxy.isShared);
+        } catch (BindException e) {
+            if (!proxy.isFirst) {
+                throw e;
             }
-            return new Splicer.Target(service);
-        }, splicer, faults);
-    }
-
-    private Socket connect(PortForward forward, Dialer.Scope scope) throws IOException {
-        try {
-            return dialer.connect(forward.target(), scope);
-        } catch (IOException e) {
-            tell(forward, Dialer.failure(forward.target(), e));
-            throw e;
+            return opener.proxy(new InetSocketAddress(proxy.at.getAddress(), 0), proxy.isShared);
         }
-    }
-
-    private DatagramSocket datagrams(PortForward forward, Dialer.Scope scope) throws IOException {
-        try {
-            return dialer.datagrams(forward.target(), scope);
-        } catch (IOException e) {
-            tell(forward, Dialer.failure(forward.target(), e));
-            throw e;
-        }
-    }
-
-    private int owner(Socket client) {
-        return owners.of((InetSocketAddress) client.getRemoteSocketAddress(),
-                (InetSocketAddress) client.getLocalSocketAddress());
-    }
-
-    /** Root could read the key anyway. */
-    private boolean isUser(int owner) {
-        return owner == user || owner == 0;
-    }
-
-    private boolean admits(PortForward forward, int owner) {
-        if (!isUser(owner)) {
-            tell(forward,
-                    "refused " + (owner == SocketOwner.UNKNOWN ? "a program whose user is unknown" : "another user")
-                            + ": see --all-users in `meshd help forward`");
-        }
-        return isUser(owner);
-    }
-
-    private void tell(PortForward forward, String what) {
-        log.event("port " + forward.port() + " " + what, EVENT_AGAIN);
     }
 
     @Override
@@ -235,6 +157,7 @@ public final class UserspacePorts implements AutoCloseable {
         isClosed = true;
         wanted = List.of();
         apply();
-        owners.close();
+        ofProgram.closeAll();
+        opener.close();
     }
 }

@@ -5,6 +5,7 @@ import io.meshd.config.ConfigLoader;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
 import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.proxy.ProgramPorts;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.daemon.trust.JoinCalls;
 import io.meshd.identity.IpAddress;
@@ -108,6 +109,13 @@ public final class EmbeddedDaemon implements AutoCloseable {
             if (!started.completeExceptionally(e)) {
                 LOG.log(System.Logger.Level.ERROR, "meshd has ended", e);
             }
+        } catch (LinkageError e) {
+            started.completeExceptionally(
+                    new IOException("meshd did not start, because the program has another version "
+                            + "of a library that it needs, such as Netty 4.2: " + e, e));
+        } catch (RuntimeException | Error e) {
+            started.completeExceptionally(new IOException("meshd did not start: " + e, e));
+            throw e;
         } finally {
             started.completeExceptionally(new IOException("meshd did not start"));
         }
@@ -143,6 +151,10 @@ public final class EmbeddedDaemon implements AutoCloseable {
 
     public MeshSockets sockets() {
         return Objects.requireNonNull(running().sockets());
+    }
+
+    public ProgramPorts ports() {
+        return Objects.requireNonNull(running().ports());
     }
 
     public Snapshot snapshot() {

@@ -31,6 +31,7 @@ import io.meshd.daemon.packets.Pings;
 import io.meshd.daemon.packets.ReaderThreads;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.daemon.packets.StickySources;
+import io.meshd.daemon.proxy.ProgramPorts;
 import io.meshd.daemon.proxy.UserspacePorts;
 import io.meshd.daemon.report.HistoryKeeper;
 import io.meshd.daemon.report.MetricsPort;
@@ -376,8 +377,9 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     }
 
     private void closeStack() {
-        if (stack != null) {
-            stack.close();
+        long missing = stack == null ? 0 : stack.close();
+        if (missing > 0) {
+            LOG.log(System.Logger.Level.WARNING, "peers did not take the last {0} bytes in time", missing);
         }
     }
 
@@ -423,6 +425,11 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     }
 
     /** The sockets on the mesh; null unless the daemon runs in user space. */
+    @Nullable
+    ProgramPorts ports() {
+        return userspace == null ? null : userspace.ofProgram();
+    }
+
     @Nullable
     MeshSockets sockets() {
         return sockets;

@@ -2,11 +2,14 @@ package io.meshd.daemon.sockets;
 
 import io.meshd.identity.IpAddress;
 import java.io.IOException;
+import java.lang.ref.Cleaner;
+import java.lang.ref.Reference;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
@@ -16,12 +19,31 @@ import java.util.List;
  * only the ports that are opened here. Thread-safe.
  */
 public final class MeshSockets {
+    /** Closes the sockets that programs drop, as the JDK does. */
+    private static final Cleaner CLEANER = Cleaner.create();
+
     private final SharedStack shared;
     private volatile Resolver resolver = _ -> List.of();
+    private final Resolver ofSockets = new Resolver() {
+        @Override
+        public List<InetAddress> resolve(String name) throws IOException {
+            return MeshSockets.this.resolve(name);
+        }
+
+        @Override
+        public IOException explained(IOException failure, InetAddress address, int port) {
+            return resolver.explained(failure, address, port);
+        }
+    };
 
     /** Finds the addresses of a name, best first. */
     public interface Resolver {
         List<InetAddress> resolve(String name) throws IOException;
+
+        /** The failure of a connect to this port, as the same kind of exception, with what is known of its cause. */
+        default IOException explained(IOException failure, InetAddress address, int port) {
+            return failure;
+        }
     }
 
     public MeshSockets(SharedStack shared) {
@@ -44,7 +66,8 @@ public final class MeshSockets {
 
     /** A socket that is not connected yet. It looks up an unresolved address by the {@link Resolver}. */
     public Socket socket() throws IOException {
-        return new StackSocket(new TcpSocketImpl(shared, this::resolve));
+        TcpSocketImpl implementation = new TcpSocketImpl(shared, ofSockets);
+        return implementation.closedWith(new StackSocket(implementation), CLEANER);
     }
 
     /** Connects to the first address of a host that answers. A timeout of zero means none. */
@@ -55,24 +78,46 @@ public final class MeshSockets {
         return socket;
     }
 
-    /** Opens a TCP port at all addresses of this host; any port for 0. */
-    public ServerSocket listen(int port) throws IOException {
-        ServerSocket server = new ServerSocket(new TcpSocketImpl(shared, this::resolve)) {
+    /** A listening socket that is not bound yet. */
+    public ServerSocket serverSocket() {
+        TcpSocketImpl implementation = new TcpSocketImpl(shared, ofSockets);
+        return implementation.closedWith(new ServerSocket(implementation) {
             @Override
             public Socket accept() throws IOException {
+                if (isClosed() || !isBound()) {
+                    throw new SocketException(isClosed() ? "Socket is closed" : "Socket is not bound yet");
+                }
                 Socket accepted = socket();
                 implAccept(accepted);
+                Reference.reachabilityFence(this);
                 return accepted;
             }
-        };
+        }, CLEANER);
+    }
+
+    /** Opens a TCP port at all addresses of this host; any port for 0. */
+    public ServerSocket listen(int port) throws IOException {
+        ServerSocket server = serverSocket();
         server.bind(new InetSocketAddress(port));
         return server;
     }
 
     /** Opens a UDP port at all addresses of this host; any port for 0. */
     public DatagramSocket datagrams(int port) throws IOException {
-        DatagramSocket socket = new DatagramSocket(new UdpSocketImpl(shared)) {};
+        UdpSocketImpl implementation = new UdpSocketImpl(shared);
+        DatagramSocket socket = new StackDatagramSocket(implementation);
+        Cleaner.Cleanable _ = CLEANER.register(socket, implementation::close);
         socket.bind(new InetSocketAddress(port));
         return socket;
+    }
+
+    /** See {@link SharedStack#deliver}. */
+    public long deliver(Duration patience) {
+        return shared.deliver(patience);
+    }
+
+    /** See {@link SharedStack#finish}. */
+    public long finish(Duration patience) {
+        return shared.finish(patience);
     }
 }

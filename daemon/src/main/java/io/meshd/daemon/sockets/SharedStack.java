@@ -7,12 +7,16 @@ import io.meshd.netio.tun.PacketBatch;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.stack.IpStack;
 import io.meshd.stack.PacketOutput;
+import io.meshd.stack.TcpConnection;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.BindException;
+import java.net.InetAddress;
 import java.net.NoRouteToHostException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +29,11 @@ import java.util.concurrent.locks.ReentrantLock;
  * its timers, and programs wait in its sockets. Nobody holds the lock while encrypting or sending.
  */
 public final class SharedStack implements Part {
-    /** How long the end of the host waits for connections that were closed to deliver their data. */
-    private static final long LINGER_NANOS = 1_000_000_000L;
+    /** How long a stopping daemon waits for data to be delivered. systemd gives it ten seconds in all. */
+    private static final Duration STOP_MAX = Duration.ofSeconds(5);
+    /** How long anybody waits if only the end of a stream is still on its way. */
+    private static final long FIN_NANOS = 1_000_000_000L;
+
     private static final long LOOK_NANOS = 10_000_000L;
     /** What two system calls send. */
     private static final int BATCH_PACKETS = 88;
@@ -38,6 +45,8 @@ public final class SharedStack implements Part {
     private final Condition work = lock.newCondition();
     /** Signalled when packets have left the stack. */
     private final Condition sent = lock.newCondition();
+    /** For those who look from time to time. */
+    private final Condition never = lock.newCondition();
     private final Locked unlock = this::unlock;
     /** Those for which programs wait, each with the number of threads. */
     private final Map<Condition, Integer> awaited = new HashMap<>();
@@ -95,7 +104,11 @@ public final class SharedStack implements Part {
         return millis == 0 ? Deadlines.NEVER : System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
-    /** Waits once, with the lock held. {@code what} begins the message of a timeout. */
+    /**
+     * Waits once, with the lock held. As in the JDK's sockets, only a virtual thread can be interrupted.
+     *
+     * @param what begins the message of a timeout
+     */
     void await(Condition condition, long deadlineNanos, String what) throws IOException {
         requireOpen();
         if (Deadlines.isDue(deadlineNanos, System.nanoTime())) {
@@ -103,9 +116,18 @@ public final class SharedStack implements Part {
         }
         wakeSender();
         awaited.merge(condition, 1, Integer::sum);
+        boolean isVirtual = Thread.currentThread().isVirtual();
+        boolean wasInterrupted = !isVirtual && Thread.interrupted();
         try {
             awaitUntil(condition, deadlineNanos);
+        } catch (InterruptedIOException e) {
+            if (isVirtual) {
+                throw e;
+            }
         } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
             awaited.computeIfPresent(condition, (_, threads) -> threads == 1 ? null : threads - 1);
         }
     }
@@ -131,6 +153,14 @@ public final class SharedStack implements Part {
     void requireOpen() throws SocketException {
         if (isClosed) {
             throw new SocketException("This host of the mesh has stopped");
+        }
+    }
+
+    /** Refuses an address for {@code bind} that is neither the wildcard nor one of this host in the mesh. */
+    void requireOwn(InetAddress address) throws SocketException {
+        requireOpen();
+        if (!address.isAnyLocalAddress() && !stack.isOwn(IpAddress.of(address))) {
+            throw new BindException(address.getHostAddress() + " is no address of this host in the mesh");
         }
     }
 
@@ -206,21 +236,62 @@ public final class SharedStack implements Part {
         }
     }
 
-    /** Waits a moment for closed connections, resets all others, and wakes all threads. */
-    public void close() {
-        try (Locked _ = locked()) {
-            long endNanos = System.nanoTime() + LINGER_NANOS;
-            try {
-                while (!stack.tcp().delivering().isEmpty() && !Deadlines.isDue(endNanos, System.nanoTime())) {
-                    awaitUntil(sent, System.nanoTime() + LOOK_NANOS);
-                }
-            } catch (InterruptedIOException _) {
-                // The caller has no time, and is still interrupted.
+    /**
+     * Waits until the peers have acknowledged what was written, or the caller is interrupted. Returns the bytes that are
+     * missing.
+     *
+     * @param patience  for how long no peer may take anything
+     * @param endNanos  when to give up in any case
+     */
+    private long awaitDelivery(Duration patience, long endNanos) {
+        List<TcpConnection> delivering = stack.tcp().delivering();
+        long missing = Long.MAX_VALUE;
+        long quietUntilNanos = Deadlines.NEVER;
+        while (true) {
+            long now = System.nanoTime();
+            long left = delivering.stream().mapToLong(TcpConnection::undeliveredBytes).sum();
+            quietUntilNanos = left < missing ? now + (left == 0 ? FIN_NANOS : patience.toNanos()) : quietUntilNanos;
+            missing = left;
+            if (delivering.stream().noneMatch(TcpConnection::isDelivering)
+                    || Deadlines.isDue(Deadlines.earlier(endNanos, quietUntilNanos), now)) {
+                return missing;
             }
+            try {
+                wakeSender();
+                awaitUntil(never, now + LOOK_NANOS);
+            } catch (InterruptedIOException _) {
+                return missing;
+            }
+        }
+    }
+
+    /** Waits for as long as peers take what was written, and leaves all open. Returns the bytes that they lack. */
+    public long deliver(Duration patience) {
+        try (Locked _ = locked()) {
+            return awaitDelivery(patience, Deadlines.NEVER);
+        }
+    }
+
+    /** The same after closing all connections, as a kernel does when their program exits. */
+    public long finish(Duration patience) {
+        try (Locked _ = locked()) {
+            stack.tcp().closeAll(System.nanoTime());
+            long missing = awaitDelivery(patience, Deadlines.NEVER);
+            stack.tcp().delivering().forEach(TcpConnection::abort);
+            return missing;
+        }
+    }
+
+    /** The same for a few seconds at most. Then resets what is left, and wakes all threads. */
+    public long close() {
+        try (Locked _ = locked()) {
+            stack.tcp().closeAll(System.nanoTime());
+            long missing = awaitDelivery(STOP_MAX, System.nanoTime() + STOP_MAX.toNanos());
             isClosed = true;
             stack.reset();
             awaited.keySet().forEach(Condition::signalAll);
             work.signal();
+            return missing;
         }
     }
 }

@@ -3,6 +3,7 @@ package io.meshd.daemon.sockets;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
+import java.time.Duration;
 
 /** A socket on the mesh. Its reader can wait without a thread, whose stack is larger than an idle connection. */
 public final class StackSocket extends Socket {
@@ -17,5 +18,10 @@ public final class StackSocket extends Socket {
     /** If a read would wait, returns true, and starts {@code reader} on a virtual thread once it would not. */
     public boolean resumeWhenReadable(Runnable reader) throws IOException {
         return implementation.resumeWhenReadable(reader);
+    }
+
+    /** Waits at most this long until the peer has acknowledged all that was written. */
+    public void awaitDelivery(Duration time) {
+        implementation.awaitDelivery(System.nanoTime() + time.toNanos());
     }
 }

@@ -2,6 +2,7 @@ package io.meshd.daemon.sockets;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.stack.FourTuple;
 import io.meshd.stack.SocketFailure;
 import io.meshd.stack.TcpConnection;
 import io.meshd.stack.TcpLayer;
@@ -9,6 +10,7 @@ import io.meshd.stack.TcpListener;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.lang.ref.Cleaner;
 import java.net.BindException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -41,8 +43,10 @@ final class TcpSocketImpl extends SocketImpl {
     private @Nullable TcpConnection connection;
     private @Nullable TcpListener listener;
     private @Nullable Runnable reader;
+    private Cleaner.@Nullable Cleanable cleanable;
+    private int boundPort;
     private boolean isInputShut;
-    private boolean isOutputShut;
+
     private boolean isClosed;
 
     TcpSocketImpl(SharedStack shared, MeshSockets.Resolver resolver) {
@@ -66,9 +70,6 @@ final class TcpSocketImpl extends SocketImpl {
 
     @Override
     protected void connect(SocketAddress target, int timeoutMillis) throws IOException {
-        if (localport != 0) {
-            throw new BindException("A connection in the mesh cannot choose its own port");
-        }
         long endNanos = SharedStack.deadline(timeoutMillis);
         InetSocketAddress to = (InetSocketAddress) target;
         List<InetAddress> hosts = to.isUnresolved() ? resolver.resolve(to.getHostString()) : List.of(to.getAddress());
@@ -80,7 +81,9 @@ final class TcpSocketImpl extends SocketImpl {
                                 SharedStack.deadline(i + 1 < hosts.size() ? NEXT_ADDRESS_MILLIS : 0)));
                 return;
             } catch (SocketException | SocketTimeoutException e) {
-                first = first == null || first instanceof NoRouteToHostException ? e : first;
+                first = first == null || first instanceof NoRouteToHostException
+                        ? resolver.explained(e, hosts.get(i), to.getPort())
+                        : first;
             }
         }
         throw first == null ? new UnknownHostException(to.getHostString()) : first;
@@ -90,7 +93,13 @@ final class TcpSocketImpl extends SocketImpl {
         try (var _ = shared.locked()) {
             requireOpen();
             IpAddress remote = IpAddress.of(host);
-            TcpConnection made = shared.stack.tcp().connect(System.nanoTime(), shared.sourceFor(remote), remote, to);
+            FourTuple chosen = new FourTuple(shared.sourceFor(remote), boundPort, remote, to);
+            if (boundPort != 0 && !shared.stack.tcp().isFree(chosen)) {
+                throw new BindException("Address already in use");
+            }
+            TcpConnection made = boundPort == 0
+                    ? shared.stack.tcp().connect(System.nanoTime(), chosen.local(), remote, to)
+                    : shared.stack.tcp().connect(System.nanoTime(), chosen);
             if (made == null) {
                 throw new SocketException("This host has " + TcpLayer.CONNECTIONS_MAX + " connections, the maximum");
             }
@@ -112,6 +121,7 @@ final class TcpSocketImpl extends SocketImpl {
 
     private void attach(TcpConnection made, InetAddress host) {
         connection = made;
+        made.resetOnClose(options.lingerSeconds() == 0);
         made.onChange(() -> {
             changed.signalAll();
             Runnable waiting = reader;
@@ -127,9 +137,20 @@ final class TcpSocketImpl extends SocketImpl {
     }
 
     @Override
-    protected void bind(InetAddress host, int own) {
-        address = host;
-        localport = own;
+    protected void bind(InetAddress host, int own) throws SocketException {
+        try (var _ = shared.locked()) {
+            shared.requireOwn(host);
+            if (shared.stack.tcp().isListening(own)) {
+                throw portInUse(own);
+            }
+            address = host;
+            boundPort = own == 0 ? shared.stack.tcp().freePort() : own;
+            localport = boundPort;
+        }
+    }
+
+    private static BindException portInUse(int own) {
+        return new BindException("TCP port " + own + " of this host is already in use in the mesh");
     }
 
     @Override
@@ -138,7 +159,7 @@ final class TcpSocketImpl extends SocketImpl {
             shared.requireOpen();
             listener = shared.stack.tcp().listen(localport);
             if (listener == null) {
-                throw new BindException("TCP port " + localport + " of this host is already in use in the mesh");
+                throw portInUse(localport);
             }
             listener.onChange(changed::signalAll);
             localport = listener.port();
@@ -221,7 +242,7 @@ final class TcpSocketImpl extends SocketImpl {
             for (int done = 0; done < length;) {
                 TcpConnection open = connected();
                 requireSound(open);
-                if (isOutputShut) {
+                if (open.isShut()) {
                     throw new SocketException("Socket output is shutdown");
                 }
                 done += open.write(from, at + done, length - done);
@@ -289,23 +310,47 @@ final class TcpSocketImpl extends SocketImpl {
     protected void shutdownOutput() throws IOException {
         try (var _ = shared.locked()) {
             connected().shutdownOutput();
-            isOutputShut = true;
+
             changed.signalAll();
         }
     }
 
     @Override
     protected void close() {
+        Objects.requireNonNull(cleanable).clean();
+        int seconds = options.lingerSeconds();
+        if (seconds > 0) {
+            awaitDelivery(SharedStack.deadline(Math.min(seconds, Integer.MAX_VALUE / 1_000) * 1_000));
+        }
+    }
+
+    /** Must be called once, with the socket that has this, before it is used. */
+    <T> T closedWith(T socket, Cleaner cleaner) {
+        cleanable = cleaner.register(socket, this::release);
+        return socket;
+    }
+
+    /** Closes without waiting. */
+    private void release() {
         try (var _ = shared.locked()) {
-            isClosed = true;
             if (listener != null) {
                 listener.close();
-            } else if (connection != null && options.get(SO_LINGER).equals(0)) {
-                connection.abort();
             } else if (connection != null) {
                 connection.close(System.nanoTime());
             }
+            isClosed = true;
             changed.signalAll();
+        }
+    }
+
+    /** Waits until the peer has acknowledged all that was written, or never will. */
+    void awaitDelivery(long endNanos) {
+        try (var _ = shared.locked()) {
+            while (connection != null && connection.isDelivering()) {
+                shared.await(changed, endNanos, "Close");
+            }
+        } catch (IOException _) {
+            // As in the kernel, the connection goes on by itself.
         }
     }
 
@@ -317,11 +362,21 @@ final class TcpSocketImpl extends SocketImpl {
     @Override
     public void setOption(int id, Object value) {
         options.set(id, value);
+        followLinger();
+    }
+
+    private void followLinger() {
+        try (var _ = shared.locked()) {
+            if (connection != null) {
+                connection.resetOnClose(options.lingerSeconds() == 0);
+            }
+        }
     }
 
     @Override
     protected <T> void setOption(SocketOption<T> option, T value) {
-        options.set(StoredOptions.id(option), value);
+        options.set(option, value);
+        followLinger();
     }
 
     @Override
@@ -331,7 +386,7 @@ final class TcpSocketImpl extends SocketImpl {
 
     @Override
     protected <T> T getOption(SocketOption<T> option) {
-        return option.type().cast(options.get(StoredOptions.id(option)));
+        return options.get(option);
     }
 
     @Override

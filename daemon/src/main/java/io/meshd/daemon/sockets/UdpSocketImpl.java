@@ -13,6 +13,8 @@ import java.net.PortUnreachableException;
 import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.SocketOption;
+import java.net.StandardSocketOptions;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -21,10 +23,13 @@ import org.jspecify.annotations.Nullable;
 
 /** A UDP port of the stack, behind a {@link DatagramSocket}. Thread-safe. */
 final class UdpSocketImpl extends DatagramSocketImpl {
+    /** For all sockets, because a program may use one packet with several. */
+    private static final Map<DatagramPacket, Filled> FILLED = Collections.synchronizedMap(new WeakHashMap<>());
+
     private final SharedStack shared;
     private final Condition changed;
     private final StoredOptions options = new StoredOptions();
-    private final Map<DatagramPacket, Filled> filled = new WeakHashMap<>(2);
+
     private @Nullable UdpBinding binding;
 
     private record Filled(int length, int room) {}
@@ -38,9 +43,9 @@ final class UdpSocketImpl extends DatagramSocketImpl {
     protected void create() {}
 
     @Override
-    protected void bind(int port, InetAddress any) throws SocketException {
+    protected void bind(int port, InetAddress own) throws SocketException {
         try (var _ = shared.locked()) {
-            shared.requireOpen();
+            shared.requireOwn(own);
             binding = shared.stack.bind(port);
             if (binding == null) {
                 throw new BindException("UDP port " + port + " of this host is already in use in the mesh");
@@ -121,11 +126,11 @@ final class UdpSocketImpl extends DatagramSocketImpl {
     }
 
     /** Only the JDK can set the length of a packet without its room, so this remembers the room for the next use. */
-    private synchronized void fill(DatagramPacket packet, UdpBinding.Received received) {
-        Filled last = filled.get(packet);
+    private static void fill(DatagramPacket packet, UdpBinding.Received received) {
+        Filled last = FILLED.get(packet);
         int room = last != null && last.length == packet.getLength() ? last.room : packet.getLength();
         int length = Math.min(received.data().length(), Math.min(room, packet.getData().length - packet.getOffset()));
-        filled.put(packet, new Filled(length, room));
+        FILLED.put(packet, new Filled(length, room));
         System.arraycopy(received.data().toArray(), 0, packet.getData(), packet.getOffset(), length);
         packet.setLength(length);
         packet.setAddress(received.tuple().remote().toInetAddress());
@@ -146,11 +151,24 @@ final class UdpSocketImpl extends DatagramSocketImpl {
     @Override
     public void setOption(int id, Object value) {
         options.set(id, value);
+        followBuffer();
+    }
+
+    /** As in the kernel, the getter tells if the buffer is smaller than was asked for. */
+    private void followBuffer() {
+        int bytes = Math.min(options.get(StandardSocketOptions.SO_RCVBUF), UdpBinding.QUEUE_BYTES_MAX);
+        options.set(StandardSocketOptions.SO_RCVBUF, bytes);
+        try (var _ = shared.locked()) {
+            if (binding != null) {
+                binding.limitQueue(Math.max(bytes, UdpBinding.QUEUE_BYTES));
+            }
+        }
     }
 
     @Override
     protected <T> void setOption(SocketOption<T> option, T value) {
-        options.set(StoredOptions.id(option), value);
+        options.set(option, value);
+        followBuffer();
     }
 
     @Override
@@ -160,7 +178,7 @@ final class UdpSocketImpl extends DatagramSocketImpl {
 
     @Override
     protected <T> T getOption(SocketOption<T> option) {
-        return option.type().cast(options.get(StoredOptions.id(option)));
+        return options.get(option);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.meshd.netio.netlink;
 import io.meshd.netio.NativeAccess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -14,6 +15,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -115,6 +117,13 @@ public final class SocketOwner {
         return find("udp", sender, row -> is(row[LOCAL], sender) || row[LOCAL].matches("0+" + port(sender)));
     }
 
+    /** Whether a UDP socket is bound to exactly this address of loopback, or to all addresses of its family. */
+    public static boolean takesDatagrams(InetSocketAddress target) {
+        String exact = hex(target.getAddress()) + port(target);
+        return find("udp", target, row -> row[LOCAL].equals(exact) || is(row[LOCAL], target)
+                || row[LOCAL].equals("0".repeat(exact.indexOf(':')) + port(target))) != UNKNOWN;
+    }
+
     private static int find(String protocol, InetSocketAddress client, Predicate<String[]> isMeant) {
         String port = port(client);
         Set<String> users = new HashSet<>();
@@ -138,9 +147,15 @@ public final class SocketOwner {
     }
 
     private static boolean is(String column, InetSocketAddress address) {
-        String text = String.format(Locale.ROOT, "%08X",
-                ByteBuffer.wrap(address.getAddress().getAddress()).order(ByteOrder.nativeOrder()).getInt())
-                + port(address);
+        String text = hex(address.getAddress()) + port(address);
+
         return column.equals(text) || column.equals("0000000000000000FFFF0000" + text);
+    }
+
+    /** As the tables print an address: each word in the order of this machine. */
+    private static String hex(InetAddress address) {
+        ByteBuffer words = ByteBuffer.wrap(address.getAddress()).order(ByteOrder.nativeOrder());
+        return Stream.generate(() -> String.format(Locale.ROOT, "%08X", words.getInt())).limit(words.remaining() / 4)
+                .collect(Collectors.joining());
     }
 }

@@ -19,6 +19,9 @@ import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 
 /** Connects standard input and output to a port, through the daemon's proxy. */
 final class ConnectCommand implements Command {
@@ -30,13 +33,14 @@ final class ConnectCommand implements Command {
         return CommandSpec.of("connect", "Connect input and output to a port, in user space.")
                 .taking("PEER PORT", 2, 2)
                 .saying("PEER can be any name or address that the proxy reaches. The command ends when the other side",
-                        "closes. For ssh, write into ~/.ssh/config: ProxyCommand meshd connect %h %p")
+                        "has closed and the input is sent; on a terminal it does not wait for the input.",
+                        "For ssh, write into ~/.ssh/config: ProxyCommand meshd connect %h %p")
                 .example("meshd connect beta 22", "talk to the ssh server of beta")
                 .example("meshd connect 192.168.1.9 9100", "send standard input to a printer behind a gateway");
     }
 
     @Override
-    public int run(Invocation invocation) throws CommandException, ControlException, IOException {
+    public int run(Invocation invocation) throws CommandException, ControlException, IOException, InterruptedException {
         String host = invocation.peer();
         HostPort target = switch (HostPort.parse((host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host)
                 + ":" + invocation.argument(1))) {
@@ -53,23 +57,32 @@ final class ConnectCommand implements Command {
             if (!HttpHead.read(in).word(1).equals("200")) {
                 throw CommandException.failed(new String(in.readNBytes(PIECE_BYTES), StandardCharsets.UTF_8).strip());
             }
-            Thread.ofPlatform().daemon().start(() -> send(invocation.environment().in(), socket));
+            FutureTask<Boolean> sending = new FutureTask<>(() -> send(invocation.environment().in(), socket));
+            Thread.ofPlatform().daemon().start(sending);
             byte[] piece = new byte[PIECE_BYTES];
             for (int count; invocation.hasReader() && (count = in.read(piece)) >= 0;) {
                 invocation.out().write(piece, 0, count);
             }
+            if (invocation.hasReader() && !invocation.environment().isInteractive()) {
+                // The other side may still read. ssh ends its input when it sees this end.
+                invocation.out().close();
+                boolean _ = sending.get();
+            }
         } catch (SocketException e) {
-            throw CommandException.failed("the connection to " + target + " broke: " + e.getMessage());
+            throw broken(target, e);
+        } catch (ExecutionException e) {
+            throw broken(target, Objects.requireNonNull(e.getCause()));
         }
         return ExitStatus.DONE;
     }
 
-    private static void send(InputStream in, Socket socket) {
-        try {
-            in.transferTo(socket.getOutputStream());
-            socket.shutdownOutput();
-        } catch (IOException _) {
-            // The reading thread sees the end of the connection.
-        }
+    private static CommandException broken(HostPort target, Throwable cause) {
+        return CommandException.failed("the connection to " + target + " broke: " + cause.getMessage());
+    }
+
+    private static boolean send(InputStream in, Socket socket) throws IOException {
+        in.transferTo(socket.getOutputStream());
+        socket.shutdownOutput();
+        return true;
     }
 }

@@ -31,6 +31,7 @@ public final class PortCommand implements Command {
     private static final String REMOVE = "remove";
     private static final String ALL_USERS = "all-users";
     private static final String TABLE = "userspace";
+    private static final int PRIVILEGED_MAX = 1_023;
 
     private final boolean exposes;
 
@@ -80,6 +81,8 @@ public final class PortCommand implements Command {
             return ExitStatus.DONE;
         }
         List<PortForward> wanted = new ArrayList<>(present);
+        present.stream().filter(one -> one.port().equals(given.port()) && !one.equals(given) && !invocation.has(REMOVE))
+                .forEach(one -> invocation.note(one.port() + " led to " + one.target() + " until now"));
         boolean wasThere = wanted.removeIf(one -> one.port().equals(given.port()));
         if (!invocation.has(REMOVE)) {
             check(invocation, config, given, wasThere);
@@ -139,7 +142,8 @@ public final class PortCommand implements Command {
         String problem = wasThere ? null : LoopbackPorts.problem(given.port());
         if (problem != null) {
             throw CommandException
-                    .failed("cannot listen at " + given.port() + " (" + problem + "): choose another port, above 1023");
+                    .failed("cannot listen at " + given.port() + " (" + problem + "): choose another port"
+                            + (local <= PRIVILEGED_MAX ? ", above " + PRIVILEGED_MAX : ""));
         }
         if (!invocation.has(ALL_USERS) && !SocketOwner.isKnown()) {
             throw CommandException.failed("this system does not tell which user connects to a port: add --all-users, "

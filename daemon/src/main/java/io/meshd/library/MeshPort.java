@@ -1,0 +1,24 @@
+package io.meshd.library;
+
+import io.meshd.daemon.proxy.ProgramPorts;
+
+/** A port that leads into or out of a mesh. It stays open until it or its {@link MeshHost} is closed. */
+public final class MeshPort implements AutoCloseable {
+
+    private final ProgramPorts.Opened port;
+
+    MeshPort(ProgramPorts.Opened port) {
+        this.port = port;
+    }
+
+    /** Its number: in the mesh for an exposed port, and at 127.0.0.1 for a forwarded one. */
+    public int number() {
+        return port.number();
+    }
+
+    /** Closes the port, and resets its connections. */
+    @Override
+    public void close() {
+        port.closing().run();
+    }
+}
