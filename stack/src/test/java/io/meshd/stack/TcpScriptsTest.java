@@ -40,7 +40,8 @@ class TcpScriptsTest {
             try (InputStream in = TcpScriptsTest.class.getResourceAsStream("/tcp/" + file + ".txt")) {
                 for (String script : new String(in.readAllBytes(), StandardCharsets.UTF_8).split("\n\n", -1)) {
                     String title = script.lines().findFirst().orElseThrow();
-                    tests.add(DynamicTest.dynamicTest(title, () -> new Run(title).play(script.lines().skip(1).toList())));
+                    tests.add(
+                            DynamicTest.dynamicTest(title, () -> new Run(title).play(script.lines().skip(1).toList())));
                 }
             }
         }
@@ -78,7 +79,8 @@ class TcpScriptsTest {
             if (line.equals("> *")) {
                 sent.clear();
             } else if (line.startsWith(">")) {
-                assertThat(sent.poll()).as(where).matches(one -> one != null && one.matches(ScriptedPeer.Segment.parse(rest)));
+                assertThat(sent.poll()).as(where)
+                        .matches(one -> one != null && one.matches(ScriptedPeer.Segment.parse(rest)));
             } else {
                 assertThat(sent).as(where + ": not expected before").isEmpty();
                 act(words.getFirst(), rest, where);
@@ -92,7 +94,8 @@ class TcpScriptsTest {
                 case "port" -> peer.stackPort = Integer.parseInt(rest.getFirst());
                 case "<" -> arrive(peer.encode(now / MILLI, ScriptedPeer.Segment.parse(rest)));
                 case "accept" -> List.of("< S 0", "> S. 0 ack=1", "+10", "< . 1 ack=1").forEach(this::step);
-                case "connect" -> connection = stack.tcp().connect(now, peer.stackAddress, peer.address, ScriptedPeer.PORT);
+                case "connect" ->
+                    connection = stack.tcp().connect(now, peer.stackAddress, peer.address, ScriptedPeer.PORT);
                 case "write" -> {
                     int count = Integer.parseInt(rest.getFirst());
                     assertThat(connection().write(new byte[count], 0, count)).as(where).isEqualTo(count);
@@ -103,7 +106,8 @@ class TcpScriptsTest {
                 case "abort" -> connection().abort();
                 case "unlisten" -> listener.close();
                 // The first window is 65,535 bytes.
-                case "fill" -> List.of("< . 1:32768 ack=1", "< . 32768:65536 ack=1", "> . 1 ack=65536 win=0").forEach(this::step);
+                case "fill" ->
+                    List.of("< . 1:32768 ack=1", "< . 32768:65536 ack=1", "> . 1 ack=65536 win=0").forEach(this::step);
                 case "is" -> assertThat(state()).as(where).isEqualTo(rest.getFirst());
                 case "icmp" -> icmp(rest);
                 default -> pass(Long.parseLong(verb) * MILLI, rest);

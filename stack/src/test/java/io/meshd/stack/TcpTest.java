@@ -78,8 +78,9 @@ class TcpTest {
         for (IpStack stack : List.of(line.client, line.server)) {
             assertThat(stack.nextDeadlineNanos()).isEqualTo(Deadlines.NEVER);
             ChunkPool pool = stack.tcp().pool;
- assertThat(pool.usedBytes()).isZero();
- assertThat(List.of(pool.firstWindows, pool.grownWindows, pool.sending)).allMatch(budget -> budget.heldBytes() == 0);
+            assertThat(pool.usedBytes()).isZero();
+            assertThat(List.of(pool.firstWindows, pool.grownWindows, pool.sending))
+                    .allMatch(budget -> budget.heldBytes() == 0);
         }
     }
 

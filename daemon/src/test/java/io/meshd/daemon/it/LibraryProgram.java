@@ -5,16 +5,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.library.MeshHost;
 import io.meshd.library.MeshPeer;
-import java.nio.file.Path;
+import io.meshd.library.MeshPort;
+import io.meshd.library.MeshProxy;
 import io.meshd.operator.demo.SystemCommands;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.spi.InetAddressResolverProvider;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
 import java.security.Security;
 import java.util.HashMap;
 import java.util.List;
@@ -55,6 +62,7 @@ final class LibraryProgram {
             try (MeshHost beta = MeshHost.join(folder.resolve("beta"), token);
                     MeshHost gamma = MeshHost.join(folder.resolve("gamma"), invite(folder, "gamma"))) {
                 exchange(gamma, beta);
+                exchangeOnNio(gamma, beta);
                 forgotten = beta.listen(1);
                 assertThat(beta.peer(InetAddress.getLoopbackAddress())).isEmpty();
                 assertThat(SystemCommands.run(List.of("ss", "-Hltn")).orThrow().out().lines())
@@ -62,7 +70,7 @@ final class LibraryProgram {
                         .allMatch(line -> line.contains("127.0.0.1"));
             }
             assertThatThrownBy(forgotten::accept).isInstanceOf(SocketException.class);
-            try (MeshHost again = MeshHost.join(folder.resolve("beta"), token)) {
+            try (MeshHost again = MeshHost.join(folder.resolve("beta"), null)) {
                 exchange(again, alpha);
             }
             assertThat(globals()).isEqualTo(before);
@@ -106,5 +114,26 @@ final class LibraryProgram {
             assertThat(packet.getData()).isEqualTo(BYTES);
             assertThat(to.peer(packet.getAddress())).contains(sender);
         }
+    }
+
+    private static void exchangeOnNio(MeshHost from, MeshHost to) throws IOException {
+        try (ServerSocketChannel server = ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", 0));
+                MeshPort exposed = to.expose(0, (InetSocketAddress) server.getLocalAddress());
+                MeshPort forwarded = from.forward(to.name(), exposed.number());
+                MeshProxy proxy = from.proxy();
+                Socket proxied = new Socket(new Proxy(Proxy.Type.SOCKS, proxy.address()));
+                Socket _ = new Socket("127.0.0.1", forwarded.number())) {
+            proxied.connect(InetSocketAddress.createUnresolved(to.name(), exposed.number()));
+            for (int i = 0; i < 2; i++) {
+                try (SocketChannel accepted = server.accept()) {
+                    assertThat(to.peer(accepted.socket())).map(MeshPeer::name).contains(from.name());
+                }
+            }
+            try (SocketChannel local = SocketChannel.open(server.getLocalAddress())) {
+                assertThat(to.peer((InetSocketAddress) local.getLocalAddress())).isEmpty();
+            }
+        }
+        assertThatThrownBy(() -> from.connect(to.name(), 9)).isInstanceOf(ConnectException.class)
+                .hasMessageContaining("nothing listens at port 9");
     }
 }

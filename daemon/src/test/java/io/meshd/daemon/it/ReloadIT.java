@@ -302,7 +302,8 @@ class ReloadIT {
                 () -> assertThat(log(beta)).contains("\"message\":\"log.format: text -> json\"")));
         all.put("metrics.listen", new Change(beta, node + "[metrics]\nlisten = \"127.0.0.1:9000\"\n",
                 () -> assertThat(beta.host().run("ss", "-Hltn").out().replace("]", "")).contains("127.0.0.1:9000")));
-        Map.of("proxy_port", "1080", "forward", "[\"tcp/5432=db:5432\"]", "expose", "[\"tcp/80=localhost:8080\"]",
+        Map.of("proxy_port", "1080", "proxy_address", "\"0.0.0.0\"", "forward", "[\"tcp/5432=db:5432\"]", "expose",
+                "[\"tcp/80=localhost:8080\"]",
                 "all_users", "[\"tcp/1080\"]")
                 .forEach((key, value) -> all.put("userspace." + key,
                         new Change(beta, node + "[userspace]\n" + key + " = " + value + "\n",

@@ -36,7 +36,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Needs({"chromium", "curl", "dig", "dnsmasq", "dropbear", "initdb", "nginx", "pg_isready", "postgres", "psql", "rsync",
+@Needs({"chromium", "curl", "dig", "dnsmasq", "dropbear", "initdb", "nginx", "pg_isready", "postgres", "psql",
+        "python3", "rsync",
         "ssh", "ssh-keygen"})
 class UserspaceIT {
 
@@ -148,6 +149,22 @@ class UserspaceIT {
         assertThat(type(ssh + " root@db.mesh sha256sum <file")).isEqualTo(hash);
         assertThat(type("rsync -e \"" + ssh + "\" root@db.mesh:$HOME/file copy; sha256sum <copy")).isEqualTo(hash);
         assertThat(as(NOBODY, "meshd connect db 23").err()).contains("cannot reach db:23: Connection refused");
+    }
+
+    @Test
+    @Order(2)
+    void connectSendsAllToAReceiverThatHasNothingToSay() {
+        db.host().start("printer.log", "python3", "-uc", """
+                import hashlib, socket
+                server = socket.create_server(("", 9100))
+                print("listening")
+                client = server.accept()[0]
+                client.shutdown(socket.SHUT_WR)
+                print(hashlib.sha256(client.makefile("rb").read()).hexdigest())
+                """);
+        await(SOON, () -> assertThat(db.host().log("printer.log")).contains("listening"));
+        type("meshd connect db 9100 <file");
+        await(SOON, () -> assertThat(db.host().log("printer.log")).contains(hash.substring(0, 64)));
     }
 
     @Test

@@ -2,36 +2,29 @@ package io.meshd.daemon.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.config.UserspaceConfig;
-import io.meshd.config.files.Home;
-import io.meshd.config.ports.PortForward;
 import io.meshd.daemon.core.EventLog;
-import io.meshd.daemon.core.Faults;
-import io.meshd.daemon.sockets.MeshSockets;
-import io.meshd.daemon.sockets.SharedStack;
-import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
-import io.meshd.netio.dns.MeshZone;
-import io.meshd.netio.tun.PacketBatch;
+import io.meshd.netio.HttpHead;
 import io.meshd.node.sim.LiveHeap;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import org.junit.jupiter.api.AfterEach;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -46,69 +39,32 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 class UserspacePortsTest {
 
-    private static final IpAddress OWN = IpAddress.parse("10.99.0.1").orThrow();
-    private static final IpAddress DB = IpAddress.parse("10.99.0.2").orThrow();
     private static final InetAddress LOOPBACK = UserspaceConfig.LOOPBACK;
 
-    private final SharedStack stack = new SharedStack();
-    private final MeshSockets sockets = new MeshSockets(stack);
-    private final EventLog log = new EventLog();
-    private final Faults faults = new Faults(log);
-    private final SharedStack db = new SharedStack();
-    private final Future<?> sender = wire(stack, db);
-    private final Future<?> receiver = wire(db, stack);
+    @AutoClose
+    private final WiredHost laptop;
+    @AutoClose
+    private final WiredHost db;
     private final UserspacePorts ports;
+    private final EventLog log;
     private final ServerSocket server;
     private final int port;
-    private volatile boolean isWireCut;
 
     UserspacePortsTest(@TempDir Path folder) throws IOException {
-        stack.configure(List.of(OWN), 1_420);
-        db.configure(List.of(DB), 1_420);
-        Home home = Home.at(folder);
-        Files.createDirectory(home.state());
-        ports = new UserspacePorts(sockets, home, log, faults);
-        server = new MeshSockets(db).listen(80);
+        laptop = new WiredHost(WiredHost.LAPTOP, folder.resolve("laptop"));
+        db = new WiredHost(WiredHost.DB, folder.resolve("db"));
+        laptop.sendTo(db, new SplittableRandom(1));
+        db.sendTo(laptop, new SplittableRandom(2));
+        ports = laptop.ports;
+        log = laptop.log;
+        server = db.sockets.listen(80);
         try (ServerSocket free = new ServerSocket(0, 1, LOOPBACK)) {
             port = free.getLocalPort();
         }
     }
 
-    private Future<?> wire(SharedStack from, SharedStack to) {
-        FutureTask<Boolean> task = new FutureTask<>(() -> {
-            PacketBatch view = SharedStack.newView();
-            while (from.read(view, -1)) {
-                if (!isWireCut) {
-                    to.write(view);
-                }
-                view.clear();
-            }
-            return true;
-        });
-        Thread.ofPlatform().start(task);
-        return task;
-    }
-
-    @AfterEach
-    void stop() throws Exception {
-        ports.close();
-        stack.close();
-        db.close();
-        sender.get();
-        receiver.get();
-        assertThat(faults.count()).isZero();
-    }
-
     private void configure(int proxy, String forward, String expose) {
-        ports.follow(new UserspaceConfig(proxy, list(forward), list(expose), List.of()),
-                new MeshResolver.View(
-                        new MeshZone("mesh", new MeshZone.Host("laptop", List.of(OWN)),
-                                List.of(new MeshZone.Host("db", List.of(DB))), List.of()),
-                        Prefix.DEFAULT_ROUTES, List.of()));
-    }
-
-    private static List<PortForward> list(String entry) {
-        return entry.isEmpty() ? List.of() : List.of(PortForward.parse(entry).orThrow());
+        laptop.configure(proxy, forward, expose);
     }
 
     private Socket send(String text) throws IOException {
@@ -154,17 +110,20 @@ class UserspacePortsTest {
             "Sec-Fetch-Site: cross-site|Sec-Fetch-Dest: image"})
     void aForwardedPortRefusesForeignPages(String fields) throws IOException {
         configure(0, port + "=db:80", "");
-        assertThatThrownBy(() -> {
-            try (Socket client = send("GET / HTTP/1.1|" + fields.replace("PORT", "" + port) + "||")) {
-                rest(client);
-            }
-        }).isInstanceOf(SocketException.class);
+        try (Socket client = new Socket(LOOPBACK, port)) {
+            client.getOutputStream().write(("GET / HTTP/1.1|" + fields.replace("PORT", "" + port) + "||")
+                    .replace("|", "\r\n").getBytes(StandardCharsets.ISO_8859_1));
+            assertThat(HttpHead.read(client.getInputStream()).word(1)).isEqualTo("403");
+        }
+        assertThatThrownBy(() -> rest(server.accept())).hasMessageContaining("reset");
+
         assertThat(log.warnings()).singleElement().asString().contains("foreign web page");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "GET /key|GET /other|", "POST / HTTP/1.1|Origin: http://localhost:3000||body",
-            "GET / HTTP/1.1|Sec-Fetch-Site: cross-site|Sec-Fetch-Dest: document||"})
+            "GET / HTTP/1.1|Sec-Fetch-Site: cross-site|Sec-Fetch-Dest: document||",
+            "GET / HTTP/1.1|Origin: http://db.mesh||"})
     void aForwardedPortPassesAllElseAndAReset(String text) throws IOException {
         configure(0, port + "=db:80", "");
         try (Socket client = send(text)) {
@@ -173,6 +132,31 @@ class UserspacePortsTest {
                 served.setSoLinger(true, 0);
             }
             assertThatThrownBy(() -> rest(client)).hasMessageContaining("reset");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"GET http://198.51.100.1/a,GET http://198.51.100.1/a",
+            "CONNECT 198.51.100.1:443,CONNECT 198.51.100.1:443"})
+    void theCompanysProxyGetsWhatIsOutsideTheMesh(String request, String passed) throws IOException {
+        try (ServerSocket company = new ServerSocket(0, 1, LOOPBACK)) {
+            laptop.carried = List.of(Prefix.host(WiredHost.DB));
+            laptop.upstream = new UpstreamProxy(Map.of("all_proxy", "http://a:b@127.0.0.1:" + company.getLocalPort()),
+                    null, port);
+            configure(port, "", "");
+            try (Socket client = send(request + " HTTP/1.1|Proxy-Authorization: Basic eDp5||");
+                    Socket asked = company.accept()) {
+                HttpHead head = HttpHead.read(asked.getInputStream());
+                assertThat(head.start()).isEqualTo(passed + " HTTP/1.1");
+                assertThat(head.value("Proxy-Authorization")).isEqualTo("Basic YTpi");
+                finish(asked, "HTTP/1.1 200 OK||hello");
+                assertThat(rest(client)).endsWith("||hello");
+            }
+            for (String ofMesh : List.of("db:81", "typo.mesh:80")) {
+                try (Socket client = send("CONNECT " + ofMesh + " HTTP/1.1||")) {
+                    assertThat(rest(client)).contains("502").doesNotContain("the proxy");
+                }
+            }
         }
     }
 
@@ -192,13 +176,16 @@ class UserspacePortsTest {
         }
     }
 
-    @Test
-    void datagramsPassAForwardedAndAnExposedPort() throws IOException {
-        try (DatagramSocket service = new DatagramSocket(0, LOOPBACK); DatagramSocket client = new DatagramSocket()) {
+    @ParameterizedTest
+    @ValueSource(strings = {"127.0.0.1", "::1"})
+    void datagramsPassAForwardedAndAnExposedPort(String address) throws IOException {
+        assumeTrue(NetworkInterface.getByInetAddress(InetAddress.ofLiteral(address)) != null);
+        try (DatagramSocket service = new DatagramSocket(0, InetAddress.ofLiteral(address));
+                DatagramSocket client = new DatagramSocket()) {
             configure(0, "udp/" + port + "=laptop:7", "udp/7=" + service.getLocalPort());
             service.setSoTimeout(20_000);
             client.setSoTimeout(20_000);
-            for (int size : List.of(1, 9_000)) {
+            for (int size : List.of(1, 0, 9_000)) {
                 client.send(new DatagramPacket(new byte[size], size, LOOPBACK, port));
                 DatagramPacket packet = new DatagramPacket(new byte[10_000], 10_000);
                 service.receive(packet);
@@ -214,6 +201,7 @@ class UserspacePortsTest {
     void fiveThousandIdleConnectionsTakeLessThanFiftyMegabytes() throws IOException {
         configure(port, "", "");
         List<Socket> clients = new ArrayList<>();
+        List<Socket> accepted = new ArrayList<>();
         long before = LiveHeap.bytes();
         try {
             for (int i = 0; i < 5_000; i++) {
@@ -222,12 +210,15 @@ class UserspacePortsTest {
                 client.connect(InetSocketAddress.createUnresolved("db", 80));
                 client.getOutputStream().write(new byte[1_000]);
                 Socket served = server.accept();
+                accepted.add(served);
                 served.getOutputStream().write(served.getInputStream().readNBytes(1_000));
                 client.getInputStream().skipNBytes(1_000);
             }
             // Frees db's ends of the connections, while laptop keeps its own. The test's clients still count.
-            isWireCut = true;
-            db.close();
+            db.loss = 1;
+            accepted.forEach(OpenPort::closeQuietly);
+            accepted.clear();
+            db.stack.close();
             assertThat(LiveHeap.bytes() - before).isLessThan(50_000_000);
         } finally {
             clients.forEach(OpenPort::closeQuietly);

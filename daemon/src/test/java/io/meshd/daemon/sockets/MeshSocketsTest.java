@@ -5,18 +5,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.netio.tun.PacketBatch;
+import io.meshd.node.sim.LiveHeap;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.PortUnreachableException;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.net.StandardSocketOptions;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +27,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import jdk.net.ExtendedSocketOptions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -112,5 +116,61 @@ class MeshSocketsTest {
         server.close();
         client.send(new DatagramPacket(new byte[1], 1));
         assertThatThrownBy(() -> client.receive(packet)).isInstanceOf(PortUnreachableException.class);
+    }
+
+    @Test
+    void bindsAsTheJdkDoes() throws IOException {
+        try (ServerSocket server = sockets.serverSocket(); Socket client = sockets.socket()) {
+            assertThatThrownBy(server::accept).hasMessageContaining("not bound");
+            assertThatThrownBy(() -> client.bind(new InetSocketAddress("192.0.2.1", 0)))
+                    .isInstanceOf(BindException.class);
+            server.bind(null);
+            client.bind(null);
+            int own = client.getLocalPort();
+            client.connect(new InetSocketAddress(OWN, server.getLocalPort()));
+            assertThat(server.accept().getPort()).isPositive().isEqualTo(own);
+
+            client.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, 30);
+            assertThat(client.getOption(ExtendedSocketOptions.TCP_KEEPIDLE)).isEqualTo(30);
+        }
+    }
+
+    @Test
+    void aLargerReceiveBufferHoldsMoreDatagrams() throws IOException {
+        try (DatagramSocket socket = sockets.datagrams(53)) {
+            socket.setReceiveBufferSize(4 << 20);
+            DatagramPacket packet = new DatagramPacket(new byte[1_000], 1_000, OWN, 53);
+            for (int i = 0; i < 2_000; i++) {
+                socket.send(packet);
+            }
+            for (int i = 0; i < 2_000; i++) {
+                socket.receive(packet);
+            }
+            socket.setReceiveBufferSize(Integer.MAX_VALUE);
+            assertThat(socket.getReceiveBufferSize()).isEqualTo(8 << 20);
+            assertThat(socket.getOption(StandardSocketOptions.SO_BROADCAST)).isFalse();
+        }
+    }
+
+    @Test
+    void aDroppedSocketIsClosed() throws Exception {
+        try (ServerSocket server = sockets.listen(80)) {
+            sockets.connect("self", 80, Duration.ZERO).getOutputStream().write(7);
+            Future<byte[]> all = threads.submit(server.accept().getInputStream()::readAllBytes);
+            while (!all.isDone()) {
+                long _ = LiveHeap.bytes();
+            }
+            assertThat(all.get()).containsExactly(7);
+        }
+    }
+
+    @Test
+    void theEndOfTheHostTellsWhatNobodyTook() throws IOException {
+        try (ServerSocket server = sockets.listen(80);
+                Socket client = sockets.connect("self", 80, Duration.ZERO);
+                Socket _ = server.accept()) {
+            client.getOutputStream().write(new byte[200_000]);
+            assertThat(stack.deliver(Duration.ofMillis(500))).isBetween(200_000L - 65_535, 200_000L);
+        }
     }
 }

@@ -1,0 +1,159 @@
+package io.meshd.daemon.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.config.UserspaceConfig;
+import io.meshd.daemon.sockets.SharedStack;
+import io.meshd.daemon.sockets.StackSocket;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Generated pairs of programs observe the same on each way through user space as over the kernel. {@code
+ * -Dmeshd.simulation.seeds=N} runs more, and {@code -Dmeshd.seed=N} one.
+ */
+@EnabledOnOs(OS.LINUX)
+@Tag("slow")
+class SocketPairsTest {
+
+    /** Far more than any story needs. The faults that this finds are stalls. */
+    private static final Duration STORY_MAX = Duration.ofSeconds(90);
+
+    @TempDir
+    private Path folder;
+
+    private interface Story {
+        List<String> play(SocketWay way, WiredHost laptop, WiredHost db) throws Exception;
+    }
+
+    static LongStream seeds() {
+        Long one = Long.getLong("meshd.seed");
+        return one != null ? LongStream.of(one) : LongStream.range(0, Long.getLong("meshd.simulation.seeds", 36));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void agree(long seed) throws Exception {
+        SplittableRandom random = new SplittableRandom(seed);
+        boolean isUdp = seed % 6 == 5;
+        StreamStory streams = StreamStory.generate(random);
+        // A lost reset shows only at the next write, also in the kernel.
+        double loss = isUdp || streams.connections() > 20 || random.nextInt(4) > 0
+                || streams.rounds().getLast().act() == StreamStory.Act.RESET ? 0 : 0.02;
+        Story story = isUdp
+                ? (way, laptop, db) -> datagrams(new SplittableRandom(seed), way, laptop, db)
+                : (way, laptop, db) -> streams(streams, way, laptop, db);
+        List<String> expected = play(story, SocketWay.KERNEL, 0, random);
+        for (SocketWay way : EnumSet.complementOf(EnumSet.of(SocketWay.KERNEL))) {
+            if (!isUdp || way.carriesDatagrams()) {
+                assertThat(play(story, way, loss, random)).as("seed %d, %s, loss %s: %s", seed, way, loss,
+                        isUdp ? "UDP" : streams).isEqualTo(expected);
+            }
+        }
+    }
+
+    private List<String> play(Story story, SocketWay way, double loss, SplittableRandom random) throws Exception {
+        try (WiredHost laptop = new WiredHost(WiredHost.LAPTOP, folder.resolve("laptop"));
+                WiredHost db = new WiredHost(WiredHost.DB, folder.resolve("db"))) {
+            laptop.loss = loss;
+            db.loss = loss;
+            laptop.sendTo(db, random.split());
+            db.sendTo(laptop, random.split());
+            FutureTask<List<String>> task = new FutureTask<>(() -> story.play(way, laptop, db));
+            Thread.startVirtualThread(task);
+            try {
+                return task.get(STORY_MAX.toSeconds(), TimeUnit.SECONDS);
+            } catch (TimeoutException _) {
+                return List.of("a stall");
+            }
+        }
+    }
+
+    private static List<String> streams(StreamStory story, SocketWay way, WiredHost laptop, WiredHost db)
+            throws Exception {
+        BiConsumer<Boolean, Socket> exit = (isClient, socket) -> {
+            if (socket instanceof StackSocket) {
+                SharedStack stack = (isClient ? laptop : db).stack;
+                assertThat(stack.finish(STORY_MAX)).isZero();
+                stack.close();
+            } else {
+                OpenPort.closeQuietly(socket);
+            }
+        };
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            Set<String> seen = new TreeSet<>();
+            for (Future<String> pair : threads.invokeAll(way.connect(laptop, db, story.connections()).stream()
+                    .<Callable<String>>map(ends -> () -> story.play(ends, exit).toString()).toList())) {
+                seen.add(pair.get());
+            }
+            return List.copyOf(seen);
+        }
+    }
+
+    /** The server answers each datagram, whose size may exceed the room for it. */
+    private static List<String> datagrams(SplittableRandom random, SocketWay way, WiredHost laptop, WiredHost db)
+            throws Exception {
+        List<String> seen = new ArrayList<>();
+        try (DatagramSocket server = way.hasServerInMesh()
+                ? db.sockets.datagrams(0)
+                : new DatagramSocket(0, UserspaceConfig.LOOPBACK);
+                DatagramSocket client = way.hasClientInMesh() ? laptop.sockets.datagrams(0) : new DatagramSocket()) {
+            InetSocketAddress to = way.entrance(laptop, db, true, server.getLocalPort());
+            DatagramPacket packet = new DatagramPacket(new byte[1 << 16], 1 << random.nextInt(8, 17));
+            for (int left = random.nextInt(1, 20); left > 0; left--) {
+                byte[] data = new byte[random.nextInt(Math.min(65_508, 1 << random.nextInt(18)))];
+                random.nextBytes(data);
+                client.send(new DatagramPacket(data, data.length, to));
+                server.receive(packet);
+                server.send(new DatagramPacket(packet.getData(), packet.getLength(), packet.getSocketAddress()));
+                DatagramPacket answer = new DatagramPacket(new byte[1 << 16], 1 << 16);
+                client.receive(answer);
+                seen.add(answer.getLength() + " " + answer.getSocketAddress().equals(to) + " "
+                        + Arrays.mismatch(data, answer.getData()));
+            }
+            client.setSoTimeout(10);
+            Callable<String> receive = () -> StreamStory.observe(() -> {
+                client.receive(packet);
+                return "a datagram";
+            }) + " " + client.isClosed();
+            seen.add(receive.call());
+            client.setSoTimeout(0);
+            FutureTask<String> waiting = new FutureTask<>(receive);
+            Thread reader = Thread.startVirtualThread(waiting);
+            while (reader.getState() != Thread.State.WAITING) {
+                LockSupport.parkNanos(1_000_000);
+            }
+            client.setSoTimeout(60_000);
+            (random.nextBoolean() ? (Runnable) reader::interrupt : (Runnable) client::close).run();
+            seen.add(waiting.get().split(" ", -1)[0] + " " + client.isClosed());
+        }
+        return seen;
+    }
+}
