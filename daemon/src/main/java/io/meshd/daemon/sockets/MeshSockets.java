@@ -88,9 +88,12 @@ public final class MeshSockets {
                     throw new SocketException(isClosed() ? "Socket is closed" : "Socket is not bound yet");
                 }
                 Socket accepted = socket();
-                implAccept(accepted);
-                Reference.reachabilityFence(this);
-                return accepted;
+                try {
+                    implAccept(accepted);
+                    return accepted;
+                } finally {
+                    Reference.reachabilityFence(this);
+                }
             }
         }, CLEANER);
     }

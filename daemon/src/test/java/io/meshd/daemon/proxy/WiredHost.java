@@ -16,9 +16,9 @@ import io.meshd.netio.tun.PacketBatch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.random.RandomGenerator;
@@ -95,10 +95,10 @@ final class WiredHost implements AutoCloseable {
     }
 
     @Override
-    public void close() throws ExecutionException, InterruptedException {
+    public void close() {
         ports.close();
         stack.close();
-        sender.get();
+        assertThat(sender).succeedsWithin(Duration.ofMinutes(1));
         assertThat(faults.count()).isZero();
     }
 }

@@ -90,9 +90,7 @@ function showNotices() {
     );
   update(byId('notices'), [warnings, waiting], () => [
     warnings.length > 0 && folded(faults(), 'warning', prose(warnings[0])),
-    waiting.length > OFFERS_MAX
-      ? folded(offers(), 'offer', '')
-      : waiting.length > 0 && element('ul', {}, offers()),
+    waiting.length > OFFERS_MAX ? folded(offers(), 'offer', '') : waiting.length > 0 && element('ul', {}, offers()),
   ]);
 }
 

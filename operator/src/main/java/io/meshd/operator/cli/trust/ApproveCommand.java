@@ -64,7 +64,9 @@ public final class ApproveCommand implements Command {
             throws CommandException, ControlException, IOException, InterruptedException {
         for (int left = LOOKS;; left--) {
             Overview overview = invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).overview();
-            Optional<Overview.Offer> offer = Stream.ofNullable(overview).flatMap(one -> one.offers().stream())
+            Optional<Overview.Offer> offer = (overview == null
+                    ? Stream.<Overview.Offer>empty()
+                    : overview.offers().stream())
                     .filter(one -> one.peer().equals(name)).findFirst();
             if (offer.isPresent() || left == 0) {
                 return offer.orElseGet(() -> new Overview.Offer(name, List.of(), List.of(), false));
