@@ -318,6 +318,10 @@ public final class Neighbour {
         return helloNanos != Deadlines.NEVER && handshakeNanos != Deadlines.NEVER && helloNanos - handshakeNanos >= 0;
     }
 
+    boolean isKnownOnlyByHello() {
+        return hasSentHello && memberState != MemberState.ALIVE && memberState != MemberState.SUSPECT;
+    }
+
     boolean hasLeft() {
         return memberState == MemberState.LEFT;
     }

@@ -14,6 +14,7 @@ import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.SignalCandidate;
+import io.scalecube.cluster.Member;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -36,13 +37,18 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
             PublicKey key = one.key();
             NodeRecord record = one.record();
             if (key != null) {
-                members.add(new Member(key, one.isPresent(), one.hasLeft(),
+                members.add(new Member(key, isPresent(one, nowNanos), one.hasLeft(),
                         !one.grant().isEphemeral() && !one.grant().prefixes().isEmpty(),
                         record == null || one.hasCapability(Capability.DHT), record != null && isPublic(record),
                         isReached(one, AddressScope.PRIVATE), isReached(one, AddressScope.GLOBAL)));
             }
         }
         return members;
+    }
+
+    /** If the path breaks just after a hello, membership never has the peer alive, and so does not lose it either. */
+    private static boolean isPresent(Neighbour one, long nowNanos) {
+        return one.isPresent() && !(one.isKnownOnlyByHello() && one.isSilentFor(2 * SILENT_NANOS, nowNanos));
     }
 
     @Override

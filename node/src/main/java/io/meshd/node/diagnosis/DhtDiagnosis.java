@@ -78,7 +78,11 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
                     "If this lasts, use IPv6 on both hosts, or add a relay that both reach.");
         }
         return nowNanos - call.heardNanos() < MEETING_NANOS
-                ? new Reason(Cause.TRYING, answered + " Both hosts try to connect.")
+                ? new Reason(Cause.TRYING, answered + " Both hosts try to connect."
+                        + (call.mapping().isDependent() || endpoints.mapping().isDependent()
+                                ? " One NAT is hard, which not every router on the other side allows. If this lasts for two minutes, "
+                                        + RELAY
+                                : ""))
                 : new Reason(
                         call.mapping().isDependent() || endpoints.mapping().isDependent()
                                 ? Cause.HARD_NAT

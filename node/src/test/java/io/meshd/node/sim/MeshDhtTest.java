@@ -3,6 +3,7 @@ package io.meshd.node.sim;
 import static io.meshd.node.sim.DhtHomes.DAY;
 import static io.meshd.node.sim.DhtHomes.HOUR;
 import static io.meshd.node.sim.DhtHomes.MINUTE;
+import static io.meshd.node.sim.SimulatedNetwork.MILLI;
 import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -351,6 +352,25 @@ class MeshDhtTest {
             alpha.start();
             beta.start();
             requireMeeting(homes, "IPv6", beta, alpha, MEETING_NANOS);
+        });
+    }
+
+    @Test
+    void pathThatBreaksAtAMeetingIsFoundAgain() {
+        run("train", homes -> {
+            SimulatedHost[] hosts = homes(homes, 2);
+            homes.settle(hosts);
+            for (int millis = 0; millis < 400; millis += 50) {
+                renumber(hosts);
+                homes.network.run(SECOND);
+                long begunNanos = homes.network.nowNanos();
+                while (!hosts[1].reaches(hosts[0], 100 * MILLI)
+                        && homes.network.nowNanos() - begunNanos < MEETING_NANOS) {
+                    homes.network.run(MILLI);
+                }
+                assertThat(homes.network.nowNanos() - begunNanos).as("after %d ms", millis).isLessThan(MEETING_NANOS);
+                homes.network.run(millis * MILLI / 4);
+            }
         });
     }
 
