@@ -63,4 +63,16 @@ public record Facts(PublicKey key, String name, List<Prefix> prefixes, boolean r
     public boolean fitsDecision() {
         return prefixes.size() <= NodeRecord.PREFIXES_MAX;
     }
+
+    /**
+     * Those of its prefixes that have the host's own addresses, without the networks and devices behind it. None in a family
+     * in which it has its derived address.
+     */
+    public List<Prefix> ownPrefixes(OverlayAddresses ranges) {
+        List<Prefix> derived = ranges.of(key).stream().map(Prefix::host).filter(prefixes::contains).toList();
+        return Stream.of(false, true).filter(isV6 -> derived.stream().noneMatch(own -> own.address().isV6() == isV6))
+                .flatMap(isV6 -> prefixes.stream()
+                        .filter(prefix -> prefix.address().isV6() == isV6 && !prefix.isDefaultRoute()).limit(1))
+                .toList();
+    }
 }

@@ -239,7 +239,8 @@ public final class FleetCommands {
     }
 
     private Frame welcome(Facts facts) {
-        return new Frame.Welcome(facts.name(), facts.prefixes(), facts.relay(), mesh().log().founders().encode());
+        return new Frame.Welcome(facts.name(), facts.ownPrefixes(local.host().ranges()), facts.relay(),
+                mesh().log().founders().encode());
     }
 
     /** Tells administrators of hosts that a partition has let in. */

@@ -38,6 +38,7 @@ import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.protocol.invitation.MeetingAnswer;
 import io.meshd.trust.Admission;
 import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.Facts;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.PolicyCommands;
@@ -604,10 +605,14 @@ public final class InvitationHandler {
             case Admission.Known(AuthorizedKey.Member known, var _) -> {
                 AuthorizedKey.Member entry = setsEnd ? known.until(end) : known;
 
-                yield welcome(hosts, invited, place == null ? entry : entry.at(place));
+                // It would take the block of its devices, or its LAN, for addresses of its own.
+                yield welcome(hosts, invited, place == null ? entry : entry.at(place),
+                        !invited.prefixes().isEmpty() && entry.prefixes().containsAll(invited.prefixes())
+                                ? invited.prefixes()
+                                : Facts.of(entry).ownPrefixes(local.host().ranges()));
             }
             case Admission.Fits(AuthorizedKey.Member entry) -> {
-                Frame welcome = welcome(hosts, invited, entry.until(end));
+                Frame welcome = welcome(hosts, invited, entry.until(end), entry.prefixes());
 
                 LOG.log(System.Logger.Level.INFO, "{0} joined with the invitation {1}; hosts that do not follow this"
                         + " one as administrator need: {2}", entry.name(), invited.id(),
@@ -617,7 +622,7 @@ public final class InvitationHandler {
         };
     }
 
-    private Frame welcome(HostCommands hosts, Invited invited, AuthorizedKey.Member entry)
+    private Frame welcome(HostCommands hosts, Invited invited, AuthorizedKey.Member entry, List<Prefix> own)
             throws DecisionRefused, IOException {
         Founders founders = hosts.join(invited.guest(), entry);
         resolve(invited.guest());
@@ -625,7 +630,7 @@ public final class InvitationHandler {
             invitations.use(invited, new Invited.Use(entry.key(), entry.name(), clock.instant()));
             offerInDht();
         }
-        return new Frame.Welcome(entry.name(), entry.prefixes(), entry.relay(),
+        return new Frame.Welcome(entry.name(), own, entry.relay(),
                 founders == null ? Bytes.EMPTY : founders.encode());
     }
 

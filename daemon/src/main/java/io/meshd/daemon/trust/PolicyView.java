@@ -13,6 +13,7 @@ import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.FleetCommands;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.PolicyCommands;
+import io.meshd.trust.ThisHost;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
@@ -27,6 +28,7 @@ import io.meshd.trust.policy.Reach;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.policy.Subject;
 import io.meshd.trust.replay.WithdrawnNetworks;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -54,6 +56,7 @@ final class PolicyView {
     final Instant now;
     final PublicKey self;
     private final WithdrawnNetworks withdrawn;
+    private final ThisHost.Networks ownNetworks;
 
     PolicyView(TrustKeeper keeper, LocalTrust local, Snapshot snapshot, OtherAddresses addresses) {
         MeshPolicy mesh = new PolicyCommands(keeper, local).whole();
@@ -65,6 +68,7 @@ final class PolicyView {
         this.domain = snapshot.config().names().domain();
         this.now = local.now();
         this.withdrawn = snapshot.map().withdrawn();
+        this.ownNetworks = local.host().networks();
     }
 
     PolicyWords words(Policy of) {
@@ -158,6 +162,7 @@ final class PolicyView {
         }
         Stream.of(source, destination).flatMap(subject -> Stream.ofNullable(withdrawal(reach.places(subject))))
                 .forEach(obstacles::add);
+        obstacles.addAll(Stream.ofNullable(detour(reach.places(source), reach.places(destination))).toList());
         List<AccessReport.Pair> pairs = reach.places(source).stream()
                 .flatMap(sender -> reach.places(destination).stream().filter(sender::canSendTo)
                         .flatMap(receiver -> byAddress(reach, sender, receiver, ports)))
@@ -171,6 +176,34 @@ final class PolicyView {
                 .toList();
         return new AccessReport(words.word(source), words.word(destination), ports.toString(), of.isClosed(), pairs,
                 obstacles);
+    }
+
+    /** A host sends packets for its own LAN there directly, and forwards them only if it claims that LAN. */
+    private @Nullable String detour(List<Place> sources, List<Place> targets) {
+        Statement.Device device = sources.size() == 1 && sources.getFirst().site() != null
+                ? policy.device(sources.getFirst().site())
+                : null;
+        Party home = device == null ? null : parties.member(device.home());
+        if (home == null || targets.isEmpty()) {
+            return null;
+        }
+        List<Prefix> shared = Stream.concat(self.equals(home.key()) ? ownNetworks().stream() : Stream.empty(),
+                parties.members().stream().flatMap(gateway -> gateway.networks().stream())
+                        .filter(network -> home.others().stream().anyMatch(network::overlaps)))
+                .flatMap(network -> network.without(home.networks()).stream()).toList();
+        return targets.stream().flatMap(place -> place.prefixes().stream())
+                .allMatch(prefix -> prefix.without(shared).isEmpty())
+                        ? "its host " + home.name()
+                                + " is in that network without being its gateway: claim it there, or add the device on its gateway"
+                        : null;
+    }
+
+    private List<Prefix> ownNetworks() {
+        try {
+            return ownNetworks.read();
+        } catch (IOException _) {
+            return List.of();
+        }
     }
 
     /** Null unless all these places are in withdrawn networks to which no other host leads. */

@@ -329,6 +329,33 @@ class PolicyIT {
     }
 
     @Test
+    void aGatewayThatJoinsAgainKeepsItsAddressAndItsClaim() {
+        MeshdHost bob = office.member("bob");
+        type(bob, "peer add tablet");
+        type(bob, "claim 192.168.70.0/24");
+        await(LabOffice.LIMIT, () -> assertThat(type(hq, "status").out()).contains("192.168.70.0/24"));
+        type(hq, "approve bob");
+
+        type(bob, "join " + office.invite("--name bob --for 7d"));
+        assertThat(type(bob, "claim").out()).contains("192.168.70.0/24");
+
+        type(bob, "leave --yes");
+        assertThat(type(bob, "join " + office.invite("--name bob")).out()).doesNotContain("/28", "192.168.70");
+    }
+
+    @Test
+    void aDeviceIsToldThatItsHostDoesNotForwardIntoItsOwnLan() {
+        hq.up();
+        office.inLan("192.168.50.30");
+        type(hq, "peer add phone --group staff");
+        type(hq, "allow staff 192.168.50.30 tcp/631 --yes");
+        assertThat(hq.meshd("why", "192.168.50.30", "tcp/631", "--from", "phone").out())
+                .contains("without being its gateway");
+        type(hq, "claim 192.168.50.0/24");
+        assertThat(type(hq, "why 192.168.50.30 tcp/631 --from phone").out()).contains("allowed by");
+    }
+
+    @Test
     void twoDevicesOfOneNameAreToldApart() {
         MeshdHost nas = office.member("nas");
         office.addAdministrator(nas, "nas");

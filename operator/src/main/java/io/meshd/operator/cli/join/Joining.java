@@ -211,7 +211,7 @@ final class Joining {
                     + "--force leaves " + network);
         }
         List<Prefix> owned = config.configuredPrefixes();
-        if (!owned.isEmpty() && !owned.equals(granted)) {
+        if (!owned.isEmpty() && !has(granted)) {
             throw CommandException.failed("this host is configured with " + text(owned) + ", and " + by + " grants "
                     + (granted.isEmpty() ? "its derived addresses" : text(granted))
                     + ": --force replaces the configured ones");
@@ -220,6 +220,18 @@ final class Joining {
             throw CommandException
                     .failed("tun.derive_from differs from that of the network in the invitation: --force changes it");
         }
+    }
+
+    /** Whether this host has these prefixes for itself already. What it claims behind itself is no concern of a grant. */
+    private boolean has(List<Prefix> granted) {
+        List<Prefix> configured = config.configuredPrefixes();
+        PublicKey key = identity.publicKey();
+        List<IpAddress> addresses = config.interfaceAddresses(key).stream().map(InterfaceAddress::address).toList();
+        List<Prefix> derived = ranges().of(key).stream().map(Prefix::host).toList();
+        // A host that moves to another mesh must not take its offers along.
+        return configured.equals(granted) || (!mesh.isForeign(invitation.inviter()) && !mesh.members().isEmpty()
+                && configured.stream().filter(prefix -> !prefix.isDefaultRoute() && !derived.contains(prefix)
+                        && addresses.stream().anyMatch(prefix::contains)).toList().equals(granted));
     }
 
     private boolean isConfigured(String key) {
@@ -466,12 +478,12 @@ final class Joining {
             throws CommandException, ConfigException, IOException {
         Path file = configFile();
         ConfigEdit edit = edit(granted);
-        if (!config.configuredPrefixes().equals(granted) && granted.stream().anyMatch(Prefix::isDefaultRoute)) {
+        if (!has(granted) && granted.stream().anyMatch(Prefix::isDefaultRoute)) {
             throw CommandException.failed(invitation.inviterName() + " grants this host a default route, which an "
                     + "invitation cannot do: set node.prefixes to " + text(granted)
                     + ", and run `meshd join` again");
         }
-        if (!config.configuredPrefixes().equals(granted) && !granted.stream().allMatch(limits::allows)) {
+        if (!has(granted) && !granted.stream().allMatch(limits::allows)) {
             throw CommandException.failed(invitation.inviterName() + " grants this host " + text(granted)
                     + ", which overlaps the internet or a network of this host: to accept that, set node.prefixes "
                     + "to the same, and run `meshd join` again");
@@ -499,7 +511,7 @@ final class Joining {
         if (!config.node().networkId().equals(invitation.networkId())) {
             edit.set("node", "network_id", quoted(invitation.networkId()));
         }
-        if (!config.configuredPrefixes().equals(granted)) {
+        if (!has(granted)) {
             edit.remove("node", "prefixes");
             address(edit, granted);
         }
