@@ -92,7 +92,7 @@ final class Dialer {
             }
         } catch (IOException e) {
             // Behind a proxy, often only that can look names up.
-            by = e instanceof UnknownHostException && !resolver.isOfMesh(target.host())
+            by = e instanceof UnknownHostException && !resolver.carriesAll() && !resolver.isOfMesh(target.host())
                     ? upstream.choose(target, isPlainHttp, target.host().contains("."))
                     : null;
             if (by == null) {

@@ -90,7 +90,7 @@ final class MeshResolver implements MeshSockets.Resolver {
 
     @Override
     public List<InetAddress> resolve(String host) throws IOException {
-        String name = host.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
+        String name = plain(host);
         View now = view;
         // A peer can have this name (RFC 6761 section 6.3).
         if (name.equals(PortForward.LOCALHOST)) {
@@ -133,11 +133,24 @@ final class MeshResolver implements MeshSockets.Resolver {
         return Set.of(name, name.endsWith(end) ? name.substring(0, name.length() - end.length()) : name + end);
     }
 
-    /** Whether only the mesh may answer for this name. */
-    boolean isOfMesh(String name) {
+    /** Whether all that is not in the mesh goes to an exit node, or nowhere. */
+    boolean carriesAll() {
+        return view.carried.containsAll(Prefix.DEFAULT_ROUTES);
+    }
+
+    /** Whether this is a name or an address of the mesh itself, even one that nobody has. */
+    boolean isOfMesh(String host) {
         View now = view;
-        return now.exitServers != null || now.carried.containsAll(Prefix.DEFAULT_ROUTES) || (now.zone != null
-                && (now.zone.addresses(name) != null || !now.zone.forwarded().serversOf(name).isEmpty()));
+        String name = plain(host);
+        IpAddress literal = IpAddress.parse(name).orNull();
+        return literal != null
+                ? now.carried.stream().anyMatch(prefix -> !prefix.isDefaultRoute() && prefix.contains(literal))
+                : now.zone != null
+                        && (now.zone.addresses(name) != null || !now.zone.forwarded().serversOf(name).isEmpty());
+    }
+
+    private static String plain(String host) {
+        return host.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
     }
 
     @Override

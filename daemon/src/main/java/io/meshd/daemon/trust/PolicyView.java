@@ -194,7 +194,7 @@ final class PolicyView {
         return targets.stream().flatMap(place -> place.prefixes().stream())
                 .allMatch(prefix -> prefix.without(shared).isEmpty())
                         ? "its host " + home.name()
-                                + " is in that network without being its gateway: claim it there, or add the device on its gateway"
+                                + " is in that network without being its gateway: add the device on the gateway"
                         : null;
     }
 
@@ -215,7 +215,7 @@ final class PolicyView {
                             || policy.device(place.site()) != null)
                             && (place.party().kind() == Party.Kind.NETWORK || place.isOtherAddress())
                             && place.prefixes().stream().allMatch(prefix -> prefix.without(closed).isEmpty()))) {
-                return "an administrator has withdrawn that network behind " + host.name()
+                return "the mesh has withdrawn that network behind " + host.name()
                         + ": see `meshd approve --help`";
             }
         }

@@ -152,7 +152,7 @@ class UserspacePortsTest {
                 finish(asked, "HTTP/1.1 200 OK||hello");
                 assertThat(rest(client)).endsWith("||hello");
             }
-            for (String ofMesh : List.of("db:81", "typo.mesh:80")) {
+            for (String ofMesh : List.of("db:81", "typo.mesh:80", "Typo.mesh.:80")) {
                 try (Socket client = send("CONNECT " + ofMesh + " HTTP/1.1||")) {
                     assertThat(rest(client)).contains("502").doesNotContain("the proxy");
                 }

@@ -80,7 +80,8 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
         return nowNanos - call.heardNanos() < MEETING_NANOS
                 ? new Reason(Cause.TRYING, answered + " Both hosts try to connect."
                         + (call.mapping().isDependent() || endpoints.mapping().isDependent()
-                                ? " One NAT is hard, which not every router on the other side allows. If this lasts for two minutes, "
+                                ? " One NAT is hard, and some routers cannot meet such a one. "
+                                        + "If this lasts for two minutes, "
                                         + RELAY
                                 : ""))
                 : new Reason(

@@ -200,8 +200,8 @@ final class RoutingChecks {
                     }
                     findings.warn(Topic.DEFAULT_ROUTE, link.name() + " has taken the default route (rule "
                             + rule.priority()
-                            + "), so the mesh travels inside that tunnel. Before you change that, let the mesh's UDP port pass "
-                            + "that VPN's kill switch, if it has one",
+                            + "), so the mesh travels inside that tunnel. Before you change that, "
+                            + "let the mesh's UDP port pass that VPN's kill switch, if it has one",
                             "ip " + (v6 ? "-6 " : "") + "rule add fwmark 0x"
                                     + Integer.toHexString(RoutingRule.OWN_MARK) + " lookup main priority "
                                     + before(rule) + FORGOTTEN);

@@ -50,7 +50,8 @@ public final class ApproveCommand implements Command {
                         "an exit node, run `meshd exit NAME` instead.",
                         "",
                         "What an administrator has withdrawn with --remove, the host no longer forwards to. Only an",
-                        "administrator opens it again, by naming it with --prefix.")
+                        "administrator opens it again, with --prefix. Without, it asks; in a script, it opens only what",
+                        "this host has withdrawn, and only if no other offer waits.")
                 .reporting()
                 .with(CommandSpec.values(PREFIX, "CIDR", "approve only this network of the offer"),
                         CommandSpec.flag(REMOVE, "take back the approval of all networks of the host, or of --prefix"))
