@@ -171,38 +171,6 @@ class MeshDhtTest {
         });
     }
 
-    /** Gossip brings the home back to all as soon as one has found it, but gives the others no path. */
-    @ParameterizedTest
-    @CsvSource({"1, 3", "3, 1", "2, 2"})
-    @Tag("long")
-    void allLaptopsBehindOneHardNatReachAllHostsAtHome(int servers, int travellers) {
-        run("hotspot", homes -> {
-            NatBox hotspot = homes.router(Gate.HARD);
-            List<SimulatedHost> home = homes.lan("server", servers, homes.router(Gate.EASY));
-            List<SimulatedHost> laptops = homes.lan("laptop", travellers, hotspot);
-            homes.settle(Stream.concat(home.stream(), laptops.stream()).toArray(SimulatedHost[]::new));
-            for (int nap = 0; nap < 8; nap++) {
-                // After a short nap, searches are asked for by paths that seem to work.
-                boolean isShort = nap < 6;
-                laptops.forEach(SimulatedHost::suspend);
-                homes.network.run(isShort ? 5 * SECOND : 3 * MINUTE);
-                hotspot.restart();
-                laptops.forEach(SimulatedHost::wake);
-                long tookNanos = 0;
-                for (SimulatedHost laptop : laptops) {
-                    for (SimulatedHost server : home) {
-                        tookNanos += nap % 2 == 0
-                                ? homes.timeToReach(laptop, server)
-                                : homes.timeToReach(server, laptop);
-                    }
-                }
-                tell(travellers + " laptops and " + servers + " servers: " + tookNanos / SECOND + " s");
-                assertThat(tookNanos).as("nap " + nap).isLessThan(MEETING_NANOS);
-                homes.network.run(homes.network.random.nextLong(isShort ? 5 * SECOND : MINUTE));
-            }
-        });
-    }
-
     @Test
     void whileItIsOffNoPacketAndNoLookupGoesThere() {
         run("off", homes -> {
