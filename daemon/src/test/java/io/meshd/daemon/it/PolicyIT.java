@@ -344,6 +344,15 @@ class PolicyIT {
     }
 
     @Test
+    void aHostKeepsItsOwnNetworkAtAWithdrawalAndANewInvitation() {
+        MeshdHost srv = office.member("srv", "--prefix", "10.42.1.0/24");
+        type(srv, "claim 192.168.70.0/24");
+        type(hq, "approve srv");
+        assertThat(type(hq, "approve srv --remove").out()).contains("192.168.70.0/24").doesNotContain("10.42.1.0");
+        assertThat(type(srv, "join " + office.invite("--name srv --for 7d")).out()).contains("10.42.1.1/24");
+    }
+
+    @Test
     void aDeviceIsToldThatItsHostDoesNotForwardIntoItsOwnLan() {
         hq.up();
         office.inLan("192.168.50.30");

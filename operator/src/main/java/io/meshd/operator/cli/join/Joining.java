@@ -36,6 +36,7 @@ import io.meshd.protocol.Frame;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.trust.Admission;
+import io.meshd.trust.Facts;
 import io.meshd.trust.FileOrigin;
 import io.meshd.trust.GrantLimits;
 import io.meshd.trust.TakenNames;
@@ -130,7 +131,10 @@ final class Joining {
                 name(config, invitation, options, key), options,
                 runner.hostNetworks(config.interfaceAddresses(key).stream().map(InterfaceAddress::address).toList()));
         joining.requireFreeRanges();
-        List<Prefix> granted = invitation.prefixes().stream().distinct().toList();
+        // An inviter that knows this host leaves it its addresses. Its answer is checked again.
+        List<Prefix> granted = invitation.prefixes().isEmpty() && !options.force && joining.isInvitersMember()
+                ? joining.ownPrefixes()
+                : invitation.prefixes().stream().distinct().toList();
         if (!options.force) {
             joining.requireNoConflict(granted, "the invitation");
         }
@@ -224,14 +228,23 @@ final class Joining {
 
     /** Whether this host has these prefixes for itself already. What it claims behind itself is no concern of a grant. */
     private boolean has(List<Prefix> granted) {
-        List<Prefix> configured = config.configuredPrefixes();
+        // A host that moves to another mesh must not take its offers along.
+        return config.configuredPrefixes().equals(granted) || (isInvitersMember() && ownPrefixes().equals(granted));
+    }
+
+    private boolean isInvitersMember() {
+        return !mesh.members().isEmpty() && !mesh.isForeign(invitation.inviter());
+    }
+
+    /** The configured prefixes that have this host's addresses, except the derived ones. */
+    private List<Prefix> ownPrefixes() {
         PublicKey key = identity.publicKey();
         List<IpAddress> addresses = config.interfaceAddresses(key).stream().map(InterfaceAddress::address).toList();
         List<Prefix> derived = ranges().of(key).stream().map(Prefix::host).toList();
-        // A host that moves to another mesh must not take its offers along.
-        return configured.equals(granted) || (!mesh.isForeign(invitation.inviter()) && !mesh.members().isEmpty()
-                && configured.stream().filter(prefix -> !prefix.isDefaultRoute() && !derived.contains(prefix)
-                        && addresses.stream().anyMatch(prefix::contains)).toList().equals(granted));
+        return config.configuredPrefixes().stream()
+                .filter(prefix -> !prefix.isDefaultRoute() && !derived.contains(prefix)
+                        && addresses.stream().anyMatch(prefix::contains))
+                .toList();
     }
 
     private boolean isConfigured(String key) {
@@ -361,7 +374,12 @@ final class Joining {
     /** Writes configuration and trust after the inviter has admitted this host. */
     void writeGrants(JoinAnswer.Welcome answer) throws CommandException, ConfigException, IOException {
         Frame.Welcome welcome = answer.welcome();
-        List<Prefix> granted = welcome.prefixes().stream().distinct().toList();
+        List<Prefix> named = welcome.prefixes().stream().distinct().toList();
+        // An inviter of version 0.2.0 also names the networks and devices behind a host that it knows.
+        List<Prefix> granted = ranges().of(identity.publicKey()).stream().map(Prefix::host).anyMatch(named::contains)
+                && !named.equals(invitation.prefixes()) && !named.equals(config.configuredPrefixes())
+                        ? new Facts(identity.publicKey(), welcome.name(), named, false, null).ownPrefixes(ranges())
+                        : named;
         // An inviter that knows this host already may grant it other prefixes than the invitation. So check everything
         // before anything is written.
         if (!force) {

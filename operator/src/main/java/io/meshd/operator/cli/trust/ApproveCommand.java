@@ -22,6 +22,7 @@ import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.plan.ComparedSetup;
+import io.meshd.trust.Facts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -105,8 +106,17 @@ public final class ApproveCommand implements Command {
                 .sorted(Comparator.comparing(address -> ranges.stream().noneMatch(range -> range.contains(address))))
                 .collect(Collectors.toMap(IpAddress::isV6, address -> address, (first, _) -> first)).values();
 
-        return entry.prefixes().stream().filter(prefix -> entry instanceof AuthorizedKey.Member
-                && !prefix.isDefaultRoute() && own.stream().noneMatch(prefix::contains)).toList();
+        if (!(entry instanceof AuthorizedKey.Member member)) {
+            return List.of();
+        }
+        // Only its own configuration knows the address of a host that has none but networks.
+        List<Prefix> first = Facts.of(member).ownPrefixes(config.tun().deriveFrom()).stream()
+                .filter(prefix -> own.stream().noneMatch(address -> address.isV6() == prefix.address().isV6()))
+                .toList();
+        List<Prefix> chosen = invocation.prefixes(PREFIX);
+        return entry.prefixes().stream().filter(prefix -> !prefix.isDefaultRoute()
+                && own.stream().noneMatch(prefix::contains) && (!first.contains(prefix) || chosen.contains(prefix)))
+                .toList();
     }
 
     private static AuthorizedKey.Member without(AuthorizedKey.Member entry, List<Prefix> networks) {

@@ -180,6 +180,7 @@ public final class ClaimCommand implements Command {
         try {
             if (invocation.daemon().ask(DecideRequest.of(DecideRequest.Action.CLAIM, (String) null), DecideReport.class)
                     .everywhere()) {
+                invocation.warn("this opens again what the mesh had withdrawn: see `meshd decisions`");
                 Delivery _ = new MeshDecisions(invocation).await();
             }
         } catch (NotRunningException | ControlException _) {
