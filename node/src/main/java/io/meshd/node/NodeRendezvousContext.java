@@ -14,7 +14,6 @@ import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.SignalCandidate;
-import io.scalecube.cluster.Member;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
