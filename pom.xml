@@ -16,7 +16,7 @@
     </license>
   </licenses>
 
-  <!-- Level 0: identity. Level 1: protocol. Level 2: tunnel, nat, discovery, trust, netio. Level 3: config, node. Level 4: operator. Level 5: daemon. -->
+  <!-- Level 0: identity. Level 1: protocol. Level 2: tunnel, nat, discovery, trust, netio. Level 3: config, node. Level 4: operator. Level 5: daemon. Level 6: library. -->
   <modules>
     <module>identity</module>
     <module>protocol</module>
@@ -30,6 +30,7 @@
     <module>operator</module>
     <module>node</module>
     <module>daemon</module>
+    <module>library</module>
   </modules>
 
   <properties>
@@ -69,6 +70,9 @@
     <!-- Which tests run, as expressions of JUnit's tags; see ./test. -->
     <unit.groups>any() | none()</unit.groups>
     <it.groups>any() | none()</it.groups>
+    <skipTests>false</skipTests>
+    <!-- Failsafe itself ignores skipTests. -->
+    <skipITs>${skipTests}</skipITs>
     <!-- So many classes of integration tests run at once. -->
     <it.classes>3</it.classes>
     <!-- For modules that are tested while no other is: a class for each core. What needs the JVM alone is @Isolated. -->
@@ -368,6 +372,26 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-assembly-plugin</artifactId>
           <version>3.7.1</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-shade-plugin</artifactId>
+          <version>3.6.2</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>3.12.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-invoker-plugin</artifactId>
+          <version>3.10.1</version>
+        </plugin>
+        <plugin>
+          <groupId>org.moditect</groupId>
+          <artifactId>moditect-maven-plugin</artifactId>
+          <version>1.3.0.Final</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>

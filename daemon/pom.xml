@@ -23,7 +23,6 @@
     <!-- What ./meshd runs, whichever build made it. -->
     <dist.folder>${project.basedir}/target/dist</dist.folder>
     <packages.phase>package</packages.phase>
-    <skipITs>false</skipITs>
     <packages.folder>${project.basedir}/target/package</packages.folder>
     <packages.name>meshd-${project.version}-linux-${linux.arch}</packages.name>
     <packages.tree>${packages.folder}/${packages.name}</packages.tree>
@@ -261,6 +260,24 @@
           <!-- Everything that runs stands in one folder, so that a launcher needs no Maven to know the class path. -->
           <outputDirectory>${dist.folder}/lib</outputDirectory>
         </configuration>
+        <executions>
+          <execution>
+            <!-- The laboratory, which the tests of the library use as well. -->
+            <id>shared-test-support</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+              <excludes>
+                <exclude>**/*Test.class</exclude>
+                <exclude>**/*Test$*.class</exclude>
+                <exclude>**/*IT.class</exclude>
+                <exclude>**/*IT$*.class</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -348,12 +365,44 @@
                 <move file="${shipped}" tofile="${signed}"/>
                 <jar destfile="${shipped}" modificationtime="${project.build.outputTimestamp}">
                   <zipfileset src="${signed}" excludes="META-INF/MANIFEST.MF,META-INF/*.SF,META-INF/*.RSA,META-INF/versions/**,
-                      org/bouncycastle/jcajce/**,org/bouncycastle/jce/**,org/bouncycastle/x509/**,
+                      META-INF/services/**,org/bouncycastle/jcajce/**,org/bouncycastle/jce/**,org/bouncycastle/x509/**,
                       org/bouncycastle/pqc/jcajce/**"/>
                   <manifest>
                     <attribute name="Created-By" value="meshd"/>
                   </manifest>
                 </jar>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <!--
+              A program may put this folder on its own path. There, SLF4J must not find our back end, which Main names
+              instead. As modules, no two jars may share a package, and JLine must not require its native part.
+            -->
+            <id>fit-other-programs</id>
+            <phase>package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <property name="logging" value="${dist.folder}/lib/slf4j-jdk14-${slf4j.version}.jar"/>
+                <property name="cluster" value="${dist.folder}/lib/scalecube-cluster-${scalecube-cluster.version}.jar"/>
+                <delete>
+                  <fileset dir="${dist.folder}/lib" includes="slf4j-jdk14-*,scalecube-cluster-*,jline-*"/>
+                </delete>
+                <zip destfile="${logging}" modificationtime="${project.build.outputTimestamp}">
+                  <zipfileset src="${org.slf4j:slf4j-jdk14:jar}" includes="org/**,META-INF/LICENSE.txt"/>
+                </zip>
+                <zip destfile="${cluster}" modificationtime="${project.build.outputTimestamp}">
+                  <zipfileset src="${io.scalecube:scalecube-cluster:jar}" includes="io/**/*.class"/>
+                  <zipfileset src="${io.scalecube:scalecube-cluster-api:jar}" includes="io/**/*.class"/>
+                </zip>
+                <zip destfile="${dist.folder}/lib/jline-terminal-${jline.version}.jar" duplicate="preserve"
+                    modificationtime="${project.build.outputTimestamp}">
+                  <zipfileset src="${org.jline:jline-terminal:jar}" excludes="module-info.class"/>
+                  <zipfileset src="${org.jline:jline-terminal-ffm:jar}" excludes="module-info.class"/>
+                </zip>
               </target>
             </configuration>
           </execution>

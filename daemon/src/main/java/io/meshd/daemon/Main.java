@@ -17,6 +17,12 @@ public final class Main {
     private static final int OUTPUT_BUFFER_BYTES = 8 * 1024;
     private static final int FAILED = 1;
 
+    static {
+        // The jar does not announce this back end, because it would replace that of a program that uses the library.
+        System.setProperty("slf4j.provider", "org.slf4j.jul.JULServiceProvider");
+        System.setProperty("slf4j.internal.verbosity", "WARN");
+    }
+
     private Main() {}
 
     /** Runs one command line, and exits with its status. */

@@ -74,7 +74,7 @@ final class TidyTest {
     @Test
     void everyPackageIsNullMarkedAndSaysWhatItIsFor() throws IOException {
         for (Path file : javaFiles()) {
-            if (!file.toString().contains("/src/main/")) {
+            if (!file.toString().contains("/src/main/") || file.startsWith(ROOT.resolve("docs"))) {
                 continue;
             }
             Path description = file.resolveSibling("package-info.java");

@@ -140,7 +140,7 @@ final class ScalecubeTypes {
 
     private static Class<?> type(String name) {
         try {
-            return Class.forName("io.scalecube.cluster." + name);
+            return Class.forName(Member.class.getPackageName() + "." + name);
         } catch (ClassNotFoundException e) {
             throw new ExceptionInInitializerError(e);
         }

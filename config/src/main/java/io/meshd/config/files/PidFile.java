@@ -15,6 +15,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -112,7 +113,9 @@ public final class PidFile implements AutoCloseable {
         try {
             return Owner.of(Path.of("/proc", Long.toString(pid))).uid() == Owner.of(directory).uid();
         } catch (NoSuchFileException _) {
-            return false;
+            // The process has ended, or this system has no /proc.
+            return ProcessHandle.of(pid).flatMap(process -> process.info().user())
+                    .equals(Optional.of(Files.getOwner(directory).getName()));
         }
     }
 

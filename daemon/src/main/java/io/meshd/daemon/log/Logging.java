@@ -32,6 +32,8 @@ public final class Logging implements AutoCloseable {
     private static final Logger OURS = Logger.getLogger("io.meshd");
     /** Netty warns if it finds no hardware address for its channel IDs, as on hosts that have only tunnels. */
     private static final Logger CHANNEL_NAMES = Logger.getLogger("io.netty.util.internal.MacAddressUtil");
+    /** The libraries inside the jar of {@code meshd-library}, which no program shares. */
+    private static final Logger RELOCATED = Logger.getLogger("io.meshd.shaded");
     private static final String OURS_PREFIX = "io.meshd.";
     /** A message that consists only of its first value. */
     private static final String BARE = "{0}";
@@ -70,6 +72,9 @@ public final class Logging implements AutoCloseable {
 
     /** Creates a log that stays empty, because all records go to the logging of the program around the daemon. */
     public static Logging embedded() {
+        if (RELOCATED.getLevel() == null) {
+            RELOCATED.setLevel(Level.SEVERE);
+        }
         return new Logging(LogOutput.lines(new PrintStream(OutputStream.nullOutputStream())), System::nanoTime, true);
     }
 

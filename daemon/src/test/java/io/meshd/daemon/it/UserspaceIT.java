@@ -51,7 +51,9 @@ class UserspaceIT {
     private final Router office = lab.router("office", NatKind.PORT_RESTRICTED);
     private final MeshdHost db = new MeshdHost(office.host("db"), "");
     private final LabHost printer = office.host("printer");
-    private final LabHost laptop = lab.router("cafe", NatKind.PORT_RESTRICTED).host("laptop");
+    private final Router cafe = lab.router("cafe", NatKind.PORT_RESTRICTED);
+    private final LabHost laptop = cafe.host("laptop");
+    private final LabHost neighbour = cafe.host("neighbour");
     private final Path home = lab.folder().resolve("nobody");
     private String hash = "";
 
@@ -100,7 +102,11 @@ class UserspaceIT {
     }
 
     private SystemCommands.Result as(int user, String line) {
-        return laptop.run(Duration.ofMinutes(2), "unshare", "--mount", "sh", "-ec", """
+        return asWith("true", user, line);
+    }
+
+    private SystemCommands.Result asWith(String mounts, int user, String line) {
+        return laptop.run(Duration.ofMinutes(2), "unshare", "--mount", "sh", "-ec", mounts + "\n" + """
                 mount -t tmpfs none /dev/net
                 cd "$1"
                 exec setpriv --reuid $0 --regid $0 --clear-groups --bounding-set -all --no-new-privs env -i HOME="$1" \
@@ -197,6 +203,54 @@ class UserspaceIT {
     }
 
     @Test
+    @Order(4)
+    void theProxyServesOtherMachinesOnlyWhenAskedAndWithThePassword() {
+        String byAddress = "curl -fsS -m 20 db -x ";
+        String url = type("meshd proxy --password").replace("127.0.0.1", laptop.address());
+        assertThat(neighbour.run("sh", "-c", byAddress + url).err()).contains("(7)");
+        String config = ".local/state/meshd/meshd.toml";
+        type("cp " + config + " before; sed -i '/^.userspace.$/a proxy_address = \"0.0.0.0\"' " + config
+                + "; meshd reload");
+        assertThat(neighbour.run("sh", "-c", byAddress + url).toString()).contains("db sees");
+        assertThat(neighbour.run("sh", "-c", byAddress + laptop.address() + ":1081").err()).contains("407");
+        type("cp before " + config + "; meshd reload");
+    }
+
+    @Test
+    @Order(6)
+    void aNameOfTheMeshNeverLeadsToTheMachineThatTheSystemKnowsByIt() throws IOException {
+        MeshdHost web = new MeshdHost(lab.host("web"), "");
+        site(web.host(), "listen 80; listen [::]:80;");
+        String[] invite = {"invite", "--endpoint", office.address() + ":51821", "--name", "web"};
+        web.meshd("join", db.meshd(invite).orThrow().out().strip()).orThrow();
+        invite[invite.length - 1] = "job";
+        Process system = laptop.start("dns.log", "dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null",
+                "--no-resolv", "--no-hosts", "--user=root", "--pid-file=", "--host-record=web," + world.address());
+        await(SOON, () -> assertThat(as(NOBODY, "curl -sS web").out()).startsWith("world sees"));
+        String job = "export MESHD_HOME=$HOME/job; ";
+        String fetch = "curl -sS -m 60 -x $(meshd proxy) web";
+        try {
+            assertThat(type(job + "MESHD_JOIN=" + db.meshd(invite).orThrow().out().strip()
+                    + " meshd up --userspace --detach >&2; " + fetch)).startsWith("web sees");
+            db.meshd("remove", "web", "--yes").orThrow();
+            await(SOON, () -> assertThat(type(job + fetch)).contains("web has left the mesh"));
+        } finally {
+            as(NOBODY, job + "meshd leave --yes");
+            system.destroy();
+        }
+    }
+
+    @Test
+    @Order(5)
+    void withoutSetsidTheDaemonOutlivesAnInterruptOfItsCaller() {
+        type("meshd down");
+        asWith("mount --bind /dev/null /usr/bin/setsid", NOBODY, "meshd up --detach").orThrow();
+        String pid = "$(cat .local/state/meshd/run/meshd.pid)";
+        assertThat(type("kill -INT " + pid + "; kill -TSTP " + pid + "; " + CURL + "db; meshd status"))
+                .contains("db sees", "in user space");
+    }
+
+    @Test
     @Order(5)
     void portsStayAfterARestartAtWhichTheUdpPortIsTaken() throws IOException {
         type("meshd down");
@@ -210,7 +264,7 @@ class UserspaceIT {
     }
 
     @Test
-    @Order(6)
+    @Order(7)
     void theProxyKnowsNamesGatewaysAndTheExit() {
         assertThat(type(CURL + world.address())).startsWith("world sees").doesNotEndWith(office.address());
         db.meshd("claim", printer.address().replaceFirst("[0-9]+$", "0/24"), "0.0.0.0/0").orThrow();

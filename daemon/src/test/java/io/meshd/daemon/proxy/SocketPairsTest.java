@@ -27,11 +27,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -45,6 +48,9 @@ class SocketPairsTest {
 
     /** Far more than any story needs. The faults that this finds are stalls. */
     private static final Duration STORY_MAX = Duration.ofSeconds(90);
+
+    /** So few seeds make a story that is long. */
+    private static final int RARELY = 34;
 
     @TempDir
     private Path folder;
@@ -60,8 +66,13 @@ class SocketPairsTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Execution(ExecutionMode.CONCURRENT)
     void agree(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
+        if (seed % RARELY == 0) {
+            agreeRarely(seed, seed / RARELY % 2 == 0 ? SocketPairsTest::pausedDownloads : SocketPairsTest::slowerLine);
+            return;
+        }
         boolean isUdp = seed % 6 == 5;
         StreamStory streams = StreamStory.generate(random);
         // A lost reset shows only at the next write, also in the kernel.
@@ -77,6 +88,71 @@ class SocketPairsTest {
                         isUdp ? "UDP" : streams).isEqualTo(expected);
             }
         }
+    }
+
+    /** These stories take seconds, so each goes only one way. */
+    private void agreeRarely(long seed, Function<SplittableRandom, Story> generator) throws Exception {
+        SplittableRandom random = new SplittableRandom(seed);
+        Story story = generator.apply(random);
+        SocketWay way = SocketWay.values()[random.nextInt(1, SocketWay.values().length)];
+        assertThat(play(story, way, 0, random)).as("seed %d, %s", seed, way)
+                .isEqualTo(play(story, SocketWay.KERNEL, 0, random));
+    }
+
+    /** Downloads stop one after the other, each in full flow. Then one goes on, and a new one begins. */
+    private static Story pausedDownloads(SplittableRandom random) {
+        int count = random.nextInt(30, 40);
+        int resumed = random.nextInt(count);
+        int before = 8 << 20;
+        int bytes = 40 << 20;
+        return (way, laptop, db) -> {
+            List<SocketWay.Ends> all = way.connect(laptop, db, count + 1);
+            List<String> seen = new ArrayList<>();
+            try {
+                for (SocketWay.Ends ends : all) {
+                    Thread.startVirtualThread(new FutureTask<>(() -> {
+                        StreamStory.write(ends.server(),
+                                new StreamStory.Round(StreamStory.Act.WRITE, false, bytes, 1 << 16, 0));
+                        return true;
+                    }));
+                    seen.add(StreamStory.read(ends.client(), before));
+                }
+                StreamStory.pause(1_000);
+                seen.add(StreamStory.read(all.get(resumed).client(), bytes - before));
+                seen.add(StreamStory.read(all.getLast().client(), bytes - before));
+                return seen;
+            } finally {
+                for (SocketWay.Ends ends : all) {
+                    OpenPort.closeQuietly(ends.client());
+                    OpenPort.closeQuietly(ends.server());
+                }
+            }
+        };
+    }
+
+    /** The round trip rises while a connection is open. Once that is known, each request crosses the line once. */
+    private static Story slowerLine(SplittableRandom random) {
+        int delayMillis = random.nextInt(250, 350);
+        StreamStory.Round request = new StreamStory.Round(StreamStory.Act.WRITE, true, random.nextInt(900, 1_200),
+                1_200, 0);
+        return (way, laptop, db) -> {
+            SocketWay.Ends ends = way.connect(laptop, db, 1).getFirst();
+            try (Socket client = ends.client(); Socket server = ends.server()) {
+                List<String> seen = new ArrayList<>();
+                long before = 0;
+                for (int i = 0; i < 20; i++) {
+                    laptop.delayMillis = i < 10 ? 0 : delayMillis;
+                    db.delayMillis = laptop.delayMillis;
+                    before = i == 15 ? laptop.sentBytes.get() : before;
+                    StreamStory.write(client, request);
+                    seen.add(StreamStory.read(server, request.bytes()));
+                    server.getOutputStream().write(i);
+                    seen.add("answer " + client.getInputStream().read());
+                }
+                seen.add("sent twice: " + (laptop.sentBytes.get() - before > 2 * 5 * request.bytes()));
+                return seen;
+            }
+        };
     }
 
     private List<String> play(Story story, SocketWay way, double loss, SplittableRandom random) throws Exception {

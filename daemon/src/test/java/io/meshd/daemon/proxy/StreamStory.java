@@ -60,8 +60,12 @@ record StreamStory(int connections, List<Round> rounds) {
                             ? random.nextInt(firstEnding, Act.values().length)
                             : random.nextInt(firstEnding)];
             int bytes = 1 + random.nextInt(1 << random.nextInt(connections > 3 ? 17 : 23));
-            rounds.add(new Round(act == Act.EXIT && connections > 1 ? Act.CLOSE : act, isByClient, bytes,
-                    1 + bytes / random.nextInt(1, 200), random.nextInt(3) * random.nextInt(60)));
+            int pauseMillis = random.nextInt(3) * random.nextInt(60);
+            // A program that exits leaves more than the other's buffer takes, and that one is in no hurry.
+            rounds.add(act == Act.EXIT && connections == 1 && pauseMillis % 2 == 1
+                    ? new Round(act, isByClient, 200_000 + bytes % 50_000, 1 << 16, 1_500)
+                    : new Round(act == Act.EXIT && connections > 1 ? Act.CLOSE : act, isByClient, bytes,
+                            1 + bytes / random.nextInt(1, 200), pauseMillis));
             isByClient = act == Act.HALF_CLOSE ? !isByClient : isHalfClosed ? isByClient : random.nextBoolean();
             isHalfClosed |= act == Act.HALF_CLOSE;
         }
@@ -180,7 +184,7 @@ record StreamStory(int connections, List<Round> rounds) {
         return task.get();
     }
 
-    private static void write(Socket socket, Round round) throws IOException {
+    static void write(Socket socket, Round round) throws IOException {
         for (int done = 0; done < round.bytes;) {
             int at = done % PATTERN.length;
             int count = Math.min(Math.min(round.piece, round.bytes - done), PATTERN.length - at);
@@ -190,7 +194,7 @@ record StreamStory(int connections, List<Round> rounds) {
     }
 
     /** Says how many right bytes came, and what ended them. */
-    private static String read(Socket socket, int most) throws Exception {
+    static String read(Socket socket, int most) throws Exception {
         int[] done = {0};
         byte[] buffer = new byte[Math.min(most, 1 << 15)];
         String end = observe(() -> {
@@ -216,7 +220,7 @@ record StreamStory(int connections, List<Round> rounds) {
         }
     }
 
-    private static void pause(int millis) {
+    static void pause(int millis) {
         LockSupport.parkNanos(millis * 1_000_000L);
     }
 }

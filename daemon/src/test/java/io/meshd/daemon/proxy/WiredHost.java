@@ -21,7 +21,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /** A host in user space without a daemon. A thread carries its packets to another one. */
 final class WiredHost implements AutoCloseable {
@@ -38,6 +40,9 @@ final class WiredHost implements AutoCloseable {
     List<Prefix> carried;
     /** The share of packets that is lost. As many are overtaken. */
     volatile double loss;
+    /** How long packets take. Those that are sent meanwhile wait, as behind a radio that sends in turns. */
+    volatile int delayMillis;
+    final AtomicLong sentBytes = new AtomicLong();
 
     private final Faults faults = new Faults(log);
     private Future<?> sender;
@@ -55,6 +60,8 @@ final class WiredHost implements AutoCloseable {
             PacketBatch view = SharedStack.newView();
             PacketBatch one = PacketBatch.view(1);
             while (stack.read(view, -1)) {
+                sentBytes.addAndGet(IntStream.range(0, view.count()).map(view::length).sum());
+                StreamStory.pause(delayMillis);
                 double now = loss;
                 if (now == 0) {
                     other.stack.write(view);

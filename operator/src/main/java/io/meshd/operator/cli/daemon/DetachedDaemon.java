@@ -45,6 +45,7 @@ public final class DetachedDaemon {
     private static final String LAUNCHER_PROPERTY = "meshd.launcher";
     private static final String MAIN_CLASS = "io.meshd.daemon.Main";
     private static final Path SETSID = Path.of("/usr/bin/setsid");
+    private static final Path SHELL = Path.of("/bin/sh");
     private static final File NOWHERE = ProcessBuilder.Redirect.DISCARD.file();
     // A daemon is usually ready in less than a second, but on an overloaded machine it can take minutes. The start
     // therefore fails only if the process is idle in several checks in a row, or is still starting after many.
@@ -147,6 +148,9 @@ public final class DetachedDaemon {
         // On Windows this path is relative to a drive, where every user may create it.
         if (SETSID.isAbsolute() && Files.isExecutable(SETSID)) {
             command.add(SETSID.toString());
+        } else if (SHELL.isAbsolute() && Files.isExecutable(SHELL)) {
+            // macOS has no setsid. The daemon stays in the caller's process group, and must not take its Ctrl-C or Ctrl-Z.
+            command.addAll(List.of(SHELL.toString(), "-c", "trap '' INT TSTP; exec \"$@\"", "sh"));
         }
         command.addAll(program());
         command.addAll(arguments);

@@ -1,0 +1,4 @@
+module example {
+    requires io.meshd.library;
+    requires java.net.http;
+}
