@@ -232,7 +232,7 @@ class UserspaceIT {
         try {
             assertThat(type(job + "MESHD_JOIN=" + db.meshd(invite).orThrow().out().strip()
                     + " meshd up --userspace --detach >&2; " + fetch)).startsWith("web sees");
-            db.meshd("remove", "web", "--yes").orThrow();
+            db.meshd("untrust", "web").orThrow();
             await(SOON, () -> assertThat(type(job + fetch)).contains("web has left the mesh"));
         } finally {
             as(NOBODY, job + "meshd leave --yes");
