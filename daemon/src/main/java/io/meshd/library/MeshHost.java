@@ -3,6 +3,7 @@ package io.meshd.library;
 import io.meshd.config.files.Home;
 import io.meshd.config.ports.PortForward;
 import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.proxy.ProgramPorts;
 import io.meshd.daemon.runtime.EmbeddedDaemon;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.identity.HostPort;
@@ -36,19 +37,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MeshHost implements AutoCloseable {
 
-    /** For how long the end of the host waits while no peer takes any of the data that was written. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-
     private final EmbeddedDaemon daemon;
     private final MeshSockets sockets;
+    private final ProgramPorts ports;
     /** A kernel delivers after its program has exited. This closes nothing, because other hooks may need the mesh. */
     private final Thread atExit;
 
     private MeshHost(EmbeddedDaemon daemon) {
         this.daemon = daemon;
         this.sockets = daemon.sockets();
+        this.ports = daemon.ports();
         this.atExit = Thread.ofPlatform().name("meshd-exit").unstarted(() -> {
-            long missing = sockets.deliver(PATIENCE);
+            long missing = ports.deliver() + sockets.deliver(ProgramPorts.PATIENCE);
             if (missing > 0) {
                 System.getLogger(MeshHost.class.getName()).log(System.Logger.Level.WARNING, undelivered(missing));
             }
@@ -72,7 +72,7 @@ public final class MeshHost implements AutoCloseable {
         if (invitation != null && !invitation.isBlank()) {
             return new MeshHost(EmbeddedDaemon.start(directory, invitation));
         }
-        if (Files.exists(Home.at(directory).config())) {
+        if (!Files.notExists(Home.at(directory.toAbsolutePath()).config())) {
             MeshHost host = open(directory);
             if (!host.daemon.snapshot().trust().peers().isEmpty()) {
                 return host;
@@ -92,7 +92,7 @@ public final class MeshHost implements AutoCloseable {
         return daemon.snapshot().config().node().name();
     }
 
-    /** The addresses of a name in the mesh; at least one. */
+    /** The addresses of a name; at least one. For names outside the mesh, the system or the exit node is asked. */
     public List<InetAddress> resolve(String host) throws IOException {
         return sockets.resolve(host);
     }
@@ -144,7 +144,7 @@ public final class MeshHost implements AutoCloseable {
         String host = address == null
                 ? server.getHostString()
                 : address.isAnyLocalAddress() ? PortForward.LOCALHOST : IpAddress.of(address).toString();
-        return new MeshPort(daemon.ports().expose(leading(port, host, server.getPort())));
+        return new MeshPort(ports.expose(leading(port, host, server.getPort())));
     }
 
     /**
@@ -154,12 +154,12 @@ public final class MeshHost implements AutoCloseable {
      * @throws IOException on other systems than Linux, which do not tell the user
      */
     public MeshPort forward(String host, int port) throws IOException {
-        return new MeshPort(daemon.ports().forward(leading(0, host, port), false));
+        return new MeshPort(ports.forward(leading(0, host, port), false));
     }
 
     /** The same for all users of this machine, on any system. */
     public MeshPort forwardForAllUsers(String host, int port) throws IOException {
-        return new MeshPort(daemon.ports().forward(leading(0, host, port), true));
+        return new MeshPort(ports.forward(leading(0, host, port), true));
     }
 
     private static PortForward leading(int from, String host, int port) {
@@ -172,8 +172,8 @@ public final class MeshHost implements AutoCloseable {
 
     /** Opens a proxy at a free port, for {@code java.net.http} and other clients that take one. */
     public MeshProxy proxy() throws IOException {
-        String credentials = daemon.ports().credentials();
-        return new MeshProxy(daemon.ports().proxy(), credentials);
+        String credentials = ports.credentials();
+        return new MeshProxy(ports.proxy(), credentials);
     }
 
     /** Opens a UDP port in the mesh; any port for 0. */
@@ -181,10 +181,13 @@ public final class MeshHost implements AutoCloseable {
         return sockets.datagrams(port);
     }
 
-    /** Who is at the other end of a socket of this mesh, or of an exposed server; see {@link #peer(InetAddress)}. */
+    /**
+     * Who is at the other end of a socket of this mesh, or of an exposed server; see {@link #peer(InetAddress)}. Empty for
+     * all other sockets.
+     */
     public Optional<MeshPeer> peer(Socket socket) {
         return socket.getRemoteSocketAddress() instanceof InetSocketAddress client
-                ? peer(client).or(() -> peer(client.getAddress()))
+                ? sockets.carries(socket) ? peer(client.getAddress()) : peer(client)
                 : Optional.empty();
     }
 
@@ -193,7 +196,7 @@ public final class MeshHost implements AutoCloseable {
      * machine, and once the connection has ended.
      */
     public Optional<MeshPeer> peer(InetSocketAddress client) {
-        return Optional.ofNullable(daemon.ports().peer(client)).flatMap(this::peer);
+        return Optional.ofNullable(ports.peer(client)).flatMap(this::peer);
     }
 
     /**
@@ -228,13 +231,20 @@ public final class MeshHost implements AutoCloseable {
      */
     @Override
     public void close() {
-        long missing = sockets.finish(PATIENCE);
+        long missing = ports.deliver();
+        // Their connections that are still open get a reset, so that no peer takes a part for the whole.
+        ports.closeAll();
+        missing += sockets.finish(ProgramPorts.PATIENCE);
         daemon.close();
         try {
             boolean _ = Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException _) {
             // The program exits already.
         }
+        requireDelivered(missing);
+    }
+
+    static void requireDelivered(long missing) {
         if (missing > 0) {
             throw new UncheckedIOException(new SocketException(undelivered(missing)));
         }

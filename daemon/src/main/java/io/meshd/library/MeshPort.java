@@ -16,9 +16,13 @@ public final class MeshPort implements AutoCloseable {
         return port.number();
     }
 
-    /** Closes the port, and resets its connections. */
+    /**
+     * Waits while peers take what was written. Then closes the port, and resets its open connections.
+     *
+     * @throws java.io.UncheckedIOException if written data was not delivered
+     */
     @Override
     public void close() {
-        port.closing().run();
+        MeshHost.requireDelivered(port.closing().getAsLong());
     }
 }

@@ -34,5 +34,7 @@ public enum DropReason {
     /** An inner packet that is larger than the path carries. The sender is told to send smaller ones. */
     TOO_BIG,
     /** A frame of a type that this version does not know. */
-    UNKNOWN_FRAME
+    UNKNOWN_FRAME,
+    /** A packet that waited too long in the send queue of a full line. Its loss tells the sender to slow down. */
+    SEND_QUEUE
 }

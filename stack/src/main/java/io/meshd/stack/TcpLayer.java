@@ -22,6 +22,9 @@ public final class TcpLayer {
     static final long TICK_NANOS = 1_000_000;
     /** Peers cannot take the last connections from the programs of this host. */
     private static final int ACCEPTED_BELOW = CONNECTIONS_MAX - 1_024;
+    /** The last so many of those are for peers that have few, so that one cannot shut all ports. */
+    private static final int RESERVED = 1_024;
+    private static final int FEW = 256;
     /** Connections in TIME-WAIT do not count against the limit. The oldest ends early. */
     private static final int WAITING_MAX = 2_048;
     /** About what one system call sends. */
@@ -33,6 +36,7 @@ public final class TcpLayer {
     private final InitialSequence sequences;
     private final int timestampOffset;
     private final Map<FourTuple, TcpConnection> connections = new HashMap<>();
+    private final Map<IpAddress, Integer> byRemote = new HashMap<>();
     private final Map<Integer, TcpListener> listeners = new HashMap<>();
     private final SequencedSet<TcpConnection> waiting = new LinkedHashSet<>();
     private final ArrayDeque<TcpConnection> ready = new ArrayDeque<>();
@@ -95,6 +99,7 @@ public final class TcpLayer {
     private TcpConnection add(long nowNanos, FourTuple tuple, @Nullable TcpListener listener) {
         TcpConnection connection = new TcpConnection(nowNanos, this, tuple, sequences.of(nowNanos, tuple), listener);
         connections.put(tuple, connection);
+        byRemote.merge(tuple.remote(), 1, Integer::sum);
         schedule(connection);
         return connection;
     }
@@ -122,7 +127,8 @@ public final class TcpLayer {
 
     private @Nullable TcpConnection open(long nowNanos, FourTuple tuple) {
         TcpListener listener = listeners.get(tuple.localPort());
-        if (listener == null || incoming.has(TcpHeader.ACK | TcpHeader.RST) || size() >= ACCEPTED_BELOW) {
+        if (listener == null || incoming.has(TcpHeader.ACK | TcpHeader.RST) || size() >= ACCEPTED_BELOW
+                - (byRemote.getOrDefault(tuple.remote(), 0) < FEW ? 0 : RESERVED)) {
             refuse(tuple, incoming);
             return null;
         }
@@ -183,6 +189,7 @@ public final class TcpLayer {
 
     void remove(TcpConnection connection) {
         connections.remove(connection.tuple());
+        byRemote.computeIfPresent(connection.tuple().remote(), (_, count) -> count == 1 ? null : count - 1);
         waiting.remove(connection);
         timers.update(connection);
         if (connection.isQueued) {

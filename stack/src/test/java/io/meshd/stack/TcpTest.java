@@ -220,6 +220,22 @@ class TcpTest {
     }
 
     @Test
+    void onePeerCannotTakeAllConnections() {
+        for (int i = 0; i < TcpLayer.CONNECTIONS_MAX; i++) {
+            TcpConnection _ = net.connect();
+            net.run(50 * MILLI);
+            TcpConnection _ = net.listener.accept();
+        }
+        assertThat(net.server.tcp().size()).isEqualTo(6_144);
+
+        net.deliver(packet(new FourTuple(new IpAddress(false, 0, 0x0a01_0001), 1, net.serverAddress, TwoStacks.PORT),
+                new TcpHeader().reset(TcpHeader.SYN, 1, 0)));
+        net.run(50 * MILLI);
+
+        assertThat(net.server.tcp().size()).isEqualTo(6_145);
+    }
+
+    @Test
     void guessedSegmentsGetAChallengeAndChangeNothing() {
         List<TcpHeader> seen = new ArrayList<>();
         net.router = packet -> {

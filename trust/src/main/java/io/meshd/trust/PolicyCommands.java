@@ -6,6 +6,7 @@ import io.meshd.identity.TunnelKey;
 import io.meshd.protocol.Capability;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.Founders;
+import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;
@@ -17,6 +18,7 @@ import io.meshd.trust.replay.FileRevision;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.PolicyReplay;
+import io.meshd.trust.replay.Replay;
 import io.meshd.trust.replay.Roster;
 import io.meshd.trust.replay.WithdrawnNetworks;
 import java.util.ArrayList;
@@ -91,8 +93,20 @@ public final class PolicyCommands {
                 ? Set.of()
                 : Stream.of(mesh.roster().hosts().stream().map(Roster.Host::name),
                         mesh.replay().policy().everDevices().stream().map(Statement.Device::name),
-                        mesh.replay().policy().statements().names().keySet().stream())
+                        mesh.replay().entries().stream()
+                                .filter(entry -> mesh.replay().effect(entry) != Replay.Effect.VOID)
+                                .map(LogEntry::change).flatMap(PolicyCommands::namesGiven))
                         .flatMap(Function.identity()).collect(Collectors.toUnmodifiableSet());
+    }
+
+    private static Stream<String> namesGiven(Change change) {
+        return switch (change) {
+            case Change.Admit admit -> Stream.of(admit.facts().name());
+            case Change.Rename rename -> Stream.of(rename.name());
+            case Change.Amend amend -> amend.added().stream()
+                    .flatMap(one -> one instanceof Statement.Name name ? Stream.of(name.name()) : Stream.empty());
+            default -> Stream.empty();
+        };
     }
 
     public WithdrawnNetworks withdrawn() {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param ephemeral    the hosts with tickets
  * @param held         the hosts on hold, which get sessions and no prefixes
  * @param deviceBlocks the prefixes that administrators name for themselves, among them those of their devices
- * @param names        those of all hosts and devices of the mesh, also of removed ones, and those of its policy
+ * @param names        all that hosts, devices and the policy of the mesh have ever had
  */
 public record TrustMap(@Nullable List<TrustEntry> admitted, List<TrustEntry> ephemeral, List<Facts> held,
         Map<PublicKey, List<Prefix>> deviceBlocks, MeshPolicy policy, boolean isAdministrator, DhtChoice dht,

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class ForwardCheck {
     private static final long AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
     /** So many domains fit a warning. */
-    private static final int NAMED_MAX = 8;
+    static final int NAMED_MAX = 8;
 
     private final EventLog log;
     private Map<String, List<InetSocketAddress>> checked = Map.of();

@@ -122,7 +122,8 @@ public final class LinuxHost implements HostSetup {
         names = MeshNames.of(context, port.group(), keeper::accepted, device);
         names.answer(MeshZones.of(first, accepted(first.overlays())));
         cleanup.add(names::close);
-        PeerQueries queries = new PeerQueries(context.log(), context.faults(), port.group(), keeper::accepted);
+        PeerQueries queries = new PeerQueries(context.log(), context.faults(), port.group(), keeper::accepted,
+                names.forwarder);
         cleanup.add(queries::close);
         gateway = new GatewayKeeper(device.name(), interfaces, port::interfaces, context.log(), context.state(),
                 context.faults());

@@ -16,6 +16,7 @@ import io.meshd.netio.dns.HostsFile;
 import io.meshd.netio.dns.MeshAnswers;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.dns.NameServerCheck;
+import io.meshd.netio.dns.QueryForwarder;
 import io.meshd.netio.dns.ResolverProgram;
 import io.meshd.netio.host.Firewall;
 import io.meshd.netio.host.HostProgram;
@@ -67,7 +68,10 @@ final class MeshNames implements Part, AutoCloseable {
     /** Null while names are disabled in the configuration. */
     private volatile @Nullable MeshZone zone;
     private volatile NameService service = NameService.NONE;
-    private final MeshAnswers answers = new MeshAnswers(() -> zone, asker -> service.devices().contains(asker));
+    final QueryForwarder forwarder = new QueryForwarder();
+    private final MeshAnswers answers = new MeshAnswers(() -> zone, asker -> service.devices().contains(asker),
+            forwarder);
+    private @Nullable String silence;
     private @Nullable String deviceProblem;
     private @Nullable Warning problem;
     private @Nullable Warning refusal;
@@ -211,10 +215,25 @@ final class MeshNames implements Part, AutoCloseable {
         log.exchange(refusal, unknown);
         refusal = unknown;
         forwardCheck.look(resolver.asksDaemon() ? null : now);
+        String silent = now == null ? null : silentServers(now.forwarded());
+        log.replace(silence, silent);
+        silence = silent;
         if (problem != null || unknown != null) {
             again = loop.next().schedule(() -> soon(this::turn), retryMillis, TimeUnit.MILLISECONDS);
             retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MAX);
         }
+    }
+
+    private @Nullable String silentServers(ForwardedDomains domains) {
+        List<String> found = domains.servers().entrySet().stream()
+                .flatMap(domain -> domain.getValue().stream().filter(forwarder::isSilent)
+                        .map(server -> IpAddress.of(server.getAddress()) + " of " + domain.getKey()))
+                .limit(ForwardCheck.NAMED_MAX).toList();
+        return found.isEmpty()
+                ? null
+                : "the name server " + String.join(", and ", found)
+                        + " answers late or not at all: start it, or change "
+                        + "the servers with `meshd name forward`";
     }
 
     /** Listens for this host and its devices, and nowhere else. Returns the problem; null if there is none. */

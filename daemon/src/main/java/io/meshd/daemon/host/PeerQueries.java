@@ -11,6 +11,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.ExitAnswers;
 import io.meshd.netio.dns.MeshZone;
+import io.meshd.netio.dns.QueryForwarder;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -39,8 +40,7 @@ final class PeerQueries implements Part, AutoCloseable {
     private volatile Set<IpAddress> peers = Set.of();
     private volatile Set<IpAddress> members = Set.of();
     private volatile @Nullable MeshZone zone;
-    private final ExitAnswers answers = new ExitAnswers(peer -> peers.contains(peer), peer -> members.contains(peer),
-            () -> zone);
+    private final ExitAnswers answers;
     private volatile List<IpAddress> wanted = List.of();
     private @Nullable String problem;
     private boolean isAgain;
@@ -48,7 +48,9 @@ final class PeerQueries implements Part, AutoCloseable {
 
     /** {@code accepted} returns this host's addresses without those that the host refuses. */
     PeerQueries(EventLog log, Faults faults, EventLoopGroup loop,
-            UnaryOperator<List<Overlay>> accepted) {
+            UnaryOperator<List<Overlay>> accepted, QueryForwarder forwarder) {
+        this.answers = new ExitAnswers(peer -> peers.contains(peer), peer -> members.contains(peer), () -> zone,
+                forwarder);
         this.log = log;
         this.faults = faults;
         this.loop = loop;

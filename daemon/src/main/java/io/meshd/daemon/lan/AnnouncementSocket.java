@@ -50,6 +50,6 @@ final class AnnouncementSocket {
     }
 
     void close() {
-        var _ = channel.close();
+        RouterSocket.close(channel);
     }
 }

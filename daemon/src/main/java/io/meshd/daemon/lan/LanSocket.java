@@ -10,6 +10,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.socket.DatagramChannel;
 import io.netty.channel.socket.DatagramPacket;
 import io.netty.channel.socket.SocketProtocolFamily;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Future;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -60,6 +61,8 @@ public final class LanSocket {
             NetworkInterface device = NetworkInterface.getByIndex(link.interfaceIndex());
             if (device == null) {
                 socket.fail("its interface is gone");
+            } else if (link.isV6() && NetUtil.isIpV4StackPreferred()) {
+                socket.fail("the JVM uses only IPv4");
             } else {
                 socket.openReceiveChannel(device, taker);
             }
@@ -140,8 +143,6 @@ public final class LanSocket {
 
     void close() {
         failed = true;
-        for (Channel channel : channels) {
-            var _ = channel.close();
-        }
+        channels.forEach(RouterSocket::close);
     }
 }

@@ -89,6 +89,13 @@ final class RouterSocket {
     }
 
     void close() {
-        var _ = channel.close();
+        close(channel);
+    }
+
+    /** Netty has closed a channel whose options failed, and throws if it is asked again. */
+    static void close(Channel channel) {
+        if (channel.isOpen()) {
+            var _ = channel.close();
+        }
     }
 }

@@ -160,7 +160,8 @@ final class Exposition {
                 .with(drops.noSession(), "reason", "no_session")
                 .with(drops.replay(), "reason", "replay")
                 .with(drops.duplicate(), "reason", "duplicate")
-                .with(drops.malformed(), "reason", "malformed").end();
+                .with(drops.malformed(), "reason", "malformed")
+                .with(drops.sendQueue(), "reason", "send_queue").end();
     }
 
     private void finding(CountersReport counters) {

@@ -10,6 +10,7 @@ import io.meshd.netio.netlink.SocketOwner;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.NoRouteToHostException;
 import java.net.Proxy;
 import java.net.Socket;
@@ -29,7 +30,7 @@ final class Dialer {
     private static final int NEXT_MILLIS = 8_000;
 
     /** Scripts connect as soon as the daemon is ready, which is before it has found its peers. */
-    private static final long START_NANOS = 10_000_000_000L;
+    static final long START_NANOS = 10_000_000_000L;
     private static final long AGAIN_NANOS = 100_000_000L;
 
     private final long startedNanos = System.nanoTime();
@@ -71,6 +72,7 @@ final class Dialer {
                 UpstreamProxy.tunnel(dialed.socket, dialed.upstream, target);
             } catch (IOException e) {
                 dialed.socket.close();
+                LOG.log(System.Logger.Level.INFO, "the proxy {0}", failure(target, e));
                 throw e;
             }
         }
@@ -82,10 +84,10 @@ final class Dialer {
         ProxySetting by;
         try {
             List<InetAddress> found = patiently(() -> addresses(target, Scope.PROXY));
-            boolean isInMesh = found.stream().anyMatch(resolver::isInMesh);
+            boolean isInMesh = found.stream().anyMatch(resolver::isInMesh) || resolver.isOfMesh(target.host());
             by = isInMesh
                     ? null
-                    : upstream.choose(target, isPlainHttp, AddressScope.of(found.getFirst()) == AddressScope.GLOBAL);
+                    : choose(target, isPlainHttp, AddressScope.of(found.getFirst()) == AddressScope.GLOBAL);
             if (by == null) {
                 return new Dialed(patiently(() -> connect(found, target.port(), Scope.PROXY, Preparation.none())),
                         null);
@@ -93,7 +95,7 @@ final class Dialer {
         } catch (IOException e) {
             // Behind a proxy, often only that can look names up.
             by = e instanceof UnknownHostException && !resolver.carriesAll() && !resolver.isOfMesh(target.host())
-                    ? upstream.choose(target, isPlainHttp, target.host().contains("."))
+                    ? choose(target, isPlainHttp, target.host().contains("."))
                     : null;
             if (by == null) {
                 LOG.log(resolver.isOfMesh(target.host()) ? System.Logger.Level.INFO : System.Logger.Level.DEBUG,
@@ -106,8 +108,28 @@ final class Dialer {
                     connect(addresses(by.address(), Scope.HOST), by.address().port(), Scope.HOST, Preparation.none()),
                     by);
         } catch (IOException e) {
-            throw new IOException("the proxy " + by + " is not reached: " + reason(e), e);
+            String text = "the proxy " + by + " is not reached: " + reason(e);
+            LOG.log(System.Logger.Level.INFO, "{0}", text);
+            throw new IOException(text, e);
         }
+    }
+
+    /** A container's variables may name this daemon by the container's name, and it would ask itself without end. */
+    private @Nullable ProxySetting choose(HostPort target, boolean isPlainHttp, boolean isInternet) {
+        ProxySetting by = upstream.choose(target, isPlainHttp, isInternet);
+        if (by == null || by.address().port() != upstream.ownPort()) {
+            return by;
+        }
+        try {
+            for (InetAddress address : addresses(by.address(), Scope.HOST)) {
+                if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
+                    return null;
+                }
+            }
+        } catch (IOException _) {
+            // The connection to it fails, and says why.
+        }
+        return by;
     }
 
     /** {@code beforeConnect} gets each socket that is tried. */

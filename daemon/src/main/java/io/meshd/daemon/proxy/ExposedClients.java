@@ -2,41 +2,100 @@ package io.meshd.daemon.proxy;
 
 import io.meshd.config.UserspaceConfig;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
+import java.net.BindException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.Socket;
-import java.util.HashMap;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers for which peer each connection to an exposed service was made. Thread-safe. */
+/**
+ * Remembers for which peer each connection to an exposed service was made. A service may ask long after its connection was
+ * reset, when the system has given the port to another one. So an endpoint never passes from one peer to the next: each
+ * has a loopback address of its own, and where the system has only one, the ports are kept apart. Thread-safe.
+ */
 final class ExposedClients {
 
-    private static final int SWEEP_MIN = 64;
+    /** So many peers have an address, and so many endpoints are remembered. The least recently used ones go. */
+    private static final int KEPT_MAX = 1 << 15;
+    private static final int ATTEMPTS = 32;
 
-    private final Map<InetSocketAddress, Client> byLocalEnd = new HashMap<>();
-    private int sweepAt = SWEEP_MIN;
+    private final SequencedMap<InetSocketAddress, Client> byLocalEnd = new LinkedHashMap<>();
+    private final SequencedMap<InetAddress, InetAddress> sources = new LinkedHashMap<>();
+    private final boolean hasManyAddresses;
+    private int lastSource;
 
-    private record Client(Socket toService, InetAddress peer) {}
+    private record Client(WeakReference<Socket> toService, InetAddress peer) {}
+
+    /** {@code hasManyAddresses} is whether all of 127.0.0.0/8 is this host, as on Linux. */
+    ExposedClients(boolean hasManyAddresses) {
+        this.hasManyAddresses = hasManyAddresses;
+    }
 
     /** Notes a socket before it connects, because the service may ask as soon as it has accepted. */
     synchronized void add(Socket toService, InetAddress service, InetAddress peer) throws IOException {
-        if (service.isLoopbackAddress()) {
-            toService.bind(new InetSocketAddress(service instanceof Inet4Address
-                    ? UserspaceConfig.LOOPBACK
-                    : service, 0));
-            byLocalEnd.put((InetSocketAddress) toService.getLocalSocketAddress(), new Client(toService, peer));
+        if (!service.isLoopbackAddress()) {
+            return;
         }
-        if (byLocalEnd.size() >= sweepAt) {
-            byLocalEnd.values().removeIf(client -> client.toService.isClosed());
-            sweepAt = SWEEP_MIN + 2 * byLocalEnd.size();
+        toService.bind(service instanceof Inet4Address && hasManyAddresses
+                ? new InetSocketAddress(source(peer), 0)
+                : freeEnd(service instanceof Inet4Address ? UserspaceConfig.LOOPBACK : service, peer));
+        byLocalEnd.putLast((InetSocketAddress) toService.getLocalSocketAddress(),
+                new Client(new WeakReference<>(toService), peer));
+        while (byLocalEnd.size() > KEPT_MAX) {
+            Map.Entry<InetSocketAddress, Client> oldest = Objects.requireNonNull(byLocalEnd.pollFirstEntry());
+            if (isOpen(oldest.getValue())) {
+                byLocalEnd.putLast(oldest.getKey(), oldest.getValue());
+            }
         }
+    }
+
+    /** In 127.64.0.0/10, which neither resolvers nor hosts files use. */
+    private InetAddress source(InetAddress peer) throws IOException {
+        InetAddress source = sources.get(peer);
+        if (source == null) {
+            lastSource = lastSource % ((1 << 22) - 2) + 1;
+            source = InetAddress
+                    .getByAddress(ByteBuffer.allocate(Integer.BYTES).putInt(0x7f40_0000 | lastSource).array());
+        }
+        sources.putLast(peer, source);
+        if (sources.size() > KEPT_MAX) {
+            sources.pollFirstEntry();
+        }
+        return source;
+    }
+
+    /** An endpoint that no other peer has had; else the one that another has left the longest time ago. */
+    private InetSocketAddress freeEnd(InetAddress address, InetAddress peer) throws IOException {
+        for (int i = 0; i < ATTEMPTS; i++) {
+            try (Socket probe = new Socket(Proxy.NO_PROXY)) {
+                probe.bind(new InetSocketAddress(address, 0));
+                Client former = byLocalEnd.get(probe.getLocalSocketAddress());
+                if (former == null || former.peer.equals(peer)) {
+                    return (InetSocketAddress) probe.getLocalSocketAddress();
+                }
+            }
+        }
+        return byLocalEnd.entrySet().stream()
+                .filter(one -> one.getKey().getAddress().equals(address) && !isOpen(one.getValue()))
+                .map(Map.Entry::getKey).findFirst().orElseThrow(() -> new BindException("no port is free"));
+    }
+
+    private static boolean isOpen(Client client) {
+        Socket socket = client.toService.get();
+        return socket != null && !socket.isClosed();
     }
 
     /** Null unless the service's client at this endpoint is an open connection of a peer. */
     synchronized @Nullable InetAddress peer(InetSocketAddress client) {
         Client found = byLocalEnd.get(client);
-        return found == null || found.toService.isClosed() ? null : found.peer;
+        return found != null && isOpen(found) ? found.peer : null;
     }
 }

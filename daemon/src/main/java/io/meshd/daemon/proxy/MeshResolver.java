@@ -11,25 +11,25 @@ import io.meshd.identity.Prefix;
 import io.meshd.netio.dns.AddressQuery;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.MeshZone;
-import java.io.DataInputStream;
+import io.meshd.netio.dns.Upstreams;
+import io.meshd.trust.DomainName;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
+import java.net.Proxy;
 import java.net.Socket;
 import java.net.UnknownHostException;
-import java.nio.ByteBuffer;
-import java.security.SecureRandom;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,13 +37,15 @@ import org.jspecify.annotations.Nullable;
 /** Looks names up for a host in user space, and knows which addresses the mesh carries. Thread-safe. */
 final class MeshResolver implements MeshSockets.Resolver {
 
-    private static final int PATIENCE_MILLIS = 2_000;
-    private static final int ROUNDS = 3;
-    private static final int ANSWER_BYTES = 1_500;
     private static final int LOOKUPS_MAX = 16;
 
+    private static final long LOOK_MILLIS = 50;
+
     private final MeshSockets sockets;
-    private final SecureRandom random = new SecureRandom();
+    private final BooleanSupplier hasDecisions;
+    private final long startedNanos = System.nanoTime();
+    private volatile boolean isCurrent;
+    private final Upstreams upstreams = new Upstreams(new SocketsToServers());
     private final Semaphore lookups = new Semaphore(LOOKUPS_MAX);
     private volatile View view = new View(null, Prefix.DEFAULT_ROUTES, List.of(), null);
 
@@ -75,7 +77,9 @@ final class MeshResolver implements MeshSockets.Resolver {
         }
     }
 
-    MeshResolver(MeshSockets sockets) {
+    /** {@code hasDecisions} tells whether this host has all decisions that a peer has, and may wait for that answer. */
+    MeshResolver(MeshSockets sockets, BooleanSupplier hasDecisions) {
+        this.hasDecisions = hasDecisions;
         this.sockets = sockets;
     }
 
@@ -91,6 +95,7 @@ final class MeshResolver implements MeshSockets.Resolver {
     @Override
     public List<InetAddress> resolve(String host) throws IOException {
         String name = plain(host);
+        awaitNames(name);
         View now = view;
         // A peer can have this name (RFC 6761 section 6.3).
         if (name.equals(PortForward.LOCALHOST)) {
@@ -109,7 +114,33 @@ final class MeshResolver implements MeshSockets.Resolver {
                 return ask(name, servers);
             }
         }
+        if (DomainName.contains(DomainName.DEFAULT, name) && name.contains(".")) {
+            return List.of();
+        }
         return now.exitServers == null ? askHost(name) : ask(name, now.exitServers);
+    }
+
+    /** The mesh may have got this name while the host was off. */
+    private void awaitNames(String name) throws InterruptedIOException {
+        while (!isCurrent && !name.equals(PortForward.LOCALHOST) && isUnknown(name)) {
+            boolean hasCaughtUp = System.nanoTime() - startedNanos > Dialer.START_NANOS || hasDecisions.getAsBoolean();
+            try {
+                // Also lets the view follow the last decision.
+                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException();
+            }
+            if (hasCaughtUp) {
+                isCurrent = true;
+            }
+        }
+    }
+
+    private boolean isUnknown(String name) {
+        MeshZone zone = view.zone;
+        List<IpAddress> own = zone == null ? null : zone.addresses(name);
+        return zone != null && (own == null ? !name.contains(".") : own.isEmpty());
     }
 
     /** Keeps a name that belongs to the mesh from leading to another machine that the host's resolver knows by it. */
@@ -118,8 +149,9 @@ final class MeshResolver implements MeshSockets.Resolver {
             throw new NoRouteToHostException("this host does not know the names of its mesh yet: see `meshd status`");
         }
         if (now.map().names().contains(name)) {
-            throw new NoRouteToHostException(name + " has left the mesh, or has no access now. For a machine of that "
-                    + "name outside the mesh, use its full name or its address");
+            throw new NoRouteToHostException(
+                    name + " has left the mesh, has another name, or has no access now. For a machine of that "
+                            + "name outside the mesh, use its full name or its address");
         }
     }
 
@@ -145,8 +177,8 @@ final class MeshResolver implements MeshSockets.Resolver {
         IpAddress literal = IpAddress.parse(name).orNull();
         return literal != null
                 ? now.carried.stream().anyMatch(prefix -> !prefix.isDefaultRoute() && prefix.contains(literal))
-                : now.zone != null
-                        && (now.zone.addresses(name) != null || !now.zone.forwarded().serversOf(name).isEmpty());
+                : DomainName.contains(DomainName.DEFAULT, name) || (now.zone != null
+                        && (now.zone.addresses(name) != null || !now.zone.forwarded().serversOf(name).isEmpty()));
     }
 
     private static String plain(String host) {
@@ -187,40 +219,29 @@ final class MeshResolver implements MeshSockets.Resolver {
     }
 
     private List<InetAddress> ask(String name, List<InetSocketAddress> servers, boolean isV6) throws IOException {
-        for (int i = 0; i < ROUNDS * servers.size(); i++) {
-            List<InetAddress> found = exchange(new AddressQuery(random.nextInt(), name, isV6),
-                    servers.get(i % servers.size()));
-            if (found != null) {
-                return found;
+        try {
+            List<InetAddress> found = new AddressQuery(name, isV6).ask(upstreams, servers);
+            if (found == null) {
+                throw new NoRouteToHostException("the exit node or name server for " + name + " does not answer");
             }
+            return found;
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException();
         }
-        throw new NoRouteToHostException("the exit node or name server for " + name + " does not answer");
     }
 
-    private @Nullable List<InetAddress> exchange(AddressQuery query, InetSocketAddress server) {
-        byte[] message = query.message();
-        // This host may be in the server's own network.
-        boolean isInMesh = isInMesh(server.getAddress());
-        try (DatagramSocket udp = isInMesh ? sockets.datagrams(0) : new DatagramSocket()) {
-            udp.connect(server);
-            udp.setSoTimeout(PATIENCE_MILLIS);
-            udp.send(new DatagramPacket(message, message.length));
-            DatagramPacket packet = new DatagramPacket(new byte[ANSWER_BYTES], ANSWER_BYTES);
-            udp.receive(packet);
-            byte[] answer = Arrays.copyOf(packet.getData(), packet.getLength());
-            if (!query.isTruncated(answer)) {
-                return query.addresses(answer);
-            }
-            try (Socket tcp = isInMesh ? sockets.socket() : new Socket()) {
-                tcp.connect(server, PATIENCE_MILLIS);
-                tcp.setSoTimeout(PATIENCE_MILLIS);
-                tcp.getOutputStream().write(
-                        ByteBuffer.allocate(2 + message.length).putChar((char) message.length).put(message).array());
-                DataInputStream in = new DataInputStream(tcp.getInputStream());
-                return query.addresses(in.readNBytes(in.readUnsignedShort()));
-            }
-        } catch (IOException _) {
-            return null;
+    /** This host may be in a server's own network, and then does not reach it through the mesh. */
+    private final class SocketsToServers implements Upstreams.Sockets {
+
+        @Override
+        public DatagramSocket datagrams(InetSocketAddress server) throws IOException {
+            return isInMesh(server.getAddress()) ? sockets.datagrams(0) : new DatagramSocket();
+        }
+
+        @Override
+        public Socket stream(InetSocketAddress server) throws IOException {
+            return isInMesh(server.getAddress()) ? sockets.socket() : new Socket(Proxy.NO_PROXY);
         }
     }
 }

@@ -5,6 +5,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +23,7 @@ final class OpenPort implements AutoCloseable {
     private final int number;
     private final Faults faults;
     private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
+    private final Set<Upload> uploads = ConcurrentHashMap.newKeySet();
     private volatile boolean isClosed;
 
     /** Finds the target of a client; null if the client was told why there is none. */
@@ -43,11 +46,15 @@ final class OpenPort implements AutoCloseable {
         port.repeat(() -> {
             Socket client = server.accept();
             if (port.threads.size() > CONNECTIONS_MAX) {
+                client.setSoLinger(true, 0);
                 client.close();
                 return;
             }
             port.start(() -> {
                 boolean isPassedOn = false;
+                Upload upload = new Upload();
+                upload.add(client);
+                port.uploads.add(upload);
                 try {
                     client.setSoLinger(true, 0);
                     Splicer.Target target = handler.open(client);
@@ -55,11 +62,18 @@ final class OpenPort implements AutoCloseable {
                         client.setSoLinger(false, 0);
                     } else {
                         // This thread would keep the deep stack with which it has waited for the target.
-                        port.start(() -> splicer.splice(client, target));
+                        port.start(() -> {
+                            try {
+                                splicer.splice(client, target, upload);
+                            } finally {
+                                port.uploads.remove(upload);
+                            }
+                        });
                         isPassedOn = true;
                     }
                 } finally {
                     if (!isPassedOn) {
+                        port.uploads.remove(upload);
                         client.close();
                     }
                 }
@@ -70,6 +84,13 @@ final class OpenPort implements AutoCloseable {
 
     int number() {
         return number;
+    }
+
+    /** As {@link Upload#deliver}, for the connections of these ports. */
+    static long deliver(List<OpenPort> ports, Duration patience, Duration most) {
+        return ports.isEmpty()
+                ? 0
+                : Upload.deliver(() -> ports.stream().flatMap(port -> port.uploads.stream()).toList(), patience, most);
     }
 
     /** Repeats a step until the port is closed. */

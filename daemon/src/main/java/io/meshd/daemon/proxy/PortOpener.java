@@ -18,6 +18,7 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the proxy, and forwarded and exposed ports, and decides who may use them. Thread-safe. */
@@ -38,13 +39,14 @@ final class PortOpener implements AutoCloseable {
     private final List<ServerSocket> proxies = new CopyOnWriteArrayList<>();
     private final int user;
 
-    PortOpener(MeshSockets sockets, Home home, EventLog log, Faults faults) throws IOException {
+    PortOpener(MeshSockets sockets, Home home, EventLog log, Faults faults, BooleanSupplier hasDecisions)
+            throws IOException {
         this.sockets = sockets;
         this.home = home;
         this.log = log;
         this.faults = faults;
         this.user = Owner.ofThisProcess().uid();
-        this.resolver = new MeshResolver(sockets);
+        this.resolver = new MeshResolver(sockets, hasDecisions);
         this.dialer = new Dialer(sockets, resolver);
         sockets.resolver(resolver);
     }

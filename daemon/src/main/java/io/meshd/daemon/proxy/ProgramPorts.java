@@ -7,21 +7,27 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The ports that a program opens by the library. They are not in the configuration, and end with it. Thread-safe. */
 public final class ProgramPorts {
 
+    /** For how long a close waits while no peer takes any of the data that was written. */
+    public static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration NO_LIMIT = Duration.ofDays(1);
+
     private final PortOpener opener;
-    private final ExposedClients clients = new ExposedClients();
+    private final ExposedClients clients = new ExposedClients(SocketOwner.isKnown());
     private final Set<OpenPort> open = new HashSet<>();
     private boolean isClosed;
 
-    /** A port with its number, and what closes it with its connections. */
-    public record Opened(int number, Runnable closing) {}
+    /** A port with its number, and what closes it. That returns the bytes that peers did not take. */
+    public record Opened(int number, LongSupplier closing) {}
 
     private interface Opening {
         OpenPort open() throws IOException;
@@ -63,7 +69,20 @@ public final class ProgramPorts {
         }
         OpenPort port = opening.open();
         open.add(port);
-        return new Opened(port.number(), () -> close(port));
+        return new Opened(port.number(), () -> {
+            long missing = OpenPort.deliver(List.of(port), PATIENCE, NO_LIMIT);
+            close(port);
+            return missing;
+        });
+    }
+
+    /** Waits while peers take what programs have written to these ports, and returns the bytes that they lack. */
+    public long deliver() {
+        return OpenPort.deliver(all(), PATIENCE, NO_LIMIT);
+    }
+
+    synchronized List<OpenPort> all() {
+        return List.copyOf(open);
     }
 
     private synchronized void close(OpenPort port) {
@@ -71,7 +90,8 @@ public final class ProgramPorts {
         port.close();
     }
 
-    synchronized void closeAll() {
+    /** Resets the connections that are still open. */
+    public synchronized void closeAll() {
         isClosed = true;
         List.copyOf(open).forEach(this::close);
     }

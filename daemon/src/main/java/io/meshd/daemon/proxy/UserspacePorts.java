@@ -13,10 +13,12 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * is only a warning, and is tried again. Thread-safe.
  */
 public final class UserspacePorts implements AutoCloseable {
+
+    private static final Duration STOP_MAX = Duration.ofSeconds(5);
 
     private final EventLog log;
     private final PortOpener opener;
@@ -44,10 +48,11 @@ public final class UserspacePorts implements AutoCloseable {
 
     private record Exposed(PortForward forward) implements Wanted {}
 
-    /** Also gives the sockets their names. */
-    public UserspacePorts(MeshSockets sockets, Home home, EventLog log, Faults faults) throws IOException {
+    /** Also gives the sockets their names; for {@code hasDecisions} see {@link MeshResolver}. */
+    public UserspacePorts(MeshSockets sockets, Home home, EventLog log, Faults faults, BooleanSupplier hasDecisions)
+            throws IOException {
         this.log = log;
-        this.opener = new PortOpener(sockets, home, log, faults);
+        this.opener = new PortOpener(sockets, home, log, faults, hasDecisions);
         this.ofProgram = new ProgramPorts(opener);
     }
 
@@ -150,6 +155,17 @@ public final class UserspacePorts implements AutoCloseable {
             }
             return opener.proxy(new InetSocketAddress(proxy.at.getAddress(), 0), proxy.isShared);
         }
+    }
+
+    /** Lets peers take what programs have written, closes all ports, and returns the bytes that peers lack. */
+    public long finish() {
+        List<OpenPort> all = new ArrayList<>(ofProgram.all());
+        synchronized (this) {
+            all.addAll(open.values());
+        }
+        long missing = OpenPort.deliver(all, STOP_MAX, STOP_MAX);
+        close();
+        return missing;
     }
 
     @Override

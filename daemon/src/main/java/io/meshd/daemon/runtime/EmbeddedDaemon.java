@@ -3,6 +3,7 @@ package io.meshd.daemon.runtime;
 import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.proxy.ProgramPorts;
@@ -106,7 +107,7 @@ public final class EmbeddedDaemon implements AutoCloseable {
             started.completeExceptionally(
                     new IOException(home.directory() + " is in use: give each host its own directory"));
         } catch (IOException e) {
-            if (!started.completeExceptionally(e)) {
+            if (!started.completeExceptionally(new IOException(FileException.line(e), e))) {
                 LOG.log(System.Logger.Level.ERROR, "meshd has ended", e);
             }
         } catch (LinkageError e) {

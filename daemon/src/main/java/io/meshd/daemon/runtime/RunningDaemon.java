@@ -201,7 +201,10 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         this.metrics = new MetricsPort(log, group, control::reading);
         cleanup.add(metrics::close);
         this.further = new FurtherNetworks(context, port, context.sources().isWithoutTun());
-        this.userspace = sockets == null ? null : new UserspacePorts(sockets, context.home(), log, faults);
+        this.userspace = sockets == null
+                ? null
+                : new UserspacePorts(sockets, context.home(), log, faults,
+                        () -> ReadinessCheck.hasDecisions(this));
         if (userspace != null) {
             cleanup.add(userspace::close);
         }
@@ -377,7 +380,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     }
 
     private void closeStack() {
-        long missing = stack == null ? 0 : stack.close();
+        long missing = stack == null || userspace == null ? 0 : userspace.finish() + stack.close();
         if (missing > 0) {
             LOG.log(System.Logger.Level.WARNING, "peers did not take the last {0} bytes in time", missing);
         }

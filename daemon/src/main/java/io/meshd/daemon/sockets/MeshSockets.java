@@ -1,6 +1,7 @@
 package io.meshd.daemon.sockets;
 
 import io.meshd.identity.IpAddress;
+import io.meshd.stack.FourTuple;
 import java.io.IOException;
 import java.lang.ref.Cleaner;
 import java.lang.ref.Reference;
@@ -112,6 +113,18 @@ public final class MeshSockets {
         Cleaner.Cleanable _ = CLEANER.register(socket, implementation::close);
         socket.bind(new InetSocketAddress(port));
         return socket;
+    }
+
+    /** Whether a connected socket is one of these, or lies over one, as for TLS. */
+    public boolean carries(Socket socket) {
+        if (socket instanceof StackSocket) {
+            return true;
+        }
+        try (var _ = shared.locked()) {
+            return !shared.stack.tcp()
+                    .isFree(new FourTuple(IpAddress.of(socket.getLocalAddress()), socket.getLocalPort(),
+                            IpAddress.of(socket.getInetAddress()), socket.getPort()));
+        }
     }
 
     /** See {@link SharedStack#deliver}. */

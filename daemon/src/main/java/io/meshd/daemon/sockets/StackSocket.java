@@ -24,4 +24,9 @@ public final class StackSocket extends Socket {
     public void awaitDelivery(Duration time) {
         implementation.awaitDelivery(System.nanoTime() + time.toNanos());
     }
+
+    /** The bytes that were written, and that the peer may still acknowledge. */
+    public long undeliveredBytes() {
+        return implementation.undeliveredBytes();
+    }
 }

@@ -354,6 +354,12 @@ final class TcpSocketImpl extends SocketImpl {
         }
     }
 
+    long undeliveredBytes() {
+        try (var _ = shared.locked()) {
+            return connection != null && connection.isDelivering() ? connection.undeliveredBytes() : 0;
+        }
+    }
+
     @Override
     protected void sendUrgentData(int data) throws SocketException {
         throw new SocketException("The mesh's TCP sends no urgent data (RFC 6093)");

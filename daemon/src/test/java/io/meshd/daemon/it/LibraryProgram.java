@@ -17,6 +17,7 @@ import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.spi.InetAddressResolverProvider;
 import java.nio.channels.ServerSocketChannel;
@@ -70,7 +71,8 @@ final class LibraryProgram {
                         .allMatch(line -> line.contains("127.0.0.1"));
             }
             assertThatThrownBy(forgotten::accept).isInstanceOf(SocketException.class);
-            try (MeshHost again = MeshHost.join(folder.resolve("beta"), null)) {
+            try (MeshHost again = MeshHost.join(Path.of("").toAbsolutePath().relativize(folder.resolve("beta")),
+                    null)) {
                 exchange(again, alpha);
             }
             assertThat(globals()).isEqualTo(before);
@@ -105,6 +107,17 @@ final class LibraryProgram {
             client.shutdownOutput();
             assertThat(accepted.getInputStream().readAllBytes()).isEqualTo(BYTES);
             assertThat(to.peer(accepted)).contains(sender);
+            assertThat(to.peer(new Socket() {
+                @Override
+                public SocketAddress getRemoteSocketAddress() {
+                    return new InetSocketAddress(getInetAddress(), 1);
+                }
+
+                @Override
+                public InetAddress getInetAddress() {
+                    return accepted.getInetAddress();
+                }
+            })).as("a machine of the LAN that has a member's address").isEmpty();
         }
         try (DatagramSocket server = to.datagrams(7); DatagramSocket client = from.datagrams(0)) {
             client.send(new DatagramPacket(BYTES, BYTES.length, from.resolve(to.name()).getFirst(), 7));

@@ -225,15 +225,24 @@ class UserspaceIT {
         web.meshd("join", db.meshd(invite).orThrow().out().strip()).orThrow();
         invite[invite.length - 1] = "job";
         Process system = laptop.start("dns.log", "dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null",
-                "--no-resolv", "--no-hosts", "--user=root", "--pid-file=", "--host-record=web," + world.address());
+                "--no-resolv", "--no-hosts", "--user=root", "--pid-file=", "--host-record=web,shop," + world.address());
         await(SOON, () -> assertThat(as(NOBODY, "curl -sS web").out()).startsWith("world sees"));
         String job = "export MESHD_HOME=$HOME/job; ";
         String fetch = "curl -sS -m 60 -x $(meshd proxy) web";
         try {
             assertThat(type(job + "MESHD_JOIN=" + db.meshd(invite).orThrow().out().strip()
                     + " meshd up --userspace --detach >&2; " + fetch)).startsWith("web sees");
+            type(job + "meshd down");
+            db.meshd("name", "add", "shop", "web").orThrow();
+            assertThat(type(job + "meshd up --detach >&2; " + fetch.replaceFirst("web$", "shop")))
+                    .startsWith("web sees");
+            db.meshd("rename", "web", "www").orThrow();
+            await(SOON, () -> assertThat(type(job + fetch)).contains("has another name"));
+            db.meshd("rename", "www", "web").orThrow();
+            await(SOON, () -> assertThat(type(job + fetch)).startsWith("web sees"));
             db.meshd("untrust", "web").orThrow();
             await(SOON, () -> assertThat(type(job + fetch)).contains("web has left the mesh"));
+            assertThat(type(job + fetch.replaceFirst("web$", "shop"))).contains("shop has left the mesh");
         } finally {
             as(NOBODY, job + "meshd leave --yes");
             system.destroy();

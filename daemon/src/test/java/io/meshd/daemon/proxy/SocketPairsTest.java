@@ -2,9 +2,10 @@ package io.meshd.daemon.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import io.meshd.config.UserspaceConfig;
-import io.meshd.daemon.sockets.SharedStack;
 import io.meshd.daemon.sockets.StackSocket;
+import java.lang.management.ManagementFactory;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
@@ -110,6 +111,9 @@ class SocketPairsTest {
             List<String> seen = new ArrayList<>();
             try {
                 for (SocketWay.Ends ends : all) {
+                    // The kernel's memory is that of all tests.
+                    ends.client().setReceiveBufferSize(1 << 18);
+                    ends.server().setSendBufferSize(1 << 18);
                     Thread.startVirtualThread(new FutureTask<>(() -> {
                         StreamStory.write(ends.server(),
                                 new StreamStory.Round(StreamStory.Act.WRITE, false, bytes, 1 << 16, 0));
@@ -167,7 +171,10 @@ class SocketPairsTest {
             try {
                 return task.get(STORY_MAX.toSeconds(), TimeUnit.SECONDS);
             } catch (TimeoutException _) {
-                return List.of("a stall");
+                Path dump = Path.of("target", "stall-" + System.nanoTime() + ".txt").toAbsolutePath();
+                ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class).dumpThreads(dump.toString(),
+                        HotSpotDiagnosticMXBean.ThreadDumpFormat.TEXT_PLAIN);
+                return List.of("a stall, see " + dump);
             }
         }
     }
@@ -175,13 +182,15 @@ class SocketPairsTest {
     private static List<String> streams(StreamStory story, SocketWay way, WiredHost laptop, WiredHost db)
             throws Exception {
         BiConsumer<Boolean, Socket> exit = (isClient, socket) -> {
-            if (socket instanceof StackSocket) {
-                SharedStack stack = (isClient ? laptop : db).stack;
-                assertThat(stack.finish(STORY_MAX)).isZero();
-                stack.close();
-            } else {
+            if (!(socket instanceof StackSocket)) {
                 OpenPort.closeQuietly(socket);
             }
+            // The host is part of the program, and ends with it.
+            WiredHost host = isClient ? laptop : db;
+            assertThat(host.ports.ofProgram().deliver()).isZero();
+            host.ports.ofProgram().closeAll();
+            assertThat(host.stack.finish(STORY_MAX)).isZero();
+            host.stack.close();
         };
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Set<String> seen = new TreeSet<>();

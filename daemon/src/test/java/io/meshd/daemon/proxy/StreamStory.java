@@ -119,7 +119,11 @@ record StreamStory(int connections, List<Round> rounds) {
             case CLOSE, LINGER, EXIT -> {
                 socket.setSoLinger(round.act == Act.LINGER, 30);
                 write(socket, round);
-                (round.act == Act.EXIT ? exit : (Runnable) () -> OpenPort.closeQuietly(socket)).run();
+                // The JDK's close holds a carrier thread while it lingers.
+                return on(round.act == Act.LINGER ? Thread.ofPlatform() : Thread.ofVirtual(), () -> {
+                    (round.act == Act.EXIT ? exit : (Runnable) () -> OpenPort.closeQuietly(socket)).run();
+                    return "done";
+                }, _ -> {});
             }
             case RESET -> {
                 socket.setSoLinger(true, 0);

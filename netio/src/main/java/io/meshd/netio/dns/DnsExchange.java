@@ -8,32 +8,40 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Sends one query to one name server and waits for the answer. The packets take the way of other programs' packets.
  *
- * <p>Each query has a port and an id of its own, which nobody else can guess (RFC 5452 section 4).
+ * <p>Each query has a port and an id of its own, which nobody else can guess (RFC 5452 section 4). It is repeated from
+ * that port, so a late answer still counts.
  */
 final class DnsExchange {
-    private static final int ANSWER_BYTES_MAX = 65_535;
-    private static final int ID_BOUND = 1 << 16;
+    /** More than queries allow, because some servers ignore that. */
+    private static final int DATAGRAM_BYTES_MAX = 4_096;
+    private static final long FIRST_REPEAT_NANOS = 1_000_000_000L;
+    private static final SecureRandom IDS = new SecureRandom();
 
     private DnsExchange() {}
+
+    static byte[] ask(RawQuery query, InetSocketAddress server, boolean overTcp, Duration patience) throws IOException {
+        return ask(query, server, overTcp, patience, Upstreams.Sockets.OF_HOST);
+    }
 
     /**
      * Returns the answer, with the id of the query.
      *
      * @throws IOException if none comes in time
      */
-    static byte[] ask(RawQuery query, InetSocketAddress server, boolean overTcp, Duration patience)
-            throws IOException {
-        RawQuery sent = query.withId(ThreadLocalRandom.current().nextInt(ID_BOUND));
+    static byte[] ask(RawQuery query, InetSocketAddress server, boolean overTcp, Duration patience,
+            Upstreams.Sockets sockets) throws IOException {
+        RawQuery sent = query.withId(IDS.nextInt());
         long endNanos = System.nanoTime() + patience.toNanos();
-        byte[] answer = overTcp ? byTcp(sent, server, endNanos) : byUdp(sent, server, endNanos);
-        return RawQuery.withId(answer, query.id());
+        return RawQuery.withId(
+                overTcp ? byTcp(sent, server, endNanos, sockets) : byUdp(sent, server, endNanos, sockets), query.id());
     }
 
     private static int left(long endNanos) throws SocketTimeoutException {
@@ -44,27 +52,39 @@ final class DnsExchange {
         return (int) millis;
     }
 
-    private static byte[] byUdp(RawQuery query, InetSocketAddress server, long endNanos) throws IOException {
-        try (DatagramSocket socket = new DatagramSocket()) {
+    private static byte[] byUdp(RawQuery query, InetSocketAddress server, long endNanos, Upstreams.Sockets sockets)
+            throws IOException {
+        try (DatagramSocket socket = sockets.datagrams(server)) {
             socket.connect(server);
             byte[] message = query.message().toArray();
-            socket.send(new DatagramPacket(message, message.length));
-            DatagramPacket received = new DatagramPacket(new byte[ANSWER_BYTES_MAX], ANSWER_BYTES_MAX);
-            while (true) {
-                socket.setSoTimeout(left(endNanos));
-                socket.receive(received);
-                byte[] answer = new byte[received.getLength()];
-                System.arraycopy(received.getData(), 0, answer, 0, answer.length);
-                if (query.codeOf(answer) >= 0) {
-                    return answer;
+            for (long pause = FIRST_REPEAT_NANOS;; pause *= 2) {
+                long againNanos = System.nanoTime() + Math.min(pause, TimeUnit.MILLISECONDS.toNanos(left(endNanos)));
+                socket.send(new DatagramPacket(message, message.length));
+                try {
+                    return receive(query, socket, againNanos);
+                } catch (SocketTimeoutException _) {
+                    // Query or answer may be lost.
                 }
-                received.setLength(ANSWER_BYTES_MAX);
             }
         }
     }
 
-    private static byte[] byTcp(RawQuery query, InetSocketAddress server, long endNanos) throws IOException {
-        try (Socket socket = new Socket()) {
+    private static byte[] receive(RawQuery query, DatagramSocket socket, long endNanos) throws IOException {
+        byte[] buffer = new byte[DATAGRAM_BYTES_MAX];
+        while (true) {
+            DatagramPacket received = new DatagramPacket(buffer, buffer.length);
+            socket.setSoTimeout(left(endNanos));
+            socket.receive(received);
+            byte[] answer = Arrays.copyOf(buffer, received.getLength());
+            if (query.codeOf(answer) >= 0) {
+                return answer;
+            }
+        }
+    }
+
+    private static byte[] byTcp(RawQuery query, InetSocketAddress server, long endNanos, Upstreams.Sockets sockets)
+            throws IOException {
+        try (Socket socket = sockets.stream(server)) {
             socket.connect(server, left(endNanos));
             int length = query.message().length();
             socket.getOutputStream().write(ByteBuffer.allocate(Short.BYTES + length).putShort((short) length)

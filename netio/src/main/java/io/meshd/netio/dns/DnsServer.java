@@ -19,17 +19,16 @@ import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DatagramPacket;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.codec.LengthFieldPrepender;
-import io.netty.util.concurrent.Future;
+import io.netty.handler.timeout.ReadTimeoutHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -52,7 +51,8 @@ public final class DnsServer implements AutoCloseable {
     /** Connections of one sender, so that it leaves some for the others. */
     private static final int EACH_MAX = 16;
     private static final int CONNECTIONS_MAX = 128;
-    private static final Duration CONNECTION_MAX = Duration.ofSeconds(30);
+    /** After the last whole query; longer than any answer takes. */
+    private static final int IDLE_SECONDS = 30;
     private static final long CLOSE_MILLIS_MAX = 1000;
     private static final int LOOPBACK = 127;
 
@@ -161,18 +161,17 @@ public final class DnsServer implements AutoCloseable {
                 return;
             }
             clients.add(client);
-            Future<?> limit = client.eventLoop().schedule(() -> {
-                var _ = client.close();
-            }, CONNECTION_MAX.toMillis(), TimeUnit.MILLISECONDS);
-            client.closeFuture().addListener(_ -> limit.cancel(false));
+            client.config().setAllowHalfClosure(true);
             client.pipeline().addLast(
                     new LengthFieldBasedFrameDecoder(RawQuery.BYTES_MAX + Short.BYTES, 0, Short.BYTES, 0, Short.BYTES),
-                    new LengthFieldPrepender(Short.BYTES), new Connection(asker));
+                    new ReadTimeoutHandler(IDLE_SECONDS), new LengthFieldPrepender(Short.BYTES), new Connection(asker));
         }
     }
 
     private final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
         private final IpAddress asker;
+        private int unanswered;
+        private boolean hasEnded;
 
         Connection(IpAddress asker) {
             this.asker = asker;
@@ -180,11 +179,26 @@ public final class DnsServer implements AutoCloseable {
 
         @Override
         protected void channelRead0(ChannelHandlerContext context, ByteBuf query) {
+            unanswered++;
             // Disconnects clients that keep sending queries without reading the answers.
             if (!context.channel().isWritable()
-                    || !answers.answer(asker, ByteBufUtil.getBytes(query), true, answer -> {
-                        var _ = context.writeAndFlush(Unpooled.wrappedBuffer(answer));
-                    })) {
+                    || !answers.answer(asker, ByteBufUtil.getBytes(query), true, answer -> context
+                            .writeAndFlush(Unpooled.wrappedBuffer(answer)).addListener(_ -> {
+                                unanswered--;
+                                closeIfDone(context);
+                            }))) {
+                var _ = context.close();
+            }
+        }
+
+        @Override
+        public void userEventTriggered(ChannelHandlerContext context, Object event) {
+            hasEnded |= event instanceof ChannelInputShutdownEvent;
+            closeIfDone(context);
+        }
+
+        private void closeIfDone(ChannelHandlerContext context) {
+            if (hasEnded && unanswered == 0) {
                 var _ = context.close();
             }
         }

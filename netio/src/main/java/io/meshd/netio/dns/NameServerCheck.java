@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.PortUnreachableException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -13,8 +12,7 @@ import java.util.Objects;
 
 /** Finds out whether a name server looks up names for this host. */
 public final class NameServerCheck {
-    private static final int TRIES = 3;
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final Duration PATIENCE = Duration.ofSeconds(3);
     /** Name servers treat it like every other name (RFC 6761 section 6.5). */
     private static final RawQuery QUERY = question("example.com", RawQuery.A);
 
@@ -32,13 +30,7 @@ public final class NameServerCheck {
     private NameServerCheck() {}
 
     static RawQuery question(String name, int type) {
-        ByteBuffer query = ByteBuffer.allocate(name.length() + 18).putShort(2, (short) 0x100).putShort(4, (short) 1)
-                .position(12);
-        for (String label : name.split("\\.", -1)) {
-            query.put((byte) label.length()).put(label.getBytes(StandardCharsets.US_ASCII));
-        }
-        query.put((byte) 0).putShort((short) type).putShort((short) 1);
-        return Objects.requireNonNull(RawQuery.parse(query.array()));
+        return Objects.requireNonNull(RawQuery.of(name, type));
     }
 
     /** The configured name servers of this host, those that a local resolver asks in its place. */
@@ -70,26 +62,23 @@ public final class NameServerCheck {
 
     static boolean forwards(InetSocketAddress resolver, String domain) {
         try {
-            byte[] answer = DnsExchange.ask(question(DomainForwarder.PROBE + domain, RawQuery.TXT), resolver, false,
-                    PATIENCE.multipliedBy(TRIES));
-            return new String(answer, StandardCharsets.ISO_8859_1).contains(DomainForwarder.PROOF);
+            byte[] answer = DnsExchange.ask(question(QueryForwarder.PROBE + domain, RawQuery.TXT), resolver, false,
+                    PATIENCE);
+            return new String(answer, StandardCharsets.ISO_8859_1).contains(QueryForwarder.PROOF);
         } catch (IOException _) {
             return false;
         }
     }
 
-    /** Asks a server, up to three times within three seconds. */
+    /** Asks a server, and waits up to three seconds. */
     public static Result of(InetSocketAddress server) {
-        for (int i = 0; i < TRIES; i++) {
-            try {
-                int code = QUERY.codeOf(DnsExchange.ask(QUERY, server, false, PATIENCE));
-                return code == 0 || code == RawQuery.NXDOMAIN ? Result.ANSWERS : Result.FAILS;
-            } catch (PortUnreachableException _) {
-                return Result.CLOSED;
-            } catch (IOException _) {
-                // Perhaps the packet was lost.
-            }
+        try {
+            int code = QUERY.codeOf(DnsExchange.ask(QUERY, server, false, PATIENCE));
+            return code == 0 || code == RawAnswer.NXDOMAIN ? Result.ANSWERS : Result.FAILS;
+        } catch (PortUnreachableException _) {
+            return Result.CLOSED;
+        } catch (IOException _) {
+            return Result.SILENT;
         }
-        return Result.SILENT;
     }
 }

@@ -4,117 +4,151 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.IpAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Passes DNS queries on to name servers, and the answers back.
+ * Passes the DNS queries of programs, devices and peers on to name servers, and the answers back.
  *
  * <p>The same question is asked only once at a time, whoever sends it. So a query also ends its way when two hosts are
  * each other's exit nodes. Thread-safe.
  */
-final class QueryForwarder {
-    static final int EACH_MAX = 64;
-    static final int ALL_MAX = 512;
-    /** Less than programs wait before they ask again: 5 s (resolv.conf(5)). */
-    private static final Duration PATIENCE = Duration.ofMillis(4_500);
-    private static final Duration PATIENCE_EACH = Duration.ofMillis(1_500);
+public final class QueryForwarder {
+    /** Before a domain, the name that the daemon answers itself, which shows that a resolver sends the domain to it. */
+    static final String PROBE = "_meshd-probe.";
+    /** The text of that answer. */
+    static final String PROOF = "forwarded by meshd";
+    static final int EACH_MAX = 256;
+    static final int ALL_MAX = 1_024;
+    /** So many queries of each sender are taken while others hold most of the places. */
+    static final int EACH_LEAST = 16;
 
-    private final Function<String, List<InetSocketAddress>> servers;
-    private final Predicate<String> isLocal;
+    private final Upstreams upstreams = new Upstreams(Upstreams.Sockets.OF_HOST);
+    private final InetSocketAddress local;
+    private final Function<@Nullable MeshZone, List<InetSocketAddress>> configured;
     private final Map<Question, CompletableFuture<byte[]>> asked = new ConcurrentHashMap<>();
-    private final Map<IpAddress, Integer> waiting = new ConcurrentHashMap<>();
-    private final Semaphore free = new Semaphore(ALL_MAX);
+    private final Map<IpAddress, Integer> waiting = new HashMap<>();
+    private int allWaiting;
+
+    /** Which servers get a query. */
+    enum Route {
+        /** Those of a forwarded domain. */
+        DOMAIN,
+        /** A name server on this host, such as Pi-hole, and only if there is none the configured ones. */
+        DEVICE,
+        /** The configured ones. */
+        EXIT
+    }
 
     /** A query without its id. */
-    private record Question(Bytes message, boolean overTcp) {}
+    private record Question(Bytes message, boolean overTcp, Route route) {}
 
-    /**
-     * Creates a forwarder.
-     *
-     * @param servers returns the name servers for a name, the first one to ask first
-     * @param isLocal whether a name, in lower case, is nobody else's business; such names do not exist for peers
-     */
-    QueryForwarder(Function<String, List<InetSocketAddress>> servers, Predicate<String> isLocal) {
-        this.servers = servers;
-        this.isLocal = isLocal;
+    public QueryForwarder() {
+        this(NameServers.LOCAL, zone -> NameServers.ofThisHost().outside(zone));
+    }
+
+    QueryForwarder(InetSocketAddress local, Function<@Nullable MeshZone, List<InetSocketAddress>> configured) {
+        this.local = local;
+        this.configured = configured;
+    }
+
+    /** Whether a name is in a forwarded domain. Those of the mesh never are. */
+    static boolean isInDomain(String name, @Nullable MeshZone zone) {
+        return zone != null && !zone.forwarded().serversOf(name).isEmpty() && zone.find(name) == null;
+    }
+
+    /** Whether a server has lately answered late or not at all. */
+    public boolean isSilent(InetSocketAddress server) {
+        return upstreams.isSilent(server);
     }
 
     /**
      * Passes on a query. The answer may come on another thread.
      *
-     * @return false if there will be no answer, because it is no valid query or the peer sends too many
+     * @return false if there will be no answer, because the asker sends too many
      */
-    boolean forward(IpAddress peer, byte[] message, boolean overTcp, Consumer<byte[]> answers) {
-        RawQuery query = RawQuery.parse(message);
-        if (query == null) {
-            return false;
-        }
-        if (isLocal.test(query.name())) {
-            answers.accept(query.failure(RawQuery.NXDOMAIN));
+    boolean forward(IpAddress asker, RawQuery query, boolean overTcp, Route route, @Nullable MeshZone zone,
+            Consumer<byte[]> reply) {
+        if (route == Route.DOMAIN && query.name().startsWith(PROBE)) {
+            reply.accept(new RawAnswer(query, RawAnswer.NO_ERROR).add(RawQuery.TXT, 0,
+                    ((char) PROOF.length() + PROOF).getBytes(StandardCharsets.US_ASCII)).bytes(overTcp));
             return true;
         }
-        if (!free.tryAcquire()) {
+        if (!admit(asker)) {
             return false;
         }
-        if (waiting.merge(peer, 1, Integer::sum) > EACH_MAX) {
-            release(peer);
-            return false;
-        }
-        Question question = new Question(query.withId(0).message(), overTcp);
+        Question question = new Question(query.withId(0).message(), overTcp, route);
         CompletableFuture<byte[]> fresh = new CompletableFuture<>();
         CompletableFuture<byte[]> present = asked.putIfAbsent(question, fresh);
-        var _ = (present == null ? fresh : present).whenComplete((answer, _) -> {
-            release(peer);
-            answers.accept(RawQuery.withId(answer == null ? query.failure(RawQuery.SERVFAIL) : answer, query.id()));
+        var _ = (present == null ? fresh : present).thenAccept(answer -> {
+            release(asker);
+            reply.accept(RawQuery.withId(answer, query.id()));
         });
         if (present == null) {
             Thread.ofVirtual().name("dns").start(() -> {
+                byte[] answer = null;
                 try {
-                    fresh.complete(ask(query, overTcp));
+                    answer = route == Route.DOMAIN
+                            ? upstreams.ask(query, serversOfDomain(query.name(), zone), overTcp)
+                            : askOutside(query, overTcp, route, zone);
+                } catch (IOException | InterruptedException _) {
+                    // The asker learns of the failure.
                 } finally {
                     asked.remove(question);
-                    fresh.complete(query.failure(RawQuery.SERVFAIL));
+                    fresh.complete(answer == null ? query.failure(RawAnswer.SERVFAIL) : answer);
                 }
             });
         }
         return true;
     }
 
-    private void release(IpAddress peer) {
-        waiting.computeIfPresent(peer, (_, count) -> count == 1 ? null : count - 1);
-        free.release();
+    private synchronized boolean admit(IpAddress asker) {
+        int own = waiting.getOrDefault(asker, 0);
+        if (allWaiting >= ALL_MAX || own >= (allWaiting < ALL_MAX / 2 ? EACH_MAX : EACH_LEAST)) {
+            return false;
+        }
+        waiting.put(asker, own + 1);
+        allWaiting++;
+        return true;
     }
 
-    /** Asks one server after the other, twice, until one knows whether the name exists. */
-    private byte[] ask(RawQuery query, boolean overTcp) {
-        long endNanos = System.nanoTime() + PATIENCE.toNanos();
-        byte[] refusal = query.failure(RawQuery.SERVFAIL);
-        List<InetSocketAddress> all = servers.apply(query.name());
-        for (int i = 0; i < 2 * all.size(); i++) {
-            Duration left = Duration.ofNanos(endNanos - System.nanoTime());
-            if (!left.isPositive()) {
-                break;
-            }
-            try {
-                byte[] answer = DnsExchange.ask(query, all.get(i % all.size()), overTcp,
-                        left.compareTo(PATIENCE_EACH) < 0 ? left : PATIENCE_EACH);
-                int code = query.codeOf(answer);
-                if (code == 0 || code == RawQuery.NXDOMAIN) {
-                    return answer;
-                }
-                refusal = answer;
-            } catch (IOException _) {
-                // The next server may answer.
-            }
+    private synchronized void release(IpAddress asker) {
+        waiting.computeIfPresent(asker, (_, count) -> count == 1 ? null : count - 1);
+        allWaiting--;
+    }
+
+    private List<InetSocketAddress> serversOfDomain(String name, @Nullable MeshZone zone) {
+        ForwardedDomains domains = zone == null ? ForwardedDomains.NONE : zone.forwarded();
+        return domains.outside().contains(name)
+                // A resolver on this host would send the query back.
+                ? Stream.concat(
+                        configured.apply(zone).stream().filter(server -> !server.getAddress().isLoopbackAddress()),
+                        domains.serversOf(name).stream()).toList()
+                : domains.serversOf(name);
+    }
+
+    private byte @Nullable [] askOutside(RawQuery query, boolean overTcp, Route route, @Nullable MeshZone zone)
+            throws IOException, InterruptedException {
+        LocalNames special = LocalNames.of(query, zone);
+        if (special != null && (special.scope() == LocalNames.Scope.NOBODY
+                || (special.scope() == LocalNames.Scope.OWN_SITE && route != Route.DEVICE))) {
+            return special.unknown(query, overTcp);
         }
-        return refusal;
+        byte[] answer = route == Route.DEVICE ? upstreams.ask(query, List.of(local), overTcp) : null;
+        if (answer == null) {
+            answer = upstreams.ask(query, configured.apply(zone).stream()
+                    .filter(server -> special == null || LocalNames.isOfSite(server)).toList(), overTcp);
+        }
+        return special != null && (answer == null || LocalNames.namesMesh(answer))
+                ? special.unknown(query, overTcp)
+                : answer;
     }
 }

@@ -12,11 +12,11 @@ class AddressQueryTest {
 
     @Test
     void readsPastAnAliasAndRefusesEachShorterAnswer() throws UnknownHostException {
-        AddressQuery query = new AddressQuery(7, "a", false);
-        byte[] answer = HexFormat.of().parseHex("000781800001000200000000" + "01610000010001"
+        AddressQuery query = new AddressQuery("a", false);
+        byte[] answer = HexFormat.of().parseHex("000081800001000200000000" + "01610000010001"
                 + "c00c00050001000000000003016200" + "01620000010001000000000004c0000201");
         assertThat(query.addresses(answer)).containsExactly(InetAddress.ofLiteral("192.0.2.1"));
-        assertThat(new AddressQuery(8, "a", false).addresses(answer)).isNull();
+        assertThat(new AddressQuery("b", false).addresses(answer)).isNull();
         for (int length = 0; length < answer.length; length++) {
             assertThat(query.addresses(Arrays.copyOf(answer, length))).isNull();
         }

@@ -36,7 +36,7 @@ final class DnsServerTest {
 
     DnsServerTest() throws IOException {
         server = DnsServer.start(ANY_PORT, loop,
-                new MeshAnswers(() -> MeshZoneTest.zone("mesh"), _ -> false, List::of));
+                new MeshAnswers(() -> MeshZoneTest.zone("mesh"), _ -> false, new QueryForwarder()));
     }
 
     @AfterEach
@@ -88,7 +88,8 @@ final class DnsServerTest {
     @Test
     void portThatIsTakenIsAFailureThatLeavesNothing() {
         assertThatThrownBy(
-                () -> DnsServer.start(server.address(), loop, new MeshAnswers(() -> null, _ -> false, List::of)))
+                () -> DnsServer.start(server.address(), loop,
+                        new MeshAnswers(() -> null, _ -> false, new QueryForwarder())))
                 .isInstanceOf(IOException.class);
     }
 

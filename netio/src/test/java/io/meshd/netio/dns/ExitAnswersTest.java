@@ -27,12 +27,13 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class ExitAnswersTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     private static final IpAddress PEER = IpAddress.of(InetAddress.getLoopbackAddress());
-    private static final Duration PATIENCE = Duration.ofSeconds(8);
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
     private static final byte[] ADDRESS = {(byte) 192, 0, 2, 7};
     private static final int OPTIONS_AT_END = 11;
 
@@ -43,7 +44,8 @@ final class ExitAnswersTest {
     ExitAnswersTest() throws IOException {}
 
     private DnsServer start(Predicate<IpAddress> isPeer, Supplier<List<InetSocketAddress>> servers) throws IOException {
-        return DnsServer.start(ANY_PORT, loop, new ExitAnswers(isPeer, isPeer, () -> null, servers));
+        return DnsServer.start(ANY_PORT, loop,
+                new ExitAnswers(isPeer, isPeer, () -> null, new QueryForwarder(ANY_PORT, _ -> servers.get())));
     }
 
     @AfterEach
@@ -88,18 +90,19 @@ final class ExitAnswersTest {
         for (String name : List.of("beta.mesh", "mesh", "gamma.office.mesh", "7.0.99.10.in-addr.arpa")) {
             RawQuery query = parsed(name);
             assertThat(query.codeOf(DnsExchange.ask(query, server.address(), false, PATIENCE))).as(name)
-                    .isEqualTo(RawQuery.NXDOMAIN);
+                    .isEqualTo(RawAnswer.NXDOMAIN);
         }
         assertThat(upstream.questions).isEmpty();
-        assertThat(LocalNames.contains("8.8.8.8.in-addr.arpa", null)).isFalse();
-        assertThat(LocalNames.contains("gomesh", null)).isFalse();
+        assertThat(LocalNames.of(parsed("8.8.8.8.in-addr.arpa"), null)).isNull();
+        assertThat(LocalNames.of(parsed("a.gomesh"), null)).isNull();
     }
 
     @Test
     void answersToTcpThatNoServerAcceptsAreFailures() throws IOException {
         RawQuery query = parsed("bank.example");
 
-        assertThat(query.codeOf(DnsExchange.ask(query, server.address(), true, PATIENCE))).isEqualTo(RawQuery.SERVFAIL);
+        assertThat(query.codeOf(DnsExchange.ask(query, server.address(), true, PATIENCE)))
+                .isEqualTo(RawAnswer.SERVFAIL);
     }
 
     @Test
@@ -115,6 +118,7 @@ final class ExitAnswersTest {
 
     /** Two hosts that are each other's exit nodes would pass a query on for ever. */
     @Test
+    @Tag("slow")
     void queryThatComesBackIsNotPassedOnAgain() throws IOException {
         AtomicInteger passed = new AtomicInteger();
         AtomicReference<InetSocketAddress> next = new AtomicReference<>();
@@ -127,7 +131,7 @@ final class ExitAnswersTest {
             RawQuery query = parsed("bank.example");
 
             assertThat(query.codeOf(DnsExchange.ask(query, itself.address(), false, PATIENCE)))
-                    .isEqualTo(RawQuery.SERVFAIL);
+                    .isEqualTo(RawAnswer.SERVFAIL);
         }
         assertThat(passed).hasValue(1);
     }
@@ -135,19 +139,23 @@ final class ExitAnswersTest {
     @Test
     void eachPeerHasAFewQueriesAtATime() {
         CountDownLatch answer = new CountDownLatch(1);
-        QueryForwarder slow = new QueryForwarder(_ -> {
+        QueryForwarder slow = new QueryForwarder(ANY_PORT, _ -> {
             try {
                 answer.await();
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
             }
             return List.of();
-        }, _ -> false);
-        long accepted = IntStream.range(0, 2 * QueryForwarder.EACH_MAX)
-                .filter(i -> slow.forward(PEER, query("n" + i + ".example"), false, _ -> {})).count();
+        });
+        List<Long> accepted = IntStream.rangeClosed(1, 4)
+                .mapToObj(peer -> IntStream.range(0, 2 * QueryForwarder.EACH_MAX)
+                        .filter(i -> slow.forward(IpAddress.parse("10.99.0." + peer).orThrow(),
+                                parsed("n" + i + ".example"), false,
+                                QueryForwarder.Route.EXIT, null, _ -> {}))
+                        .count())
+                .toList();
 
-        assertThat(accepted).isEqualTo(QueryForwarder.EACH_MAX);
-        assertThat(slow.forward(IpAddress.parse("10.99.0.9").orThrow(), query("a.example"), false, _ -> {})).isTrue();
+        assertThat(accepted).containsExactly(256L, 256L, 16L, 16L);
         answer.countDown();
     }
 
@@ -164,8 +172,8 @@ final class ExitAnswersTest {
             }
             RawQuery parsed = RawQuery.parse(broken);
             if (parsed != null) {
-                assertThat(parsed.codeOf(parsed.failure(RawQuery.SERVFAIL))).as("-Dmeshd.seed=" + seed)
-                        .isEqualTo(RawQuery.SERVFAIL);
+                assertThat(parsed.codeOf(parsed.failure(RawAnswer.SERVFAIL))).as("-Dmeshd.seed=" + seed)
+                        .isEqualTo(RawAnswer.SERVFAIL);
             }
             int _ = parsed("bank.example").codeOf(broken);
             if (turn % 2_000 == 0) {

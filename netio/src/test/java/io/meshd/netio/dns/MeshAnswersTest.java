@@ -1,14 +1,19 @@
 package io.meshd.netio.dns;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.identity.IpAddress;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
 import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class MeshAnswersTest {
     private static final IpAddress OWN = address("10.99.1.1");
@@ -37,9 +43,16 @@ final class MeshAnswersTest {
     private final NameServer lab = server("192.0.2.3", "a.lab.corp.example");
     private volatile MeshZone zone = zone(
             Map.of("corp.example", List.of(office.at()), "lab.corp.example", List.of(lab.at())));
-    private final MeshAnswers answers = new MeshAnswers(() -> zone, PHONE::equals, () -> List.of(internet.at()));
+    /** No name server runs on the host itself. */
+    private final QueryForwarder forwarder = new QueryForwarder(closed(), _ -> List.of(internet.at()));
+    private final MeshAnswers answers = new MeshAnswers(() -> zone, PHONE::equals, forwarder);
 
     MeshAnswersTest() throws IOException {}
+
+    /** Below the ports that the kernel hands out. */
+    static InetSocketAddress closed() {
+        return new InetSocketAddress(InetAddress.getLoopbackAddress(), 9);
+    }
 
     private static IpAddress address(String text) {
         return IpAddress.parse(text).orThrow();
@@ -89,7 +102,7 @@ final class MeshAnswersTest {
 
     @Test
     void anExitNodeForwardsDomainsOnlyForMembers() throws Exception {
-        ExitAnswers exit = new ExitAnswers(_ -> true, NAS::equals, () -> zone, () -> List.of(internet.at()));
+        ExitAnswers exit = new ExitAnswers(_ -> true, NAS::equals, () -> zone, forwarder);
 
         assertThat(ask(exit, NAS, "vpn.corp.example")).isEqualTo("192.0.2.2");
         assertThat(ask(exit, PHONE, "vpn.corp.example")).isEqualTo("192.0.2.1");
@@ -110,5 +123,62 @@ final class MeshAnswersTest {
         } finally {
             var _ = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2000);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {RawAnswer.REFUSED, RawAnswer.SERVFAIL, RawAnswer.NXDOMAIN})
+    void aRefusalOfTheHostsOwnServerOrOfTheFirstOneIsFinal(int code) throws Exception {
+        try (NameServer filter = new NameServer(Map.of(), code)) {
+            for (QueryForwarder filtered : List.of(new QueryForwarder(filter.at(), _ -> List.of(internet.at())),
+                    new QueryForwarder(closed(), _ -> List.of(filter.at(), internet.at())))) {
+                assertThat(ask(new MeshAnswers(() -> zone, PHONE::equals, filtered), PHONE, "bank.example"))
+                        .isEqualTo("code " + code);
+            }
+        }
+        assertThat(internet.questions).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void aSilentServerIsAskedLastAndTheHostsOwnIsNeverPassedOver() throws Exception {
+        try (DatagramSocket off = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+            InetSocketAddress at = (InetSocketAddress) off.getLocalSocketAddress();
+            zone = zone(Map.of("corp.example", List.of(at, office.at())));
+            assertThat(ask(answers, OWN, "files.corp.example")).isEqualTo("192.0.2.2");
+            assertThat(ask(answers, OWN, "vpn.corp.example")).isEqualTo("192.0.2.2");
+
+            assertThat(forwarder.isSilent(at)).isTrue();
+            assertThat(forwarder.isSilent(office.at())).isFalse();
+            off.setSoTimeout(100);
+            DatagramPacket packet = new DatagramPacket(new byte[512], 512);
+            assertThatThrownBy(() -> {
+                while (true) {
+                    off.receive(packet);
+                    assertThat(packet.getData()).asString(StandardCharsets.ISO_8859_1).contains("files");
+                }
+            }).isInstanceOf(SocketTimeoutException.class);
+            assertThat(
+                    ask(new MeshAnswers(() -> zone, PHONE::equals, new QueryForwarder(at, _ -> List.of(internet.at()))),
+                            PHONE, "bank.example"))
+                    .isEqualTo("code 2");
+            assertThat(internet.questions).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"_dns.resolver.arpa, false, false", "a.onion, false, false", "a.other.mesh, false, false",
+            "wpad, true, true", "nas.home.arpa, true, true", "printer.local, true, true",
+            "7.1.168.192.in-addr.arpa, true, false"})
+    void specialZonesReachAtMostServersOfTheSite(String name, boolean ofDevice, boolean ofPeer) throws Exception {
+        try (NameServer router = new NameServer(Map.of("A " + name, NAS.bytes()))) {
+            QueryForwarder home = new QueryForwarder(closed(), _ -> List.of(router.at()));
+
+            String _ = ask(new MeshAnswers(() -> zone, PHONE::equals, home), PHONE, name);
+            assertThat(router.questions).hasSize(ofDevice ? 1 : 0);
+            router.questions.clear();
+            String _ = ask(new ExitAnswers(_ -> true, _ -> true, () -> zone, home), NAS, name);
+            assertThat(router.questions).hasSize(ofPeer ? 1 : 0);
+        }
+        assertThat(LocalNames.isOfSite(new InetSocketAddress("192.0.2.53", 53))).isFalse();
     }
 }

@@ -3,11 +3,13 @@ package io.meshd.netio.dns;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.IpAddress;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.dns.DefaultDnsQuery;
 import io.netty.handler.codec.dns.DefaultDnsQuestion;
 import io.netty.handler.codec.dns.DefaultDnsRawRecord;
-import io.netty.handler.codec.dns.DefaultDnsResponse;
 import io.netty.handler.codec.dns.DnsOpCode;
 import io.netty.handler.codec.dns.DnsQuery;
 import io.netty.handler.codec.dns.DnsRawRecord;
@@ -16,6 +18,9 @@ import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponse;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.netty.handler.codec.dns.DnsSection;
+import io.netty.handler.codec.dns.TcpDnsQueryEncoder;
+import io.netty.handler.codec.dns.TcpDnsResponseDecoder;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -31,7 +36,20 @@ final class ZoneAnswersTest {
     }
 
     private static DnsResponse answer(DnsQuery query) {
-        return ZoneAnswers.toDatagram(ZONE, query, new DefaultDnsResponse(query.id()));
+        return answer(ZONE, query, false);
+    }
+
+    /** Netty's codecs write the query and read the answer. */
+    private static DnsResponse answer(MeshZone zone, DnsQuery query, boolean overTcp) {
+        EmbeddedChannel codec = new EmbeddedChannel(new TcpDnsQueryEncoder(), new TcpDnsResponseDecoder());
+        codec.writeOutbound(query);
+        ByteBuf message = codec.readOutbound();
+        boolean _ = new MeshAnswers(() -> zone, _ -> false, new QueryForwarder()).answer(
+                IpAddress.of(InetAddress.getLoopbackAddress()), ByteBufUtil.getBytes(message.skipBytes(Short.BYTES)),
+                overTcp,
+                answer -> codec.writeInbound(Unpooled.buffer().writeShort(answer.length).writeBytes(answer)));
+        message.release();
+        return codec.readInbound();
     }
 
     private static List<String> addresses(DnsResponse response) {
@@ -39,7 +57,7 @@ final class ZoneAnswersTest {
         for (int i = 0; i < response.count(DnsSection.ANSWER); i++) {
             DnsRawRecord record = response.recordAt(DnsSection.ANSWER, i);
             byte[] address = new byte[record.content().readableBytes()];
-            record.content().getBytes(0, address);
+            record.content().getBytes(record.content().readerIndex(), address);
             addresses.add(IpAddress.of(address).toString());
         }
         return addresses;
@@ -89,18 +107,18 @@ final class ZoneAnswersTest {
         List<IpAddress> many = IntStream.rangeClosed(1, 100)
                 .mapToObj(i -> IpAddress.parse("fd99:6d67::" + i).orThrow()).toList();
         MeshZone zone = new MeshZone("mesh", new MeshZone.Host("alpha", many), List.of(), List.of());
-        DnsQuery plain = query("alpha.mesh.", DnsRecordType.AAAA);
-        DnsQuery extended = query("alpha.mesh.", DnsRecordType.AAAA).addRecord(DnsSection.ADDITIONAL,
+        String name = "a".repeat(63) + ".alpha.mesh.";
+        DnsQuery extended = query(name, DnsRecordType.AAAA).addRecord(DnsSection.ADDITIONAL,
                 new DefaultDnsRawRecord("", DnsRecordType.OPT, 4096, 0, Unpooled.EMPTY_BUFFER));
 
-        DnsResponse cut = ZoneAnswers.toDatagram(zone, plain, new DefaultDnsResponse(1));
-        DnsResponse whole = ZoneAnswers.toDatagram(zone, extended, new DefaultDnsResponse(1));
+        DnsResponse cut = answer(zone, query(name, DnsRecordType.AAAA), false);
+        DnsResponse whole = answer(zone, extended, false);
 
         assertThat(cut.isTruncated()).isTrue();
         assertThat(cut.count(DnsSection.ANSWER)).isZero();
         assertThat(whole.isTruncated()).isFalse();
         assertThat(whole.count(DnsSection.ANSWER)).isEqualTo(16);
         assertThat(whole.count(DnsSection.ADDITIONAL)).isEqualTo(1);
-        assertThat(ZoneAnswers.fill(zone, plain, new DefaultDnsResponse(1)).count(DnsSection.ANSWER)).isEqualTo(16);
+        assertThat(answer(zone, query(name, DnsRecordType.AAAA), true).count(DnsSection.ANSWER)).isEqualTo(16);
     }
 }

@@ -41,7 +41,7 @@ public final class PacketForwarder {
     private final Counters counters;
     private final RelayForwarder forwarder;
     private final SlowFlows slowFlows = new SlowFlows();
-    private final Shaper<Neighbour> shaper = new Shaper<>();
+    private final Shaper<Neighbour> shaper;
 
     PacketForwarder(DataPlane plane, DataPath path, HandshakeFilter handshakeFilter, ServiceFilter services,
             Counters counters) {
@@ -50,6 +50,7 @@ public final class PacketForwarder {
         this.handshakeFilter = handshakeFilter;
         this.services = services;
         this.counters = counters;
+        this.shaper = new Shaper<>(() -> counters.dropped(DropReason.SEND_QUEUE));
         this.forwarder = new RelayForwarder(plane, path, counters);
     }
 
@@ -108,7 +109,7 @@ public final class PacketForwarder {
     private void send(long nowNanos, Neighbour owner, byte[] buffer, int offset, int exact, OutboundSink sink) {
         Peer peer = owner.tunnel;
         int mtu = peer.mtuBytes();
-        owner.line.sent(exact, mtu);
+        owner.line.sent(buffer, offset, exact, mtu);
         counters.packetsSent.increment();
         counters.bytesSent.add(exact);
         owner.packetsOut.increment();
@@ -141,17 +142,22 @@ public final class PacketForwarder {
                 : path.seal(nowNanos, peer, buffer, offset, exact, sink.room(), sink.at(), mtu);
         Endpoint allowed = to == null || sealed < 0 ? null : peer.wayTo(to, sealed);
         if (allowed != null) {
-            int trafficClass = Ecn.outer(IpPacket.trafficClass(buffer, offset));
+            int trafficClass = outerClass(owner, buffer, offset);
             if (isRepeated) {
                 plane.repeater().add(nowNanos, owner, sink.room(), sink.at(), sealed, trafficClass);
             }
             sink.sealed(allowed, standby, sealed, trafficClass);
         } else if (to != null && sealed >= 0 && standby != null) {
-            sink.sealed(standby, null, sealed, Ecn.outer(IpPacket.trafficClass(buffer, offset)));
+            sink.sealed(standby, null, sealed, outerClass(owner, buffer, offset));
         } else {
             // The packet waits for a session, or until the peer has answered from its new address.
             sink.stage(peer, Arrays.copyOfRange(buffer, offset, offset + exact));
         }
+    }
+
+    /** wireguard-go, the core of most apps, ignores marks of the outer packet, so routers must drop (RFC 6040 section 4.3). */
+    private static int outerClass(Neighbour owner, byte[] buffer, int offset) {
+        return owner.tunnel.isStock() ? Ecn.NOT_ECT : Ecn.outer(IpPacket.trafficClass(buffer, offset));
     }
 
     private boolean maySendToDevice(long nowNanos, Peer device, byte[] buffer, int offset, int length,
@@ -170,7 +176,7 @@ public final class PacketForwarder {
 
     private void outboundRelayed(long nowNanos, Neighbour owner, @Nullable Endpoint to, @Nullable Endpoint standby,
             byte[] buffer, int offset, int exact, boolean isRepeated, OutboundSink sink) {
-        int trafficClass = Ecn.outer(IpPacket.trafficClass(buffer, offset));
+        int trafficClass = outerClass(owner, buffer, offset);
         if (to == null
                 || !forwarder.outbound(nowNanos, owner, to, standby, buffer, offset, exact, trafficClass, isRepeated,
                         sink)) {

@@ -15,7 +15,7 @@ final class Arrivals {
      * A probe and its answer.
      *
      * @param bytes      sent to the peer before it
-     * @param largeBytes those of them in large packets
+     * @param largeBytes those of them in large packets of TCP and QUIC
      */
     record Arrival(long sentNanos, long bytes, long largeBytes, Frame.DelayReport report) {
         long nanosSince(Arrival earlier) {
@@ -38,8 +38,9 @@ final class Arrivals {
         recent.clear();
     }
 
-    boolean areMostlyLarge() {
-        return 2 * (recent.getLast().largeBytes - recent.getFirst().largeBytes) > recent.getLast().bytes
+    /** Whether a fifth of the bytes were in large packets of senders that slow down. */
+    boolean hasTransfer() {
+        return 5 * (recent.getLast().largeBytes - recent.getFirst().largeBytes) > recent.getLast().bytes
                 - recent.getFirst().bytes;
     }
 
@@ -66,5 +67,15 @@ final class Arrivals {
 
     private static double perSecond(long bytes, long nanos) {
         return bytes * 1e9 / Math.max(1, nanos);
+    }
+
+    /** How many times faster the probes arrived than they were sent. */
+    double compression() {
+        return (recent.getLast().sentNanos - recent.getFirst().sentNanos)
+                / (double) Math.max(1, recent.getLast().nanosSince(recent.getFirst()));
+    }
+
+    long firstSentNanos() {
+        return recent.getFirst().sentNanos;
     }
 }

@@ -4,12 +4,6 @@ import io.meshd.protocol.time.Deadlines;
 
 /** Decides which packets of one flow tell its sender to slow down: Controlled Delay, RFC 8289. */
 final class CoDel {
-    /**
-     * The target is a round trip, within these bounds, and not the RFC's twentieth of one. A flow waits only behind
-     * itself here, and a single connection needs that much to keep the line busy after it has halved its window.
-     */
-    private static final long TARGET_NANOS_MIN = 20_000_000L;
-    private static final long TARGET_NANOS_MAX = 200_000_000L;
     private static final long INTERVAL_NANOS_MIN = 100_000_000L;
     /** Dropping that returns within this many intervals goes on at its last rate. */
     private static final int RECENT_INTERVALS = 16;
@@ -26,7 +20,7 @@ final class CoDel {
      * @param isShort whether so few packets are behind it that a slow line explains their wait
      */
     boolean drops(long nowNanos, long waitedNanos, boolean isShort, SendLimit limit) {
-        long targetNanos = Math.clamp(limit.roundTripNanos(), TARGET_NANOS_MIN, TARGET_NANOS_MAX);
+        long targetNanos = limit.backlogNanos();
         long intervalNanos = Math.max(INTERVAL_NANOS_MIN, 3 * targetNanos);
         if (waitedNanos < targetNanos || isShort) {
             aboveSinceNanos = Deadlines.NEVER;

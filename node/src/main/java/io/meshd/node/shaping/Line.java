@@ -1,6 +1,7 @@
 package io.meshd.node.shaping;
 
 import io.meshd.protocol.Frame;
+import io.meshd.protocol.ip.ResponsiveFlows;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.DataPath;
 import java.util.concurrent.atomic.LongAdder;
@@ -17,6 +18,7 @@ public final class Line {
     /** Transfers by TCP and QUIC have packets of this size and more. Calls stay below it. */
     private static final int LARGE_BYTES = 1_270;
 
+    final ResponsiveFlows responsive = new ResponsiveFlows();
     final LongAdder dropped = new LongAdder();
     final LongAdder marked = new LongAdder();
     private final LongAdder smallBytes = new LongAdder();
@@ -27,8 +29,9 @@ public final class Line {
     private int nextId;
 
     /** Counts a packet of the host that leaves now. Any thread. */
-    public void sent(int length, int mtuBytes) {
-        (length >= Math.min(LARGE_BYTES, mtuBytes) ? largeBytes : smallBytes).add(length + (long) OVERHEAD_BYTES);
+    public void sent(byte[] buffer, int offset, int length, int mtuBytes) {
+        boolean isOfTransfer = responsive.contains(buffer, offset, length) && length >= Math.min(LARGE_BYTES, mtuBytes);
+        (isOfTransfer ? largeBytes : smallBytes).add(length + (long) OVERHEAD_BYTES);
     }
 
     /** Null if packets leave at once. Any thread. */
@@ -51,6 +54,7 @@ public final class Line {
         if (meter == null) {
             meter = new LineMeter(nowNanos, idleRoundTripNanos);
         }
+
         return meter.probe(nowNanos, nextId, large + smallBytes.sum(), large) ? new Frame.DelayProbe(nextId++) : null;
     }
 

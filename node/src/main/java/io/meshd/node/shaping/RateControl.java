@@ -1,5 +1,6 @@
 package io.meshd.node.shaping;
 
+import io.meshd.protocol.time.Deadlines;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,6 +9,9 @@ import org.jspecify.annotations.Nullable;
  * <p>While there is a queue, the rate at which probes arrive is what the line carries. The node sends less until the
  * queue is gone, then more and more until it is back. So the queue is empty about once a second, and all senders on the
  * line see its true minimum; with a standing queue, the latest would displace the others (RFC 6817 section 4.4).
+ *
+ * <p>On a line whose rate changes, it keeps the reserve of {@link Variability} in the queue, and gives that up only every
+ * few seconds.
  *
  * <p>A sender that yields to delay starves beside one that does not. So if the queue stays, the limit ends for a while.
  */
@@ -48,12 +52,41 @@ final class RateControl {
     /** A rival that began with the transfer shows within this time. */
     private static final long TRIAL_NANOS = 2 * SECOND;
 
+    /** A line that fades looks like a rival at times, so it gets some earlier attempts. */
+    private static final int EARLY_RETRIES = 2;
+    /** A reserve is kept for this many times its length. Then the queue must go, to show that it is the node's own. */
+    private static final int RESERVE_LENGTHS = 25;
+    /** The rise on an empty line grows exponentially, by this much a second for a reserve of {@link #DRAIN_NANOS}. */
+    private static final double RISE_PER_RESERVE = 6;
+    /**
+     * Below this share of the line's rate, an own queue shrinks, so that probes arrive closer together than they left. If
+     * their spacing stays within a tenth for some time, yielding does not help.
+     */
+    private static final double LOW_SHARE = 0.8;
+    private static final double SPACING_TOLERANCE = 0.1;
+    private static final long NO_EFFECT_NANOS = 150 * MILLI;
+    private static final int NO_EFFECT_RESERVES = 6;
+    /**
+     * A flow may keep a round trip of packets waiting, within these bounds, and not a twentieth as in RFC 8289. It waits
+     * only behind itself, and needs that much to keep the line busy after it has halved its window.
+     */
+    private static final long BACKLOG_NANOS_MIN = 20 * MILLI;
+    private static final long BACKLOG_NANOS_MAX = 200 * MILLI;
+    /** And this with some reserves, as far as the line's buffer holds it: the window for a faster line, or for a rival. */
+    private static final long SPARE_NANOS = 100 * MILLI;
+    private static final int SPARE_RESERVES = 4;
+    /** While the line is this much slower than usual, flows keep their windows. */
+    private static final double USUAL_SHARE = 0.8;
+
     private enum Phase {
         FREE, DRAINING, RISING, CONTESTED
     }
 
     private final QueueDelay delay;
     private final Arrivals recent = new Arrivals();
+    private Variability variability = Variability.UNKNOWN;
+    /** As it was when the queue was last gone. What came later, the node may have caused by yielding to a rival. */
+    private Variability confirmed = variability;
     private Phase phase = Phase.FREE;
     /** When the phase began; on a free line, when the last probe was sent that met no queue. */
     private long sinceNanos;
@@ -71,6 +104,14 @@ final class RateControl {
     private long limitedNanos;
     private long queuedNanos;
     private long retryNanos;
+    private int retries;
+    /** From then on, the drain keeps no reserve. */
+    private long yieldingNanos;
+    /** Since when the rate is low, and when the last probe was sent that did not show this to be useless. */
+    private long lowSinceNanos = Deadlines.NEVER;
+    private long effectNanos;
+    /** The longest queue that the line has had. */
+    private long longestNanos;
 
     RateControl(QueueDelay delay) {
         this.delay = delay;
@@ -85,6 +126,7 @@ final class RateControl {
     /** Handles a probe that {@link QueueDelay} has just got. {@code bytes} have been sent until now. */
     void handle(long nowNanos, long wallNanos, Arrivals.Arrival arrival, long bytes) {
         recent.add(arrival, SPAN_NANOS + 20 * delay.jitterNanos());
+        longestNanos = Math.max(longestNanos, delay.queueNanos());
         switch (phase) {
             case FREE -> watch(nowNanos, arrival);
             case RISING -> rise(nowNanos, arrival);
@@ -99,21 +141,29 @@ final class RateControl {
             drain(nowNanos, arrival, bytes);
         }
         if (phase == Phase.DRAINING && hasRival(arrival)) {
-            retryNanos = RETRY_NANOS_MIN + Math.floorMod(-wallNanos - RETRY_NANOS_MIN, RETRY_NANOS);
+            boolean isEarly = confirmed.hasChanged() && retries++ < EARLY_RETRIES;
+            // The reserve of one node would look like a rival to the others.
+            variability = isEarly ? confirmed : Variability.UNKNOWN;
+            retryNanos = isEarly
+                    ? SECOND
+                    : RETRY_NANOS_MIN + Math.floorMod(-wallNanos - RETRY_NANOS_MIN, RETRY_NANOS);
             enter(Phase.CONTESTED, nowNanos);
+        } else if (phase == Phase.RISING && nowNanos - limitedNanos > TRIAL_NANOS) {
+            retries = 0;
         }
     }
 
     private void watch(long nowNanos, Arrivals.Arrival arrival) {
         fastest = Math.max(RATE_MIN, recent.rate(0));
-        // A call cannot slow down, so a limit would only add to the delay that others cause.
-        if (!recent.areMostlyLarge() || delay.queueNanos() < toleratedNanos() + MARGIN_NANOS || fastest > RATE_MAX) {
+        // Without a transfer, a limit has nothing to slow down.
+        if (!recent.hasTransfer() || delay.queueNanos() < toleratedNanos() + MARGIN_NANOS + variability.reserveNanos()
+                || fastest > RATE_MAX) {
             sinceNanos = arrival.sentNanos();
         } else if (arrival.sentNanos() - sinceNanos > SPAN_NANOS + Math.min(delay.baseNanos(), DRAIN_NANOS)) {
             // The bursts of a slow start form shorter queues, long before the line is full.
             enter(Phase.DRAINING, nowNanos);
             limitedNanos = nowNanos;
-            isDeep = true;
+            isDeep = variability.reserveNanos() == 0;
         }
     }
 
@@ -127,7 +177,9 @@ final class RateControl {
         // Slower senders gain a greater share, 15 % a second at 10 Mbit/s, so that those on one line become equal. The
         // cube finds a line that has become faster.
         double slope = Math.clamp(0.15 * Math.sqrt(10e6 / 8 / capacity), 0.03, 0.4);
-        rate = capacity * (RESTART_SHARE + slope * seconds + 0.1 * seconds * seconds * seconds);
+        rate = capacity * (RESTART_SHARE + reserveShare() + slope * seconds + 0.1 * seconds * seconds * seconds)
+                * Math.exp(RISE_PER_RESERVE * reserveShare() * seconds);
+        variability = variability.with(nowNanos, Math.clamp(recent.rate(0), capacity, RATE_MAX));
         if (rate > FREE_SHARE * capacity || rate > RATE_MAX) {
             enter(Phase.FREE, arrival.sentNanos());
         }
@@ -142,16 +194,21 @@ final class RateControl {
             }
             rate = capacity * DEEP_SHARE;
             if (!isDeep || arrival.sentNanos() - queuedNanos > SPAN_NANOS) {
-                rate = capacity * RESTART_SHARE;
+                rate = capacity * (RESTART_SHARE + reserveShare());
                 enter(Phase.RISING, nowNanos);
             }
             return;
         }
         queuedNanos = arrival.sentNanos();
+        if (queueNanos < toleratedNanos() && variability.reserveNanos() > toleratedNanos()) {
+            renewReserve(arrival.sentNanos());
+        }
         // With a short queue, the line may have been idle between the probes.
         double least = queueNanos < 2 * toleratedNanos() ? Math.min(capacity, fastest) * RESTART_SHARE : 0;
         capacity = Math.clamp(Math.max(least, recent.rate(capacity)), RATE_MIN, RATE_MAX);
         fastest = Math.max(fastest, capacity);
+        variability = variability.with(nowNanos, capacity);
+        long reserveNanos = arrival.sentNanos() - yieldingNanos < 0 ? variability.reserveNanos() : 0;
         if (queueNanos > peakNanos) {
             peakNanos = queueNanos;
             peakCapacity = capacity;
@@ -159,8 +216,20 @@ final class RateControl {
         // The probe tells of the past. What was sent since then has changed the queue.
         double presentNanos = queueNanos + (bytes - arrival.bytes()) / capacity * SECOND
                 - (nowNanos - arrival.sentNanos());
-        rate = capacity * Math.clamp(RESTART_SHARE - presentNanos / DRAIN_NANOS, DRAIN_SHARE,
-                isDeep ? DEEP_SHARE : RESTART_SHARE);
+        isDeep &= reserveNanos == 0;
+        rate = capacity
+                * Math.clamp(RESTART_SHARE + (reserveNanos - Math.max(0, presentNanos)) / DRAIN_NANOS, DRAIN_SHARE,
+                        isDeep ? DEEP_SHARE : RESTART_SHARE + reserveShare());
+        noteEffect(nowNanos, arrival);
+    }
+
+    private void noteEffect(long nowNanos, Arrivals.Arrival arrival) {
+        boolean isLow = rate < LOW_SHARE * capacity;
+        lowSinceNanos = !isLow ? Deadlines.NEVER : lowSinceNanos == Deadlines.NEVER ? nowNanos : lowSinceNanos;
+        if (!isLow || recent.firstSentNanos() - lowSinceNanos < 0
+                || Math.abs(recent.compression() - 1) > SPACING_TOLERANCE) {
+            effectNanos = arrival.sentNanos();
+        }
     }
 
     private boolean hasRival(Arrivals.Arrival arrival) {
@@ -169,15 +238,29 @@ final class RateControl {
             // Another node may tolerate a short queue while it gains its share.
             patienceNanos += delay.queueNanos() < 2 * toleratedNanos() ? 3 * peakNanos + SECOND : 3 * peakNanos;
         }
-        return delay.queueNanos() >= toleratedNanos() && arrival.sentNanos() - sinceNanos > patienceNanos;
+        return delay.queueNanos() >= toleratedNanos() && (arrival.sentNanos() - yieldingNanos > patienceNanos
+                || arrival.sentNanos() - effectNanos > NO_EFFECT_NANOS
+                        + NO_EFFECT_RESERVES * variability.reserveNanos());
     }
 
     private void enter(Phase next, long atNanos) {
         baseBeforeNanos = delay.baseNanos();
         queuedNanos = atNanos;
         phase = next;
+        effectNanos = atNanos;
+        lowSinceNanos = Deadlines.NEVER;
         sinceNanos = atNanos;
+        renewReserve(atNanos);
+    }
+
+    private void renewReserve(long atNanos) {
+        confirmed = variability;
+        yieldingNanos = atNanos + RESERVE_LENGTHS * variability.reserveNanos();
         peakNanos = 0;
+    }
+
+    private double reserveShare() {
+        return variability.reserveNanos() / (double) DRAIN_NANOS;
     }
 
     private long toleratedNanos() {
@@ -200,7 +283,14 @@ final class RateControl {
 
     @Nullable
     SendLimit limit(long nowNanos, long untilNanos) {
-        boolean mayDrop = phase == Phase.RISING && nowNanos - limitedNanos > TRIAL_NANOS;
-        return state() == LineState.SHAPED ? new SendLimit((long) rate, delay.baseNanos(), mayDrop, untilNanos) : null;
+        boolean mayDrop = delay.queueNanos() < toleratedNanos() + variability.reserveNanos()
+                && nowNanos - limitedNanos > TRIAL_NANOS
+                && capacity > USUAL_SHARE * variability.mean();
+        long backlogNanos = Math.clamp(delay.baseNanos(), BACKLOG_NANOS_MIN, BACKLOG_NANOS_MAX)
+                + Math.min(longestNanos, SPARE_NANOS + SPARE_RESERVES * variability.reserveNanos());
+        return state() == LineState.SHAPED
+                ? new SendLimit((long) Math.min(rate, RATE_MAX), (long) variability.mean(), backlogNanos, mayDrop,
+                        untilNanos)
+                : null;
     }
 }

@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the host's packets for lines that are full, and releases them at the rate of each. They wait before encryption,
- * so the peer sees neither gaps nor disorder in the counters. Belongs to one thread.
+ * Holds the packets of TCP and QUIC for lines that are full, and releases them at the rate that other packets leave of each.
+ * They wait before encryption, so the peer sees neither gaps nor disorder in the counters. Belongs to one thread.
  *
  * @param <P> a peer
  */
@@ -23,6 +23,10 @@ public final class Shaper<P> {
     private static final long CREDIT_NANOS = 8_000_000L;
     /** Packets leave this much early, so that a fast line wakes the thread for several at once. */
     private static final long EARLY_NANOS = 2_000_000L;
+
+    /** Packets that are not held delay the others by at most this time. */
+    private static final long DEBT_NANOS = 250_000_000L;
+    private static final double DOUBLING_NANOS = 500e6;
 
     /** Takes the packets whose time has come. */
     public interface Output<P> {
@@ -37,13 +41,24 @@ public final class Shaper<P> {
         final long seed;
         /** When the line has carried all that was sent. */
         long freeNanos;
+        /** Of the last limit. */
+        long usualBytesPerSecond;
+        long limitedNanos;
 
         Backlog(long nowNanos, P peer, Line line) {
             this.peer = peer;
             this.line = line;
-            this.flows = new FlowQueues(line, Shaper.this::recycle);
+            this.flows = new FlowQueues(line, packet -> {
+                onDrop.run();
+                recycle(packet);
+            });
             this.seed = nowNanos;
             this.freeNanos = nowNanos;
+        }
+
+        void follow(long nowNanos, SendLimit limit) {
+            usualBytesPerSecond = Math.max(limit.bytesPerSecond(), limit.usualBytesPerSecond());
+            limitedNanos = nowNanos;
         }
     }
 
@@ -52,16 +67,31 @@ public final class Shaper<P> {
     private final PacketFlow flow = new PacketFlow();
     private int bytes;
     private long nextNanos = Deadlines.NEVER;
+    private final Runnable onDrop;
+
+    /** {@code onDrop} counts a packet that the queue has dropped. */
+    public Shaper(Runnable onDrop) {
+        this.onDrop = onDrop;
+    }
 
     /** Keeps a copy of a valid packet if its line is full. Returns false if the caller must send it now. */
     public boolean holds(long nowNanos, P peer, Line line, byte[] buffer, int offset, int length) {
         Backlog backlog = backlogs.isEmpty() ? null : backlogs.get(line);
         if (backlog == null) {
-            if (line.limit(nowNanos) == null) {
+            SendLimit limit = line.limit(nowNanos);
+            if (limit == null) {
                 return false;
             }
             backlog = new Backlog(nowNanos, peer, line);
+            backlog.follow(nowNanos, limit);
             backlogs.put(line, backlog);
+        }
+        if (!line.responsive.contains(buffer, offset, length)) {
+            // The others leave room for it.
+            backlog.freeNanos = Math.min(nowNanos + DEBT_NANOS, Math.max(backlog.freeNanos, nowNanos - CREDIT_NANOS)
+                    + nanos(length, rate(nowNanos, backlog, line.limit(nowNanos))));
+            nextNanos = Deadlines.earlier(nextNanos, backlog.freeNanos);
+            return false;
         }
         QueuedPacket packet = spare.isEmpty() ? new QueuedPacket() : spare.removeLast();
         packet.fill(nowNanos, buffer, offset, length);
@@ -82,11 +112,12 @@ public final class Shaper<P> {
             Backlog backlog = all.next();
             SendLimit limit = backlog.line.limit(nowNanos);
             release(nowNanos, backlog, limit, output);
-            if (limit == null) {
-                all.remove();
+            if (backlog.flows.size() > 0) {
+                nextNanos = Deadlines.earlier(nextNanos, backlog.freeNanos);
+            } else if (limit != null) {
+                nextNanos = Deadlines.earlier(nextNanos, limit.untilNanos());
             } else {
-                nextNanos = Deadlines.earlier(nextNanos,
-                        backlog.flows.size() > 0 ? backlog.freeNanos : limit.untilNanos());
+                all.remove();
             }
         }
         if (backlogs.isEmpty()) {
@@ -98,20 +129,32 @@ public final class Shaper<P> {
         if (nowNanos - backlog.freeNanos > CREDIT_NANOS) {
             backlog.freeNanos = nowNanos - CREDIT_NANOS;
         }
-        while (limit == null || backlog.freeNanos - nowNanos <= EARLY_NANOS) {
+        double rate = rate(nowNanos, backlog, limit);
+        while (backlog.freeNanos - nowNanos <= EARLY_NANOS) {
             QueuedPacket packet = backlog.flows.poll(nowNanos, limit);
             if (packet == null) {
                 return;
             }
-            if (limit != null) {
-                backlog.freeNanos += (packet.length + Line.OVERHEAD_BYTES) * 1_000_000_000L / limit.bytesPerSecond();
-            }
+            backlog.freeNanos += nanos(packet.length, rate);
             try {
                 output.send(backlog.peer, packet.bytes, packet.length);
             } finally {
                 recycle(packet);
             }
         }
+    }
+
+    /** After the limit, the rate rises until the backlog is gone. At once, it would overflow the line's buffer. */
+    private double rate(long nowNanos, Backlog backlog, @Nullable SendLimit limit) {
+        if (limit == null) {
+            return backlog.usualBytesPerSecond * Math.pow(2, (nowNanos - backlog.limitedNanos) / DOUBLING_NANOS);
+        }
+        backlog.follow(nowNanos, limit);
+        return limit.bytesPerSecond();
+    }
+
+    private static long nanos(int length, double bytesPerSecond) {
+        return (long) ((length + Line.OVERHEAD_BYTES) * 1e9 / bytesPerSecond);
     }
 
     private void recycle(QueuedPacket packet) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FlowQueuesTest {
-    private static final SendLimit LIMIT = new SendLimit(1, 10 * MILLI, true, 0);
+    private static final SendLimit LIMIT = new SendLimit(1, 1, 20 * MILLI, true, 0);
 
     private final Line line = new Line();
     private final List<Integer> dropped = new ArrayList<>();
@@ -26,7 +26,7 @@ class FlowQueuesTest {
     private void add(int flow, int count, int length, int ecn) {
         for (int number = 0; number < count; number++) {
             QueuedPacket packet = new QueuedPacket();
-            packet.fill(0, Uplink.packet(flow, length, number), 0, length);
+            packet.fill(0, Uplink.packet(IpPacket.TCP, flow, length, number), 0, length);
             IpPacket.setEcn(packet.bytes, 0, ecn);
             queues.add(flow, packet);
         }
@@ -72,26 +72,32 @@ class FlowQueuesTest {
     void withoutEcnPacketsAreDroppedIfTheLimitAllowsIt(boolean mayDrop, int count) {
         add(1, 500, MTU, Ecn.NOT_ECT);
 
-        assertThat(take(400, new SendLimit(1, 0, mayDrop, 0))).doesNotContainNull();
+        assertThat(take(400, new SendLimit(1, 1, 20 * MILLI, mayDrop, 0))).doesNotContainNull();
         assertThat(dropped).hasSize(count);
         assertThat(line.dropped.sum()).isEqualTo(count);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {60, MTU, 9_000})
-    void aFloodTakesBoundedMemoryAndLeavesWhenTheLimitEnds(int length) {
+    void aFloodTakesBoundedMemoryAndLeavesWithoutABurstWhenTheLimitEnds(int length) {
         Uplink uplink = new Uplink(10);
         Uplink.Host host = uplink.host(true);
         var _ = host.upload();
         uplink.run(5);
-        Shaper<String> shaper = new Shaper<>();
+        Shaper<String> shaper = new Shaper<>(() -> {});
         for (int number = 0; number < 20_000; number++) {
-            assertThat(shaper.holds(uplink.now, "peer", host.line, Uplink.packet(number == 0 ? 1 : 2, length, number),
+            assertThat(shaper.holds(uplink.now, "peer", host.line,
+                    Uplink.packet(IpPacket.TCP, number == 0 ? 1 : 2, length, number),
                     0, length)).isTrue();
         }
 
         List<Integer> sent = new ArrayList<>();
-        shaper.release(uplink.now + LineMeter.PAUSE_NANOS, (_, packet, _) -> sent.add(Uplink.number(packet)));
+        for (long now = uplink.now + LineMeter.PAUSE_NANOS; shaper
+                .nextDeadlineNanos() != Deadlines.NEVER; now += MILLI) {
+            int before = sent.size();
+            shaper.release(now, (_, packet, _) -> sent.add(Uplink.number(packet)));
+            assertThat((sent.size() - before) * length).isLessThan(Shaper.BYTES_MAX / 20);
+        }
 
         assertThat(sent).startsWith(0).endsWith(19_999)
                 .hasSizeLessThanOrEqualTo(Shaper.BYTES_MAX / Math.max(MTU, length));

@@ -5,6 +5,7 @@ import static io.meshd.node.shaping.Uplink.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.Frame;
+import io.meshd.protocol.ip.IpPacket;
 import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,9 +24,15 @@ class LineTest {
         return host;
     }
 
+    /** TCP with 7 Mbit/s. */
+    private void trickle(Uplink.Host host) {
+        TcpModel tcp = new TcpModel.Cubic(uplink, host);
+        uplink.every(1_600_000, () -> tcp.write(1));
+    }
+
     private void assertShaped(Uplink.Host host) {
         uplink.run(20);
-        assertFigures(host, 0.95 * uplink.megabits, 20, 40);
+        assertFigures(host, 0.95 * uplink.up.megabits.applyAsDouble(uplink.now), 20, 40);
     }
 
     private static void assertFigures(Uplink.Host host, double megabits, long medianMillis, long mostMillis) {
@@ -45,9 +52,9 @@ class LineTest {
     @CsvSource({"0.5, 10, 80", "2, 1, 25", "2, 20, 25", "10, 1, 20", "10, 20, 20", "10, 80, 25", "50, 5, 20",
             "100, 40, 20"})
     void anUploadFillsTheLineButNotItsBuffer(double megabits, int delayMillis, int medianMillis) {
-        uplink.megabits = megabits;
-        uplink.delayNanos = delayMillis * MILLI;
-        uplink.returnNanos = delayMillis * MILLI;
+        uplink.up.megabits = _ -> megabits;
+        uplink.up.delayNanos = delayMillis * MILLI;
+        uplink.down.delayNanos = delayMillis * MILLI;
         Uplink.Host host = uploading(true);
         uplink.run(5);
         uplink.run(20);
@@ -60,7 +67,7 @@ class LineTest {
     void theLimitFollowsTheLine(double factor) {
         Uplink.Host host = uploading(true);
         uplink.run(10);
-        uplink.megabits *= factor;
+        uplink.up.megabits = _ -> 10 * factor;
         uplink.run(factor > 2 ? 10 : 3);
         assertShaped(host);
     }
@@ -68,19 +75,20 @@ class LineTest {
     @Test
     void aMobileLineThatChangesEverySecondStaysBusy() {
         Random random = new Random(2);
-        uplink.delayNanos = 20 * MILLI;
-        uplink.jitterNanos = 15 * MILLI;
-        uplink.every(SECOND, () -> uplink.megabits = random.nextDouble(7, 13));
+        uplink.up.delayNanos = 20 * MILLI;
+        uplink.up.jitterNanos = 15 * MILLI;
+        double[] rates = random.doubles(70, 7, 13).toArray();
+        uplink.up.megabits = time -> rates[(int) (time / SECOND)];
         Uplink.Host host = uploading(true);
         uplink.run(5);
         uplink.run(60);
-        assertFigures(host, 8.5, 40, 120);
+        assertFigures(host, 9.3, 60, 140);
     }
 
     @Test
     void stallsOfARadioCostLittleMoreThanTheirTime() {
-        uplink.jitterNanos = 8 * MILLI;
-        uplink.every(2_100 * MILLI, () -> uplink.stall(105 * MILLI));
+        uplink.up.jitterNanos = 8 * MILLI;
+        uplink.every(2_100 * MILLI, () -> uplink.up.stall(uplink.now, 105 * MILLI));
         Uplink.Host host = uploading(true);
         uplink.run(5);
         uplink.run(60);
@@ -90,7 +98,7 @@ class LineTest {
     @ParameterizedTest
     @ValueSource(ints = {10, 50})
     void threePeersShareOneUplink(int megabits) {
-        uplink.megabits = megabits;
+        uplink.up.megabits = _ -> megabits;
         List<Uplink.Host> hosts = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             hosts.add(uploading(true));
@@ -106,11 +114,11 @@ class LineTest {
     @ParameterizedTest
     @CsvSource({"500, 0", "500, 10", "100, 0", "100, 10", "40, 10"})
     void aRivalGetsNoMoreThanTwoThirdsAndTheLimitReturnsAfterIt(int bufferMillis, int lateSeconds) {
-        uplink.bufferNanos = bufferMillis * MILLI;
-        uplink.jitterNanos = 3 * MILLI;
+        uplink.up.bufferNanos = bufferMillis * MILLI;
+        uplink.up.jitterNanos = 3 * MILLI;
         Uplink.Host host = uploading(true);
         uplink.run(lateSeconds);
-        Uplink.Upload rival = uplink.host(false).upload();
+        TcpModel rival = uplink.host(false).upload();
         uplink.run(120);
         assertFigures(host, 3.3, 600, 600);
 
@@ -121,7 +129,7 @@ class LineTest {
 
     @Test
     void hostsThatAllGaveUpForARivalBeginAgainTogether() {
-        Uplink.Upload rival = uplink.host(false).upload();
+        TcpModel rival = uplink.host(false).upload();
         Uplink.Host first = uploading(true);
         uplink.run(7);
         Uplink.Host second = uploading(true);
@@ -148,11 +156,11 @@ class LineTest {
 
     @Test
     void aLineThatIsNotFullGetsNoLimit() {
-        uplink.jitterNanos = 20 * MILLI;
+        uplink.up.jitterNanos = 20 * MILLI;
         Uplink.Host caller = uplink.host(true);
         caller.stream(1, 1_200);
         Uplink.Host host = uplink.host(true);
-        host.stream(7, Uplink.MTU);
+        trickle(host);
         uplink.run(60);
         assertThat(caller.probes).isZero();
         assertThat(host.probes).isBetween(1, 60 * 20);
@@ -160,19 +168,23 @@ class LineTest {
     }
 
     @Test
-    void aFloodThatIgnoresLossDelaysOnlyItself() {
-        Uplink.Host host = uplink.host(true);
-        host.stream(40, Uplink.MTU);
+    void anUploadLeavesRoomForAStreamThatCannotSlowDown() {
+        Uplink.Host host = uploading(true);
+        int[] arrived = {0};
+        Uplink.Host.Flow game = host.flow(IpPacket.UDP);
+        uplink.run(5);
+        uplink.every(2 * MILLI, () -> game.send(Uplink.MTU, () -> arrived[0]++));
         uplink.run(15);
         assertShaped(host);
+        assertThat(arrived[0]).isBetween(35 * 500 - 15, 35 * 500);
     }
 
     @Test
     void aQueueOnTheWayBackIsNotTheSenders() {
         Uplink.Host host = uplink.host(true);
-        host.stream(7, Uplink.MTU);
+        trickle(host);
         uplink.run(2);
-        uplink.every(10 * MILLI, () -> uplink.returnNanos += MILLI / 5);
+        uplink.every(10 * MILLI, () -> uplink.down.delayNanos += MILLI / 5);
         uplink.run(20);
         assertThat(host.held).isZero();
     }
@@ -201,7 +213,7 @@ class LineTest {
     void aLongerRouteCostsLittleAndIsLearned() {
         Uplink.Host host = uploading(true);
         uplink.run(10);
-        uplink.delayNanos += 40 * MILLI;
+        uplink.up.delayNanos += 40 * MILLI;
         uplink.run(660);
         assertThat(host.megabits()).isGreaterThan(9.3);
         assertShaped(host);
@@ -224,7 +236,7 @@ class LineTest {
         Line line = new Line();
         int limits = 0;
         for (long now = 0; now < 5_000 * SECOND; now += 50 * MILLI) {
-            line.sent(20_000, Uplink.MTU);
+            line.sent(Uplink.packet(IpPacket.TCP, 1, 20_000, 0), 0, 20_000, Uplink.MTU);
             Frame.DelayProbe probe = line.probe(now, MILLI);
             long arrived = now + random.nextLong(SECOND);
             line.handle(now, now, arrived, new Frame.DelayReport(probe.id() + random.nextInt(-1, 2),

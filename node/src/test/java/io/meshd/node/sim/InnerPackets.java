@@ -6,7 +6,8 @@ import java.nio.ByteBuffer;
 
 /** Creates the inner packets of simulated hosts: UDP with a number inside. */
 final class InnerPackets {
-    private static final long MAGIC = 0x6d65_7368_6473_696dL;
+    /** Begins as a handshake of QUIC does, so that the send queue holds large packets. */
+    private static final long MAGIC = 0xc000_0000_016d_6573L;
     private static final int UDP_HEADER_BYTES = 8;
     private static final int HOP_LIMIT = 64;
 

@@ -66,10 +66,11 @@ public record CountersReport(long packetsSent, long packetsReceived, long bytesS
      * @param replay             received before
      * @param duplicate          second copy of a packet, which peers send when a path is in doubt or loses packets
      * @param malformed          not a message of meshd
+     * @param sendQueue          waited too long for a full line, which tells TCP and QUIC to slow down
      */
     public record Drops(long unknownRoute, long unauthorizedPeer, long unauthorizedSource,
             long unauthorizedDestination, long unrelatedIcmp, long notAccepted, long noSession, long replay,
-            long duplicate, long malformed) {}
+            long duplicate, long malformed, long sendQueue) {}
 
     /**
      * STUN: this node asks servers for its public endpoint, and tells peers theirs.

@@ -179,7 +179,7 @@ final class HealthyNode {
         // What was counted earlier is no fault now.
         CountersReport counters = new CountersReport(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, knocks,
                 new CountersReport.RejectedClaims(0, 2, 4),
-                new CountersReport.Drops(0, 0, 5, 0, 0, 0, 0, 0, 0, 0), new CountersReport.Stun(0, 0, 0, 0, 0),
+                new CountersReport.Drops(0, 0, 5, 0, 0, 0, 0, 0, 0, 0, 0), new CountersReport.Stun(0, 0, 0, 0, 0),
                 new CountersReport.Lan(0, 0, 0, 0, 0, 0, 0, 0), new CountersReport.Searches(0, 0, 0, 0, 0),
                 CountersReport.Kernel.NONE, 0);
         return new SnapshotReport(status, new PeersReport(peers), new RoutesReport(routes),

@@ -103,7 +103,11 @@ public final class WhyCommand implements Command {
             default -> "not limited";
         };
         return "line, " + ago(queue.measuredAt(), now) + ": " + state + "; queue on the line "
-                + Texts.ms(queue.delayMs()) + "\n";
+                + Texts.ms(queue.delayMs())
+                + (queue.dropped() == 0
+                        ? ""
+                        : "; " + Texts.count(queue.dropped(), "packet") + " of transfers dropped here")
+                + "\n";
     }
 
     private static String services(WhyReport report) {

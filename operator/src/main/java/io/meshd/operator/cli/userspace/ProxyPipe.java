@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 public record ProxyPipe(int proxyPort, String credentials, HostPort target) {
 
     private static final int PIECE_BYTES = 64 << 10;
+    /** A program that has ended may have written something before. */
+    private static final int LAST_WORDS_SECONDS = 1;
 
     /** Returns when both directions have ended, or nobody reads the output. */
     public void run(CommandEnvironment streams) throws CommandException, IOException, InterruptedException {
@@ -41,11 +45,17 @@ public record ProxyPipe(int proxyPort, String credentials, HostPort target) {
             for (int count; !out.checkError() && (count = answers.read(piece)) >= 0;) {
                 out.write(piece, 0, count);
             }
-            if (!out.checkError() && !streams.isInteractive()) {
+            if (streams.isInteractive()) {
+                return;
+            } else if (out.checkError()) {
+                boolean _ = sending.get(LAST_WORDS_SECONDS, TimeUnit.SECONDS);
+            } else {
                 // The other side may still read. ssh ends its input when it sees this end.
                 out.close();
                 boolean _ = sending.get();
             }
+        } catch (TimeoutException _) {
+            // An input without an end must not keep a pipeline from ending.
         } catch (SocketException e) {
             throw broken(ofInput.get(), e);
         } catch (ExecutionException e) {
