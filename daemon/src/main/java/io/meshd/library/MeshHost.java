@@ -43,21 +43,29 @@ public final class MeshHost implements AutoCloseable {
     /** A kernel delivers after its program has exited. This closes nothing, because other hooks may need the mesh. */
     private final Thread atExit;
 
+    @SuppressWarnings("SystemOut")
     private MeshHost(EmbeddedDaemon daemon) {
         this.daemon = daemon;
         this.sockets = daemon.sockets();
         this.ports = daemon.ports();
         this.atExit = Thread.ofPlatform().name("meshd-exit").unstarted(() -> {
-            long missing = ports.deliver() + sockets.deliver(ProgramPorts.PATIENCE);
+            long ofPorts = ports.deliver();
+            long missing = Math.max(ofPorts, sockets.deliver(patienceAfter(ofPorts)));
             if (missing > 0) {
-                System.getLogger(MeshHost.class.getName()).log(System.Logger.Level.WARNING, undelivered(missing));
+                // The logging has shut down in a hook of its own.
+                System.err.println("meshd: " + undelivered(missing));
             }
         });
         Runtime.getRuntime().addShutdownHook(atExit);
     }
 
+    /** A peer that has taken nothing for a whole wait gets no second one. */
+    private static Duration patienceAfter(long missing) {
+        return missing == 0 ? ProgramPorts.PATIENCE : Duration.ofSeconds(1);
+    }
+
     private static String undelivered(long bytes) {
-        return "peers did not take the last " + bytes + " bytes that were written";
+        return "peers did not take at least " + bytes + " bytes that were written";
     }
 
     /**
@@ -234,7 +242,7 @@ public final class MeshHost implements AutoCloseable {
         long missing = ports.deliver();
         // Their connections that are still open get a reset, so that no peer takes a part for the whole.
         ports.closeAll();
-        missing += sockets.finish(ProgramPorts.PATIENCE);
+        missing += sockets.finish(patienceAfter(missing));
         daemon.close();
         try {
             boolean _ = Runtime.getRuntime().removeShutdownHook(atExit);

@@ -130,6 +130,11 @@ public final class TcpConnection extends DeadlineHeap.Member {
         return sender.undeliveredBytes();
     }
 
+    /** All bytes that the program has written. */
+    public long writtenBytes() {
+        return sender.writtenBytes();
+    }
+
     /** Whether the peer may still acknowledge data or the FIN that it lacks. */
     public boolean isDelivering() {
         return state == State.ESTABLISHED && (sender.isShut() ? !sender.hasEnded() : undeliveredBytes() > 0);

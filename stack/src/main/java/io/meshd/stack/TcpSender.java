@@ -402,4 +402,9 @@ final class TcpSender {
         buffer.dropBefore(beforeOffset);
         pool.sending.add(buffer.length() - before);
     }
+
+    /** All bytes that the program has written. */
+    long writtenBytes() {
+        return buffer.end();
+    }
 }

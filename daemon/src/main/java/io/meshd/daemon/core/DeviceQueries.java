@@ -16,15 +16,10 @@ public final class DeviceQueries {
 
     /** The service for those of the peers whose printed configuration names this host. */
     public static NameService service(Config config, List<Overlay> own, Collection<TrustedPeer> peers) {
-        Set<IpAddress> devices = peers.stream().filter(DeviceQueries::asks)
+        Set<IpAddress> devices = peers.stream().filter(DeviceProfile::asksForNames)
                 .flatMap(peer -> config.addressesOf(peer).stream()).collect(Collectors.toSet());
         return devices.isEmpty()
                 ? NameService.NONE
                 : new NameService(own.stream().map(Overlay::address).toList(), devices);
-    }
-
-    private static boolean asks(TrustedPeer peer) {
-        DeviceProfile profile = peer.isStock() ? DeviceProfile.of(peer.entry()) : null;
-        return profile != null && profile.hasDns();
     }
 }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +93,11 @@ final class DevicePort {
         } catch (IOException _) {
             return false;
         }
+    }
+
+    /** Notes which tables the kernel has. */
+    void found(Set<String> tables) {
+        mayBeLoaded |= tables.contains(table);
     }
 
     /** Removes the rules. */

@@ -59,7 +59,7 @@ final class GatewayKeeper implements Part {
     private volatile boolean isDue = true;
 
     /** Used only by {@link #follow}. */
-    private @Nullable Snapshot last;
+    private volatile @Nullable Snapshot last;
     /** Whether this host has rules or settings of this class, perhaps from a daemon that was killed. */
     private volatile boolean isUsed;
 
@@ -127,14 +127,21 @@ final class GatewayKeeper implements Part {
         // A reload repeats what failed.
         if (now.isReadAgain(last) || !next.equals(wanted)) {
             wanted = next;
-            lookAgain();
+            lookAgain(Set.of());
         }
         last = now;
     }
 
-    /** Looks at the host's networks again. */
-    void lookAgain() {
+    /** Looks at the host's networks again, whose firewall has these tables. */
+    void lookAgain(Set<String> tables) {
         isDue = true;
+        if (last != null && wanted.isNothing()
+                && (tables.contains(GatewayRules.name(device)) || tables.contains(OtherFirewalls.table(device)))) {
+            run(() -> {
+                isUsed |= wanted.isNothing();
+                keep();
+            });
+        }
         if (!wanted.isNothing() || isUsed) {
             run(this::keep);
         }

@@ -15,6 +15,7 @@ import io.meshd.netio.Capabilities;
 import io.meshd.netio.EventLoops;
 import io.meshd.netio.NativeAccess;
 import io.meshd.netio.exit.InternetAccess;
+import io.meshd.netio.host.Firewall;
 import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.netio.tun.TunDevice;
@@ -163,8 +164,11 @@ public final class LinuxHost implements HostSetup {
 
     @Override
     public void lookAgain() {
-        Objects.requireNonNull(gateway).lookAgain();
-        Objects.requireNonNull(names).lookAgain();
+        // Saved rules may have brought back the table of something that is off.
+        Set<String> tables = Firewall.tables();
+        InternetAccess.removeUnused(tables);
+        Objects.requireNonNull(gateway).lookAgain(tables);
+        Objects.requireNonNull(names).lookAgain(tables);
     }
 
     @Override

@@ -157,9 +157,13 @@ final class MeshNames implements Part, AutoCloseable {
         });
     }
 
-    /** Checks whether the host has another resolver now. Must be called regularly. */
-    void lookAgain() {
+    /** Checks whether the host has another resolver now, or old ones among these tables. Must be called regularly. */
+    void lookAgain(Set<String> tables) {
         soon(() -> {
+            devicePort.found(tables);
+            if (zone == null) {
+                namePort.endIfFound(tables);
+            }
             if (again == null) {
                 turn();
             }

@@ -6,6 +6,7 @@ import io.meshd.netio.host.Firewall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * Lets the mesh's DNS server answer at port 53 without having it. Otherwise another name server could not start, such
@@ -44,6 +45,12 @@ final class NamePort {
             firewall.remove("inet " + table);
         }
         return isLoaded;
+    }
+
+    /** Removes the rules if the kernel has them, whoever has loaded them. */
+    void endIfFound(Set<String> tables) {
+        isLoaded = tables.contains(table);
+        end();
     }
 
     /** Removes the rules. */

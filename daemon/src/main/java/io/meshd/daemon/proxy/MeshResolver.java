@@ -120,7 +120,7 @@ final class MeshResolver implements MeshSockets.Resolver {
         return now.exitServers == null ? askHost(name) : ask(name, now.exitServers);
     }
 
-    /** The mesh may have got this name while the host was off. */
+    /** The mesh may have got this name, or its domain, while the host was off. */
     private void awaitNames(String name) throws InterruptedIOException {
         while (!isCurrent && !name.equals(PortForward.LOCALHOST) && isUnknown(name)) {
             boolean hasCaughtUp = System.nanoTime() - startedNanos > Dialer.START_NANOS || hasDecisions.getAsBoolean();
@@ -140,7 +140,7 @@ final class MeshResolver implements MeshSockets.Resolver {
     private boolean isUnknown(String name) {
         MeshZone zone = view.zone;
         List<IpAddress> own = zone == null ? null : zone.addresses(name);
-        return zone != null && (own == null ? !name.contains(".") : own.isEmpty());
+        return zone != null && (own == null ? zone.forwarded().serversOf(name).isEmpty() : own.isEmpty());
     }
 
     /** Keeps a name that belongs to the mesh from leading to another machine that the host's resolver knows by it. */

@@ -6,10 +6,12 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A listening socket with the virtual threads that serve it. Closing it ends its connections. */
@@ -25,6 +27,8 @@ final class OpenPort implements AutoCloseable {
     private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
     private final Set<Upload> uploads = ConcurrentHashMap.newKeySet();
     private volatile boolean isClosed;
+    private volatile boolean isListening = true;
+    private volatile @Nullable Thread listener;
 
     /** Finds the target of a client; null if the client was told why there is none. */
     interface Handler {
@@ -96,7 +100,8 @@ final class OpenPort implements AutoCloseable {
     /** Repeats a step until the port is closed. */
     void repeat(Work step) {
         start(() -> {
-            while (!isClosed) {
+            listener = Thread.currentThread();
+            while (!isClosed && isListening) {
                 try {
                     step.run();
                 } catch (IOException _) {
@@ -134,11 +139,26 @@ final class OpenPort implements AutoCloseable {
         }
     }
 
-    /** Waits a moment, because the JDK frees a port only when no thread waits in its socket. */
+    boolean hasConnections() {
+        return !uploads.isEmpty();
+    }
+
+    /** Frees the port, and leaves its connections open. */
+    void stopListening() {
+        isListening = false;
+        closeQuietly(socket);
+        interrupt(Stream.ofNullable(listener).toList());
+    }
+
     @Override
     public void close() {
         isClosed = true;
         closeQuietly(socket);
+        interrupt(threads);
+    }
+
+    /** Waits a moment, because the JDK frees a port only when no thread waits in its socket. */
+    private static void interrupt(Collection<Thread> threads) {
         threads.forEach(Thread::interrupt);
         long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS);
         try {

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,7 @@ final class Upload {
     private volatile int inHand;
     private volatile long passed;
     private volatile boolean hasEnded;
+    private volatile boolean isConnected;
 
     /** Notes one of the two sockets. The first that is the kernel's is that of the program. */
     void add(Socket socket) {
@@ -37,6 +39,7 @@ final class Upload {
         } else if (program == null) {
             program = socket;
         }
+        isConnected |= program != null && (mesh != null || !socket.equals(program));
     }
 
     /** Notes how many bytes are being written into the mesh, and with 0 that they are. For one thread. */
@@ -65,41 +68,61 @@ final class Upload {
         }
     }
 
+    /** Follows what was written before a wait began. A program that goes on writing does not prolong it. */
+    private final class Rest {
+        private long goal = passed + BUFFERED_BYTES_MAX;
+        private int idleLooks;
+        private long acknowledged;
+        private long missing;
+
+        void look() {
+            long written = passed + inHand;
+            acknowledged = passed - unacknowledged();
+            long unread = unread();
+            idleLooks = unread == 0 && inHand == 0 ? idleLooks + 1 : 0;
+            goal = idleLooks == LOOKS ? Math.min(goal, passed) : goal;
+            missing = Math.max(0, Math.min(goal, written + unread) - acknowledged);
+        }
+    }
+
     /**
-     * Waits until peers have all that was written, and returns the bytes that they lack.
+     * Waits until peers have all that was written, and returns how many bytes they lack at least.
      *
      * @param patience for how long none may take any
      */
     static long deliver(Supplier<Collection<Upload>> all, Duration patience, Duration most) {
-        Map<Upload, Long> before = new HashMap<>();
+        Map<Upload, Rest> rests = new HashMap<>();
         long begunNanos = System.nanoTime();
         long takenNanos = begunNanos;
         long lastTaken = 0;
-
-        for (int emptyLooks = 0;;) {
-            long missing = 0;
-            long taken = 0;
-            boolean isOpen = false;
-            for (Upload one : all.get()) {
-                long unacknowledged = one.unacknowledged();
-                long own = one.passed - unacknowledged - before.computeIfAbsent(one, _ -> one.passed);
-                missing += own > BUFFERED_BYTES_MAX ? 0 : one.unread() + one.inHand + unacknowledged;
-                taken += own;
-                isOpen |= !one.hasEnded;
+        long lost = 0;
+        for (int looks = 1, emptyLooks = 0;; looks++) {
+            Set<Upload> present = Set.copyOf(all.get());
+            if (looks <= LOOKS) {
+                present.forEach(one -> rests.computeIfAbsent(one, _ -> one.new Rest()));
             }
+            // Those never reached their target.
+            lost += rests.entrySet().stream()
+                    .filter(one -> !present.contains(one.getKey()) && !one.getKey().isConnected)
+                    .mapToLong(one -> one.getValue().missing).sum();
+            rests.keySet().retainAll(present);
+            rests.values().forEach(Rest::look);
+            long missing = rests.values().stream().mapToLong(rest -> rest.missing).sum();
+            long taken = rests.values().stream().filter(rest -> rest.missing > 0).mapToLong(rest -> rest.acknowledged)
+                    .sum();
             long now = System.nanoTime();
             takenNanos = taken == lastTaken ? takenNanos : now;
             lastTaken = taken;
             emptyLooks = missing == 0 ? emptyLooks + 1 : 0;
-            if (emptyLooks >= (isOpen ? OPEN_LOOKS : LOOKS) || now - takenNanos > patience.toNanos()
-                    || now - begunNanos > most.toNanos()) {
-                return missing;
+            if (emptyLooks >= (rests.keySet().stream().allMatch(one -> one.hasEnded) ? LOOKS : OPEN_LOOKS)
+                    || now - takenNanos > patience.toNanos() || now - begunNanos > most.toNanos()) {
+                return lost + missing;
             }
             try {
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
             } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
-                return missing;
+                return lost + missing;
             }
         }
     }

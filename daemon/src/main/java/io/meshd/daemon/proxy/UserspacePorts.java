@@ -18,6 +18,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +36,7 @@ public final class UserspacePorts implements AutoCloseable {
     private final ProgramPorts ofProgram;
 
     private final Map<Wanted, OpenPort> open = new LinkedHashMap<>();
+    private final Set<OpenPort> removed = ConcurrentHashMap.newKeySet();
     private List<Wanted> wanted = List.of();
     private List<String> problems = List.of();
     private boolean isClosed;
@@ -101,7 +104,7 @@ public final class UserspacePorts implements AutoCloseable {
     }
 
     private void apply() {
-        open.entrySet().stream().filter(one -> !wanted.contains(one.getKey())).forEach(one -> one.getValue().close());
+        open.entrySet().stream().filter(one -> !wanted.contains(one.getKey())).forEach(one -> remove(one.getValue()));
         open.keySet().retainAll(wanted);
         List<String> found = new ArrayList<>();
         List<String> forwarded = new ArrayList<>();
@@ -138,6 +141,25 @@ public final class UserspacePorts implements AutoCloseable {
         status = new StatusReport.Userspace(proxyPort, forwarded, exposed);
     }
 
+    /** What programs have written still arrives. */
+    private void remove(OpenPort port) {
+        if (isClosed || !port.hasConnections()) {
+            port.close();
+            return;
+        }
+        port.stopListening();
+        removed.add(port);
+        Thread.ofVirtual().name("removed-port").start(() -> {
+            long missing = OpenPort.deliver(List.of(port), STOP_MAX, STOP_MAX);
+            port.close();
+            removed.remove(port);
+            if (missing > 0) {
+                log.event("port " + port.number() + " was removed before peers took at least " + missing + " bytes",
+                        Duration.ZERO);
+            }
+        });
+    }
+
     private OpenPort open(Wanted one) throws IOException {
         return switch (one) {
             case Proxied proxy -> open(proxy);
@@ -162,6 +184,7 @@ public final class UserspacePorts implements AutoCloseable {
         List<OpenPort> all = new ArrayList<>(ofProgram.all());
         synchronized (this) {
             all.addAll(open.values());
+            all.addAll(removed);
         }
         long missing = OpenPort.deliver(all, STOP_MAX, STOP_MAX);
         close();
@@ -173,6 +196,7 @@ public final class UserspacePorts implements AutoCloseable {
         isClosed = true;
         wanted = List.of();
         apply();
+        removed.forEach(OpenPort::close);
         ofProgram.closeAll();
         opener.close();
     }

@@ -23,6 +23,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Lets threads share an {@link IpStack}: readers of the network pass it packets, one thread takes its packets and runs
@@ -245,11 +247,15 @@ public final class SharedStack implements Part {
      */
     private long awaitDelivery(Duration patience, long endNanos) {
         List<TcpConnection> delivering = stack.tcp().delivering();
+        // What is written from now on does not prolong the wait.
+        Map<TcpConnection, Long> written = delivering.stream()
+                .collect(Collectors.toMap(Function.identity(), TcpConnection::writtenBytes));
         long missing = Long.MAX_VALUE;
         long quietUntilNanos = Deadlines.NEVER;
         while (true) {
             long now = System.nanoTime();
-            long left = delivering.stream().mapToLong(TcpConnection::undeliveredBytes).sum();
+            long left = written.entrySet().stream().mapToLong(one -> Math.max(0,
+                    one.getKey().undeliveredBytes() - (one.getKey().writtenBytes() - one.getValue()))).sum();
             quietUntilNanos = left < missing ? now + (left == 0 ? FIN_NANOS : patience.toNanos()) : quietUntilNanos;
             missing = left;
             if (delivering.stream().noneMatch(TcpConnection::isDelivering)

@@ -21,6 +21,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -98,7 +99,7 @@ final class MeshNamesTest {
         try (MeshNames names = names(1)) {
             names.answer(new MeshZone("mesh", new MeshZone.Host("alpha", List.of(OWN)),
                     List.of(new MeshZone.Host("beta", List.of(other))), List.of()));
-            names.lookAgain();
+            names.lookAgain(Set.of());
 
             assertThat(asked.await(10, TimeUnit.SECONDS)).isTrue();
             // Waits until the present turn is over.

@@ -12,11 +12,14 @@ import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +39,8 @@ class AdviceIT {
             .compile("(chmod|chown|firewall-cmd|ip|ip6?tables|meshd|nft|sysctl|ufw) .*");
     private static final Pattern PLACEHOLDER = Pattern
             .compile("\\b(ADDRESS|CIDR|KEY|HOST|NAME|PEER_ID|RELAY_PEER_ID|ROUTER)\\b");
+    private static final Pattern FOR_BOOT = Pattern
+            .compile("write `([^`]+)` before the dropping rule of the chain (\\S+)");
     /** Counts packets that pass all firewalls. */
     private static final String COUNTERS = """
             nft 'table inet arrived { chain in { type filter hook input priority 300; udp dport 51821 counter; }; }'
@@ -131,6 +136,28 @@ class AdviceIT {
         return COMMAND.matcher(command(check)).matches() && !PLACEHOLDER.matcher(command(check)).find();
     }
 
+    /** Edits the saved rules as the remedy says, and loads them as a boot does: they must equal those in the kernel. */
+    private void assertBoots(String file, String remedy) throws IOException {
+        Matcher advice = FOR_BOOT.matcher(remedy);
+        if (!advice.find()) {
+            assertThat(remedy).doesNotMatch("(nft|ip6?tables) .*");
+            return;
+        }
+        boolean isNft = !advice.group(1).startsWith("-A ");
+        List<String> lines = new ArrayList<>(file.lines().toList());
+        int at = IntStream.range(0, lines.size())
+                .filter(i -> lines.get(i).matches(isNft ? "\\s*reject.*" : "-A " + advice.group(2) + " .*REJECT.*"))
+                .findFirst()
+                .orElseThrow();
+        lines.add(at, advice.group(1));
+        Path edited = Files.write(lab.folder().resolve("boot.rules"), lines);
+        String list = isNft ? "nft -s list ruleset" : "iptables -S";
+        assertThat(
+                shell("unshare --net sh -ec '" + (isNft ? "nft -f " : "iptables-restore ") + edited + "; " + list + "'")
+                        .orThrow().out())
+                .isEqualTo(shell(list).out());
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"cloud-image", "ufw", "firewalld", "docker", "nftables", "router-advertisements",
             "other-vpns",
@@ -143,6 +170,7 @@ class AdviceIT {
         List<String> transcript = new ArrayList<>();
         List<String> cured = new ArrayList<>();
         List<String> state = state();
+        String bootFile = shell(name.equals("nftables") ? "nft -s list ruleset" : "iptables-save").orThrow().out();
         for (JsonNode check : faults()) {
             if (canBeTyped(check)) {
                 cured.add(id(check));
@@ -151,6 +179,7 @@ class AdviceIT {
                 List<String> now = state();
                 transcript.addAll(changes(state, now));
                 state = now;
+                assertBoots(bootFile, check.path("remedy").asText());
             }
         }
 

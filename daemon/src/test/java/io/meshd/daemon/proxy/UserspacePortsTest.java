@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The host laptop has the ports. Its stack is wired to that of db, where the test has a server at port 80. */
 @Isolated("measures the heap")
-@Timeout(120)
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class UserspacePortsTest {
 
     private static final InetAddress LOOPBACK = UserspaceConfig.LOOPBACK;
@@ -110,12 +110,12 @@ class UserspacePortsTest {
             "Sec-Fetch-Site: cross-site|Sec-Fetch-Dest: image"})
     void aForwardedPortRefusesForeignPages(String fields) throws IOException {
         configure(0, port + "=db:80", "");
-        try (Socket client = new Socket(LOOPBACK, port)) {
+        try (Socket client = new Socket(LOOPBACK, port); Socket served = server.accept()) {
             client.getOutputStream().write(("GET / HTTP/1.1|" + fields.replace("PORT", "" + port) + "||")
                     .replace("|", "\r\n").getBytes(StandardCharsets.ISO_8859_1));
             assertThat(HttpHead.read(client.getInputStream()).word(1)).isEqualTo("403");
+            assertThatThrownBy(() -> rest(served)).hasMessageContaining("reset");
         }
-        assertThatThrownBy(() -> rest(server.accept())).hasMessageContaining("reset");
 
         assertThat(log.warnings()).singleElement().asString().contains("foreign web page");
     }

@@ -30,10 +30,10 @@ public final class AddressQuery {
     /**
      * Returns the addresses; null if no server answers.
      *
-     * @throws UnknownHostException if a server refuses the name
+     * @throws IOException if a server refuses the name
      */
     public @Nullable List<InetAddress> ask(Upstreams upstreams, List<InetSocketAddress> servers)
-            throws UnknownHostException, InterruptedException {
+            throws IOException, InterruptedException {
         byte[] answer;
         try {
             answer = upstreams.ask(query, servers, false);
@@ -43,7 +43,7 @@ public final class AddressQuery {
         }
         List<InetAddress> found = answer == null ? null : addresses(answer);
         if (answer != null && found == null) {
-            throw new UnknownHostException(query.name() + ": the name server refuses it, or has failed");
+            throw new IOException("its name server refuses the query, or has failed");
         }
         return found;
     }

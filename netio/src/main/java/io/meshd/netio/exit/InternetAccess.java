@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Tells whether stopped daemons keep this host's internet access closed, because it must go through an exit node, and
@@ -63,12 +64,30 @@ public final class InternetAccess {
         try (Netlink netlink = Netlink.open()) {
             boolean isOpen = open(netlink);
             if (isOpen) {
-                new Firewall().remove("inet " + FORWARDING_TABLE, "inet " + COUNTING_TABLE, "ip " + QUERIES_TABLE,
-                        "ip6 " + QUERIES_TABLE);
+                removeTables();
             }
             return isOpen;
         } catch (NetlinkException e) {
             throw e.isForbidden() ? new IOException("only root can open the internet access", e) : e;
+        }
+    }
+
+    private static void removeTables() {
+        new Firewall().remove("inet " + FORWARDING_TABLE, "inet " + COUNTING_TABLE, "ip " + QUERIES_TABLE,
+                "ip6 " + QUERIES_TABLE);
+    }
+
+    /** Removes the tables for an exit node, which a saved firewall brings back, unless some daemon of the host uses one. */
+    public static void removeUnused(Set<String> tables) {
+        if (Stream.of(FORWARDING_TABLE, COUNTING_TABLE, QUERIES_TABLE).anyMatch(tables::contains)) {
+            try (Netlink netlink = Netlink.open()) {
+                if (netlink.rules().stream().noneMatch(DefaultRoutes::isIntoMesh)
+                        && DefaultRoutes.ownRoutes(netlink).isEmpty()) {
+                    removeTables();
+                }
+            } catch (IOException _) {
+                // The next look tries again.
+            }
         }
     }
 

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -123,6 +124,15 @@ public final class Firewall {
             // One by one, because the kernel may lack a family.
             failures.remove(table);
             String _ = nft.apply(removal(table));
+        }
+    }
+
+    /** The names of the tables in the kernel; none if it does not tell them. */
+    public static Set<String> tables() {
+        try (NftSets sets = NftSets.open()) {
+            return sets.tables();
+        } catch (IOException _) {
+            return Set.of();
         }
     }
 

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,8 @@ public final class NftSets implements AutoCloseable {
     /** NETLINK_NETFILTER. */
     private static final int PROTOCOL = 12;
     private static final int SUBSYSTEM = 10 << Byte.SIZE;
+    private static final int NEW_TABLE = SUBSYSTEM;
+    private static final int GET_TABLE = SUBSYSTEM | 1;
     private static final int NEW_ELEMENTS = SUBSYSTEM | 12;
     private static final int GET_ELEMENTS = SUBSYSTEM | 13;
     private static final int GET_GENERATION = SUBSYSTEM | 16;
@@ -53,6 +56,24 @@ public final class NftSets implements AutoCloseable {
             }
             throw e;
         }
+    }
+
+    /** The names of the tables of all families. */
+    public Set<String> tables() throws IOException {
+        return Set.copyOf(netlink.dump("read the nftables tables", GET_TABLE, request -> request.u8(0).u8(0).u16(0),
+                NEW_TABLE, NftSets::tableName));
+    }
+
+    private static @Nullable String tableName(NetlinkMessage message) {
+        if (message.bodyLength() >= HEADER) {
+            NetlinkMessage.Attributes attributes = message.attributes(HEADER);
+            while (attributes.next()) {
+                if (attributes.type() == TABLE) {
+                    return attributes.text();
+                }
+            }
+        }
+        return null;
     }
 
     /** Returns the packets that each named counter of a table of the family inet has seen. */

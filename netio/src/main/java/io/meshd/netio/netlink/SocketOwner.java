@@ -9,10 +9,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -54,6 +53,9 @@ public final class SocketOwner {
 
         private @Nullable NetlinkSocket socket;
         private int sequence;
+        /** The open sockets, from the tables. */
+        private List<String[]> rows = List.of();
+        private long readNanos;
 
         public Lookup() {
             try {
@@ -63,8 +65,16 @@ public final class SocketOwner {
             }
         }
 
-        /** As {@link SocketOwner#of}. */
-        public synchronized int of(InetSocketAddress client, InetSocketAddress server) {
+        /** The user at the client's end of a TCP connection. */
+        public int of(InetSocketAddress client, InetSocketAddress server) {
+            int owner = UNKNOWN;
+            for (int i = 0; i < READINGS && owner == UNKNOWN; i++) {
+                owner = of(System.nanoTime(), client, server);
+            }
+            return owner;
+        }
+
+        private synchronized int of(long askedNanos, InetSocketAddress client, InetSocketAddress server) {
             try {
                 NetlinkMessage answer = socket == null ? null : ask(socket, client, server);
                 if (answer != null && answer.next() && answer.type() == SOCK_DIAG_BY_FAMILY
@@ -76,7 +86,14 @@ public final class SocketOwner {
             } catch (IOException _) {
                 close();
             }
-            return SocketOwner.of(client, server);
+            String port = port(client);
+            // One reading serves all who have waited for it.
+            if (rows.isEmpty() || readNanos - askedNanos < 0) {
+                readNanos = System.nanoTime();
+                rows = rows("tcp", ":");
+            }
+            return only(rows.stream()
+                    .filter(row -> row[LOCAL].endsWith(port) && is(row[LOCAL], client) && is(row[REMOTE], server)));
         }
 
         /** Sends a struct inet_diag_req_v2 for all states, any interface and no cookie. */
@@ -125,21 +142,30 @@ public final class SocketOwner {
     }
 
     private static int find(String protocol, InetSocketAddress client, Predicate<String[]> isMeant) {
-        String port = port(client);
-        Set<String> users = new HashSet<>();
-        for (int i = 0; i < READINGS && users.isEmpty(); i++) {
-            // A socket of IPv6 can have a connection of IPv4.
-            for (String table : List.of(protocol, protocol + "6")) {
-                try (Stream<String> lines = Files.lines(TABLES.resolve(table))) {
-                    lines.filter(line -> line.contains(port)).map(line -> BLANKS.split(line.strip(), -1))
-                            .filter(row -> row.length > INODE && !row[INODE].equals("0") && isMeant.test(row))
-                            .forEach(row -> users.add(row[UID]));
-                } catch (IOException | UncheckedIOException _) {
-                    // A kernel without IPv6 has only one table.
-                }
+        int owner = UNKNOWN;
+        for (int i = 0; i < READINGS && owner == UNKNOWN; i++) {
+            owner = only(rows(protocol, port(client)).stream().filter(isMeant));
+        }
+        return owner;
+    }
+
+    /** Those of open sockets that contain a text. A socket of IPv6 can have a connection of IPv4. */
+    private static List<String[]> rows(String protocol, String text) {
+        List<String[]> rows = new ArrayList<>();
+        for (String table : List.of(protocol, protocol + "6")) {
+            try (Stream<String> lines = Files.lines(TABLES.resolve(table))) {
+                lines.filter(line -> line.contains(text)).map(line -> BLANKS.split(line.strip(), INODE + 2))
+                        .filter(row -> row.length > INODE && !row[INODE].equals("0")).forEach(rows::add);
+            } catch (IOException | UncheckedIOException _) {
+                // A kernel without IPv6 has only one table.
             }
         }
-        return users.size() == 1 ? Integer.parseUnsignedInt(users.iterator().next()) : UNKNOWN;
+        return rows;
+    }
+
+    private static int only(Stream<String[]> rows) {
+        List<String> users = rows.map(row -> row[UID]).distinct().toList();
+        return users.size() == 1 ? Integer.parseUnsignedInt(users.getFirst()) : UNKNOWN;
     }
 
     private static String port(InetSocketAddress address) {

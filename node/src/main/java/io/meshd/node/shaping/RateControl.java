@@ -41,6 +41,8 @@ final class RateControl {
     private static final double FREE_SHARE = 4;
     /** If the line's rate falls to this share during a drain, a rival takes what the node leaves. */
     private static final double YIELDED_SHARE = 0.4;
+    /** So does a fall to this share by short queues that never go, which may also be a route that is a little longer. */
+    private static final double CREPT_SHARE = 0.7;
     /** An own queue is gone after twice its length. It gets three times its length, and this. */
     private static final long PATIENCE_NANOS = 700 * MILLI;
     /**
@@ -94,6 +96,9 @@ final class RateControl {
     /** The highest since the line was free: nearest to its whole rate, of which this peer may have a share. */
     private double fastest = RATE_MAX;
     private double rate;
+
+    /** The line's rate when it last had next to no queue. */
+    private double emptyCapacity;
     /** The longest queue of this drain, and the line's rate then. */
     private long peakNanos;
     private double peakCapacity;
@@ -126,6 +131,7 @@ final class RateControl {
     /** Handles a probe that {@link QueueDelay} has just got. {@code bytes} have been sent until now. */
     void handle(long nowNanos, long wallNanos, Arrivals.Arrival arrival, long bytes) {
         recent.add(arrival, SPAN_NANOS + 20 * delay.jitterNanos());
+        emptyCapacity = delay.queueNanos() < toleratedNanos() / 2 ? capacity : emptyCapacity;
         longestNanos = Math.max(longestNanos, delay.queueNanos());
         switch (phase) {
             case FREE -> watch(nowNanos, arrival);
@@ -141,7 +147,7 @@ final class RateControl {
             drain(nowNanos, arrival, bytes);
         }
         if (phase == Phase.DRAINING && hasRival(arrival)) {
-            boolean isEarly = confirmed.hasChanged() && retries++ < EARLY_RETRIES;
+            boolean isEarly = confirmed.hasRisen() && retries++ < EARLY_RETRIES;
             // The reserve of one node would look like a rival to the others.
             variability = isEarly ? confirmed : Variability.UNKNOWN;
             retryNanos = isEarly
@@ -159,10 +165,13 @@ final class RateControl {
         if (!recent.hasTransfer() || delay.queueNanos() < toleratedNanos() + MARGIN_NANOS + variability.reserveNanos()
                 || fastest > RATE_MAX) {
             sinceNanos = arrival.sentNanos();
+
         } else if (arrival.sentNanos() - sinceNanos > SPAN_NANOS + Math.min(delay.baseNanos(), DRAIN_NANOS)) {
             // The bursts of a slow start form shorter queues, long before the line is full.
             enter(Phase.DRAINING, nowNanos);
             limitedNanos = nowNanos;
+
+            emptyCapacity = 0;
             isDeep = variability.reserveNanos() == 0;
         }
     }
@@ -233,6 +242,10 @@ final class RateControl {
     }
 
     private boolean hasRival(Arrivals.Arrival arrival) {
+        if (variability.reserveNanos() == 0 && capacity < CREPT_SHARE * emptyCapacity && peakNanos > 0
+                && peakNanos < 2 * toleratedNanos()) {
+            return true;
+        }
         long patienceNanos = PATIENCE_NANOS;
         if (capacity > YIELDED_SHARE * peakCapacity) {
             // Another node may tolerate a short queue while it gains its share.

@@ -35,8 +35,8 @@ record Variability(long lastNanos, double mean, double above, double below) {
         return deviation + (Math.max(0, now) - deviation) * nanos / (now > deviation ? RISE_NANOS : FALL_NANOS);
     }
 
-    boolean hasChanged() {
-        return Math.max(above, below) > NOISE;
+    boolean hasRisen() {
+        return above > NOISE;
     }
 
     /** The queue to keep on the line. */

@@ -8,12 +8,14 @@ import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Route;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.doctor.Ruleset.Stop;
+import io.meshd.operator.plan.DeviceProfile;
 import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -58,10 +60,19 @@ final class FirewallChecks {
         }
         List<String> devices = devices();
         devices.forEach(device -> overlay(rules, device));
+        deviceNames(rules, devices);
         passedOn(rules, devices);
         measured();
         findings.passUnlessFound(Topic.FIREWALL, "no rule blocks the mesh" + closed(rules, devices));
         findings.passUnlessFound(Topic.FORWARD_FILTER, "no rule blocks forwarded packets");
+    }
+
+    private void deviceNames(Ruleset rules, List<String> devices) {
+        if (subject.peers().stream().anyMatch(DeviceProfile::asksForNames)) {
+            devices.stream().map(device -> DroppedQueries.obstacle(rules, device, subject.host()))
+                    .filter(Objects::nonNull)
+                    .forEach(found -> findings.fail(Topic.FIREWALL, found.problem(), found.remedy()));
+        }
     }
 
     /** The daemon counts forwarded packets, and so also finds rules that these checks do not understand. */

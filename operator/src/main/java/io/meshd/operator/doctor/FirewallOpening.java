@@ -21,11 +21,12 @@ import java.util.stream.Stream;
  *
  * @param in    the interface on which they arrive; empty for any
  * @param out   the interface on which they leave; empty for any
- * @param dport their UDP destination port; 0 for any
- * @param sport their UDP source port; 0 for any
+ * @param protocol "udp" or "tcp", if there is a port
+ * @param dport their destination port; 0 for any
+ * @param sport their source port; 0 for any
  * @param flows the addresses of forwarded packets, for firewalls that cannot name interfaces
  */
-record FirewallOpening(String in, String out, int dport, int sport, List<Flow> flows) {
+record FirewallOpening(String in, String out, String protocol, int dport, int sport, List<Flow> flows) {
     /**
      * The files from which each program's rules are loaded at boot, depending on the distribution: nftables(8),
      * iptables-persistent, RHEL.
@@ -37,6 +38,9 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
                     "/etc/iptables/ip6tables.rules"));
     /** Docker reserves this chain for the operator, and evaluates it first in FORWARD. */
     static final String OF_DOCKER = "DOCKER-USER";
+    /** Tables and chains that programs make when they start. A file that names one at boot is refused as a whole. */
+    private static final Pattern OF_PROGRAM = Pattern
+            .compile("(?i)(libvirt|docker|netavark|incus|lx[cd]|cni|kube|cali|cilium|f2b|ts-|podman|mullvad).*");
     private static final String ZONE = "filter_IN_";
     private static final String ZONE_OF_IPTABLES = "IN_";
     /** Since firewalld 2.5, a chain with this ending leads to that of the zone. */
@@ -68,11 +72,15 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
     }
 
     private FirewallOpening(String in, String out, int dport, int sport) {
-        this(in, out, dport, sport, List.of());
+        this(in, out, "udp", dport, sport, List.of());
     }
 
     static FirewallOpening port(int port) {
         return new FirewallOpening("", "", port, 0);
+    }
+
+    static FirewallOpening service(String device, String protocol, int port) {
+        return new FirewallOpening(device, "", protocol, port, 0, List.of());
     }
 
     static FirewallOpening portOutward(int port) {
@@ -88,7 +96,7 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
     }
 
     static FirewallOpening between(String in, String out, List<Flow> flows) {
-        return new FirewallOpening(in, out, 0, 0, List.copyOf(flows));
+        return new FirewallOpening(in, out, "udp", 0, 0, List.copyOf(flows));
     }
 
     /**
@@ -108,7 +116,7 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
         wanted.forEach((opening, stops) -> stops.forEach(stop -> {
             commands.add(opening.command(stop));
             if (!isOfUfw(stop) && !isOfFirewalld(stop)) {
-                places.add(place(program(stop), exists));
+                places.add(opening.lasting(stop, exists));
             }
         }));
         String line = String.join(" && ", commands);
@@ -118,13 +126,26 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
         if (places.isEmpty()) {
             return all.isEmpty() ? line : line + ", which" + all;
         }
-        return line + ", and the same in " + String.join(" and ", places) + ", to keep it after a reboot"
+        return line + ", and " + String.join(" and ", places)
                 + (all.isEmpty() ? "" : "; this" + all);
     }
 
     /** Whether this accepts everything that arrives for this host on an interface. */
     private boolean opensServices() {
-        return !in.isEmpty() && out.isEmpty();
+        return !in.isEmpty() && out.isEmpty() && dport == 0;
+    }
+
+    /** How a rule stays. In a file, it has neither a handle nor a number. */
+    private String lasting(Stop stop, Predicate<Path> exists) {
+        boolean isNft = stop.chain().program() == Program.NFT;
+        String made = isNft ? stop.chain().table() : isOfDocker(stop) ? OF_DOCKER : stop.chain().name();
+        if (OF_PROGRAM.matcher(made).matches()) {
+            return "repeat this after each start of the program that makes " + made
+                    + " (no file for the boot may name it)";
+        }
+        return "for the next boot write `" + (isNft ? nftRule() : "-A " + made + " " + iptablesRule()) + "` "
+                + (stop.handle() < 0 ? "at the end of" : "before the dropping rule of") + " the chain "
+                + stop.chain().name() + " in " + place(program(stop), exists);
     }
 
     private static String program(Stop stop) {
@@ -175,15 +196,18 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
     }
 
     private String ofNft(Stop stop) {
+        return (stop.handle() < 0
+                ? "nft add rule " + stop.chain().path()
+                : "nft insert rule " + stop.chain().path() + " handle " + stop.handle()) + " " + nftRule();
+    }
+
+    private String nftRule() {
         List<String> words = new ArrayList<>();
         add(words, "iifname", in);
         add(words, "oifname", out);
-        add(words, "udp dport", dport);
-        add(words, "udp sport", sport);
-        return (stop.handle() < 0
-                ? "nft add rule " + stop.chain().path()
-                : "nft insert rule " + stop.chain().path() + " handle " + stop.handle())
-                + " " + String.join(" ", words) + " accept";
+        add(words, protocol + " dport", dport);
+        add(words, protocol + " sport", sport);
+        return String.join(" ", words) + " accept";
     }
 
     private String ofIptables(Stop stop) {
@@ -196,9 +220,14 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
         } else {
             add(words, "-I", stop.chain().name() + " " + stop.handle());
         }
+        return String.join(" ", words) + " " + iptablesRule();
+    }
+
+    private String iptablesRule() {
+        List<String> words = new ArrayList<>();
         add(words, "-i", in);
         add(words, "-o", out);
-        add(words, "-p", dport + sport == 0 ? "" : "udp");
+        add(words, "-p", dport + sport == 0 ? "" : protocol);
         add(words, "--dport", dport);
         add(words, "--sport", sport);
         return String.join(" ", words) + " -j ACCEPT";
@@ -215,7 +244,8 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
             return "ufw route " + verb + " in on " + in + " out on " + out;
         }
         if (dport > 0) {
-            return "ufw " + verb + " " + dport + "/udp";
+            return "ufw " + verb
+                    + (in.isEmpty() ? " " + dport + "/" + protocol : " in on " + in + " to any port " + dport);
         }
         if (sport > 0) {
             return "ufw " + verb + " out proto udp from any port " + sport;
@@ -243,7 +273,7 @@ record FirewallOpening(String in, String out, int dport, int sport, List<Flow> f
         String words;
         if (dport > 0) {
             String zone = zone(stop);
-            words = (zone.isEmpty() ? "" : "--zone=" + zone + " ") + "--add-port=" + dport + "/udp";
+            words = (zone.isEmpty() ? "" : "--zone=" + zone + " ") + "--add-port=" + dport + "/" + protocol;
         } else if (sport > 0) {
             words = "--policy=" + policy(stop) + " --add-source-port=" + sport + "/udp";
         } else {

@@ -1,6 +1,7 @@
 package io.meshd.operator.doctor;
 
 import io.meshd.identity.IpAddress;
+import io.meshd.netio.dns.DnsServer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,11 @@ record InspectedPacket(boolean isV6, String in, String out, String protocol, int
 
     String state() {
         return isNew ? "new" : "established";
+    }
+
+    /** Whether the daemon has changed its destination, as for the queries of devices. */
+    boolean isRedirected() {
+        return dport == DnsServer.OWN_PORT;
     }
 
     /** The name of the protocol in firewall rules. */

@@ -10,9 +10,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Parses rules as {@code iptables-save} prints them (iptables(8), iptables-extensions(8)). */
@@ -113,7 +113,9 @@ final class IptablesRules {
             // reached.
             case "-m", "--comment", "--limit", "--limit-burst" -> true;
             case "--state", "--ctstate" ->
-                Set.of(value.split(",", -1)).contains(packet.state().toUpperCase(Locale.ROOT));
+                Stream.of(value.split(",", -1)).anyMatch(
+                        state -> state.equalsIgnoreCase(packet.state())
+                                || (state.equals("DNAT") && packet.isRedirected()));
             case "-s" -> isWithin(packet.from(), value);
             case "-d" -> isWithin(packet.to(), value);
             case "--dport", "--dports" -> isPort(value, packet.dport());

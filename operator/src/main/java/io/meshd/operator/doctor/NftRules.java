@@ -44,7 +44,7 @@ final class NftRules {
         }
         Map<String, JsonNode> sets = new HashMap<>();
         for (JsonNode one : all) {
-            JsonNode set = one.path("set");
+            JsonNode set = one.has("map") ? one.path("map") : one.path("set");
             if (set.has("elem")) {
                 sets.put(table(set) + " @" + set.path("name").asText(), set.path("elem"));
             }
@@ -65,12 +65,16 @@ final class NftRules {
         return of.path("family").asText() + " " + of.path("table").asText();
     }
 
-    /** Replaces names of sets, such as "@ports", by the elements. */
+    /** Replaces names of sets and maps, such as "@ports", by the elements. */
     private static void insertSets(JsonNode expression, String table, Map<String, JsonNode> sets) {
         for (JsonNode part : expression) {
             JsonNode elements = sets.get(table + " " + part.path("match").path("right").asText());
             if (elements != null && part.path("match") instanceof ObjectNode match) {
                 match.replace("right", elements);
+            }
+            JsonNode pairs = sets.get(table + " " + part.path("vmap").path("data").asText());
+            if (pairs != null && part.path("vmap") instanceof ObjectNode map) {
+                map.putObject("data").set("set", pairs);
             }
         }
     }
@@ -151,6 +155,9 @@ final class NftRules {
         if (left.path("ct").path("key").asText().equals("state")) {
             return packet.state();
         }
+        if (left.path("ct").path("key").asText().equals("status")) {
+            return packet.isRedirected() ? "dnat" : null;
+        }
         if (left.has("fib")) {
             // Version 1.1.4 prints a single flag without the array.
             boolean isType = left.path("fib").path("result").asText().equals("type")
@@ -175,6 +182,7 @@ final class NftRules {
             case "ip6 daddr" -> address(packet, true, packet.to());
             case "udp dport" -> packet.protocol().equals("udp") ? port(packet.dport()) : null;
             case "udp sport" -> packet.protocol().equals("udp") ? port(packet.sport()) : null;
+            case "tcp dport" -> packet.protocol().equals("tcp") ? port(packet.dport()) : null;
             case "th dport" -> port(packet.dport());
             case "th sport" -> port(packet.sport());
             default -> null;

@@ -2,6 +2,7 @@ package io.meshd.operator.plan;
 
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Prefix;
+import io.meshd.identity.TrustedPeer;
 import io.meshd.trust.policy.Parties;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -46,5 +47,11 @@ public record DeviceProfile(int mtu, boolean hasDns, boolean isChosen, List<Pref
     /** Those of the mesh's prefixes that the device should send here, and does not. */
     public List<Prefix> lacking(List<Prefix> mesh) {
         return mesh.stream().filter(prefix -> !isChosen && !sends(prefix)).toList();
+    }
+
+    /** Whether a peer is a device whose printed configuration names this host as its name server. */
+    public static boolean asksForNames(TrustedPeer peer) {
+        DeviceProfile profile = peer.isStock() ? of(peer.entry()) : null;
+        return profile != null && profile.hasDns();
     }
 }

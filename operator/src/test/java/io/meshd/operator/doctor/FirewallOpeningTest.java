@@ -30,8 +30,9 @@ final class FirewallOpeningTest {
         assertThat(
                 remedy(FirewallOpening.port(PORT), iptables(Firewalls.CLOUD), "input", CALL, "/etc/iptables/rules.v4"))
                 .isEqualTo(
-                        "iptables -I INPUT 6 -p udp --dport 51821 -j ACCEPT, and the same in /etc/iptables/rules.v4, to "
-                                + "keep it after a reboot");
+                        "iptables -I INPUT 6 -p udp --dport 51821 -j ACCEPT, and for the next boot write `-A INPUT -p udp "
+                                + "--dport 51821 -j ACCEPT` before the dropping rule of the chain INPUT in "
+                                + "/etc/iptables/rules.v4");
         assertThat(remedy(FirewallOpening.port(PORT), Ruleset.parse(RulesetTest.PORT_DROPPED, "", ""), "input", CALL,
                 "/etc/nftables.conf")).startsWith("nft insert rule inet filter input handle 4 udp dport 51821 accept, ")
                 .contains("/etc/nftables.conf");
@@ -106,7 +107,7 @@ final class FirewallOpeningTest {
                 COMMIT
                 """.formatted(dispatch, zone));
 
-        assertThat(remedy(new FirewallOpening("", "", PORT, 0, List.of()), rules, "input",
+        assertThat(remedy(FirewallOpening.port(PORT), rules, "input",
                 new InspectedPacket(false, "eth0", "", "udp", PORT, 0, true)))
                 .startsWith("firewall-cmd --zone=work --add-port=51821/udp && ");
     }

@@ -23,6 +23,7 @@ import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.control.DevicesReport;
+import io.meshd.operator.doctor.DroppedQueries;
 import io.meshd.operator.plan.ComparedSetup;
 import io.meshd.operator.plan.DeviceProfile;
 import io.meshd.operator.plan.Devices;
@@ -404,6 +405,12 @@ public final class PeerAddCommand implements Command {
             if (entry.prefixes().isEmpty()) {
                 invocation.warn(entry.name() + " has no prefix, so no packets can be sent to it: give --prefix");
             }
+        }
+        DroppedQueries names = DeviceProfile.asksForNames(device) && !node.config().tun().userspace()
+                ? DroppedQueries.obstacle(node.config().tun().name())
+                : null;
+        if (names != null) {
+            invocation.warn(names.problem() + ": run as root: " + names.remedy());
         }
         if (entry.forwarded()) {
             DeviceReach.tell(invocation, node, device, announced);
