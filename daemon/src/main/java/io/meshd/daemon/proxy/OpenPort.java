@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A listening socket with the virtual threads that serve it. Closing it ends its connections. */
@@ -147,7 +146,8 @@ final class OpenPort implements AutoCloseable {
     void stopListening() {
         isListening = false;
         closeQuietly(socket);
-        interrupt(Stream.ofNullable(listener).toList());
+        Thread waiting = listener;
+        interrupt(waiting == null ? List.of() : List.of(waiting));
     }
 
     @Override

@@ -153,7 +153,7 @@ class SocketPairsTest {
                     server.getOutputStream().write(i);
                     seen.add("answer " + client.getInputStream().read());
                 }
-                seen.add("sent twice: " + (laptop.sentBytes.get() - before > 2 * 5 * request.bytes()));
+                seen.add("sent twice: " + (laptop.sentBytes.get() - before > 2L * 5 * request.bytes()));
                 return seen;
             }
         };

@@ -57,8 +57,8 @@ class BesideDnsmasqIT {
 
     @BeforeEach
     void start() throws Exception {
-        begin(this::serveDatagrams);
-        begin(this::serveStreams);
+        var _ = begin(this::serveDatagrams);
+        var _ = begin(this::serveStreams);
         try (ServerSocket free = new ServerSocket(0, 1, LOOPBACK)) {
             dnsmasqPort = free.getLocalPort();
         }

@@ -29,7 +29,7 @@ public final class ResponsiveFlows {
             return protocol == IpPacket.TCP;
         }
         int ports = intAt(buffer, at);
-        int slot = ports * 0x9e37_79b9 >>> (Integer.SIZE - SLOT_BITS);
+        int slot = (ports * 0x9e37_79b9) >>> (Integer.SIZE - SLOT_BITS);
         int version = intAt(buffer, at + UDP_HEADER_BYTES + 1);
         int[] known = quicPorts;
         if ((buffer[at + UDP_HEADER_BYTES] & LONG_HEADER) == LONG_HEADER && (version == QUIC_1 || version == QUIC_2)
@@ -42,6 +42,6 @@ public final class ResponsiveFlows {
     }
 
     private static int intAt(byte[] buffer, int at) {
-        return InternetChecksum.wordAt(buffer, at) << Short.SIZE | InternetChecksum.wordAt(buffer, at + Short.BYTES);
+        return (InternetChecksum.wordAt(buffer, at) << Short.SIZE) | InternetChecksum.wordAt(buffer, at + Short.BYTES);
     }
 }
