@@ -41,7 +41,8 @@ final class PathMtu {
 
     /**
      * A search without any answer is repeated this often, each time after this pause, because a peer that has just
-     * started or is busy answers nothing in time.
+     * started or is busy answers nothing in time. While packets flow, further ones follow with doubled pauses, because the
+     * peer may have been off.
      */
     private static final int SILENT_SEARCHES = 3;
     private static final long SILENT_PAUSE_NANOS = 3 * SECOND_NANOS;
@@ -116,11 +117,16 @@ final class PathMtu {
             long raise = low < cap ? foundNanos + RAISE_NANOS : Deadlines.NEVER;
             next = Deadlines.earlier(raise, confirmedNanos + CONFIRM_NANOS);
         }
-        return trials.isEmpty() && wasSilent() ? Deadlines.earlier(next, foundNanos + SILENT_PAUSE_NANOS) : next;
+        return trials.isEmpty() && wasSilent(isActive) ? Deadlines.earlier(next, foundNanos + silentPauseNanos()) : next;
     }
 
-    private boolean wasSilent() {
-        return low == BASE_BYTES && low < cap && silentSearches < SILENT_SEARCHES;
+    private boolean wasSilent(boolean isActive) {
+        return low == BASE_BYTES && low < cap
+                && (silentSearches < SILENT_SEARCHES || (isActive && silentPauseNanos() < RAISE_NANOS));
+    }
+
+    private long silentPauseNanos() {
+        return SILENT_PAUSE_NANOS << Math.max(0, silentSearches + 1 - SILENT_SEARCHES);
     }
 
     /**
@@ -163,7 +169,7 @@ final class PathMtu {
     private void begin(long nowNanos, boolean isActive) {
         if (foundNanos == Deadlines.NEVER) {
             search(cap);
-        } else if (wasSilent() && Deadlines.isDue(foundNanos + SILENT_PAUSE_NANOS, nowNanos)) {
+        } else if (wasSilent(isActive) && Deadlines.isDue(foundNanos + silentPauseNanos(), nowNanos)) {
             silentSearches++;
             search(cap);
         } else if (isActive && Deadlines.isDue(confirmedNanos + CONFIRM_NANOS, nowNanos)) {
@@ -241,6 +247,7 @@ final class PathMtu {
     }
 
     private void found(long nowNanos) {
+        silentSearches = low > BASE_BYTES ? 0 : silentSearches;
         isAssumed = false;
         isSearching = false;
         foundNanos = nowNanos;

@@ -82,6 +82,21 @@ class PathMtuTest {
         assertThat(mtu.bytes(largest)).isEqualTo(1_420);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {18, 60, 200})
+    void eachAbsenceOfThePeerCostsAtMostItsLengthAgain(int seconds) {
+        for (int i = 0; i < 3; i++) {
+            run(29 * SECONDS);
+            loss = 1;
+            run(seconds * SECONDS);
+
+            loss = 0;
+            run((seconds + 3) * SECONDS);
+
+            assertThat(mtu.bytes(largest)).isEqualTo(1_420);
+        }
+    }
+
     @Test
     void pathThatCarriesAllTakesOneRoundTrip() {
         run(1);

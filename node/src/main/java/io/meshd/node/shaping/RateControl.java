@@ -80,6 +80,10 @@ final class RateControl {
     /** While the line is this much slower than usual, flows keep their windows. */
     private static final double USUAL_SHARE = 0.8;
 
+    /** Jitter above this calls for a reserve of so many times the excess. */
+    private static final long STEADY_JITTER_NANOS = 8 * MILLI;
+    private static final int RESERVE_JITTERS = 8;
+
     private enum Phase {
         FREE, DRAINING, RISING, CONTESTED
     }
@@ -162,7 +166,7 @@ final class RateControl {
     private void watch(long nowNanos, Arrivals.Arrival arrival) {
         fastest = Math.max(RATE_MIN, recent.rate(0));
         // Without a transfer, a limit has nothing to slow down.
-        if (!recent.hasTransfer() || delay.queueNanos() < toleratedNanos() + MARGIN_NANOS + variability.reserveNanos()
+        if (!recent.hasTransfer() || delay.queueNanos() < toleratedNanos() + MARGIN_NANOS + reserveNanos()
                 || fastest > RATE_MAX) {
             sinceNanos = arrival.sentNanos();
 
@@ -172,7 +176,7 @@ final class RateControl {
             limitedNanos = nowNanos;
 
             emptyCapacity = 0;
-            isDeep = variability.reserveNanos() == 0;
+            isDeep = reserveNanos() == 0;
         }
     }
 
@@ -209,7 +213,7 @@ final class RateControl {
             return;
         }
         queuedNanos = arrival.sentNanos();
-        if (queueNanos < toleratedNanos() && variability.reserveNanos() > toleratedNanos()) {
+        if (queueNanos < toleratedNanos() && reserveNanos() > toleratedNanos()) {
             renewReserve(arrival.sentNanos());
         }
         // With a short queue, the line may have been idle between the probes.
@@ -217,7 +221,7 @@ final class RateControl {
         capacity = Math.clamp(Math.max(least, recent.rate(capacity)), RATE_MIN, RATE_MAX);
         fastest = Math.max(fastest, capacity);
         variability = variability.with(nowNanos, capacity);
-        long reserveNanos = arrival.sentNanos() - yieldingNanos < 0 ? variability.reserveNanos() : 0;
+        long reserveNanos = arrival.sentNanos() - yieldingNanos < 0 ? reserveNanos() : 0;
         if (queueNanos > peakNanos) {
             peakNanos = queueNanos;
             peakCapacity = capacity;
@@ -242,7 +246,7 @@ final class RateControl {
     }
 
     private boolean hasRival(Arrivals.Arrival arrival) {
-        if (variability.reserveNanos() == 0 && capacity < CREPT_SHARE * emptyCapacity && peakNanos > 0
+        if (reserveNanos() == 0 && capacity < CREPT_SHARE * emptyCapacity && peakNanos > 0
                 && peakNanos < 2 * toleratedNanos()) {
             return true;
         }
@@ -253,7 +257,7 @@ final class RateControl {
         }
         return delay.queueNanos() >= toleratedNanos() && (arrival.sentNanos() - yieldingNanos > patienceNanos
                 || arrival.sentNanos() - effectNanos > NO_EFFECT_NANOS
-                        + NO_EFFECT_RESERVES * variability.reserveNanos());
+                        + NO_EFFECT_RESERVES * reserveNanos());
     }
 
     private void enter(Phase next, long atNanos) {
@@ -268,17 +272,27 @@ final class RateControl {
 
     private void renewReserve(long atNanos) {
         confirmed = variability;
-        yieldingNanos = atNanos + RESERVE_LENGTHS * variability.reserveNanos();
+        yieldingNanos = atNanos + RESERVE_LENGTHS * reserveNanos();
         peakNanos = 0;
     }
 
+    /** A line that delivers in fits and starts needs one too, though its mean rate may be steady. */
+    private long reserveNanos() {
+        return Math.max(variability.reserveNanos(),
+                Math.clamp(RESERVE_JITTERS * (delay.jitterNanos() - STEADY_JITTER_NANOS - packetNanos() / 2), 0, Variability.RESERVE_NANOS_MAX));
+    }
+
     private double reserveShare() {
-        return variability.reserveNanos() / (double) DRAIN_NANOS;
+        return reserveNanos() / (double) DRAIN_NANOS;
     }
 
     private long toleratedNanos() {
-        // A probe leaves right behind a packet, and waits for it even on an empty line.
-        return TOLERATED_NANOS + 2 * delay.jitterNanos() + (long) (PACKET_BYTES / fastest * SECOND);
+        return TOLERATED_NANOS + 2 * delay.jitterNanos() + packetNanos();
+    }
+
+    /** A probe leaves right behind a packet, and waits for it even on an empty line. */
+    private long packetNanos() {
+        return (long) (PACKET_BYTES / fastest * SECOND);
     }
 
     LineState state() {
@@ -296,11 +310,11 @@ final class RateControl {
 
     @Nullable
     SendLimit limit(long nowNanos, long untilNanos) {
-        boolean mayDrop = delay.queueNanos() < toleratedNanos() + variability.reserveNanos()
+        boolean mayDrop = delay.queueNanos() < toleratedNanos() + reserveNanos()
                 && nowNanos - limitedNanos > TRIAL_NANOS
                 && capacity > USUAL_SHARE * variability.mean();
         long backlogNanos = Math.clamp(delay.baseNanos(), BACKLOG_NANOS_MIN, BACKLOG_NANOS_MAX)
-                + Math.min(longestNanos, SPARE_NANOS + SPARE_RESERVES * variability.reserveNanos());
+                + Math.min(longestNanos, SPARE_NANOS + SPARE_RESERVES * reserveNanos());
         return state() == LineState.SHAPED
                 ? new SendLimit((long) Math.min(rate, RATE_MAX), (long) variability.mean(), backlogNanos, mayDrop,
                         untilNanos)

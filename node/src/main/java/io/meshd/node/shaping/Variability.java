@@ -21,7 +21,7 @@ record Variability(long lastNanos, double mean, double above, double below) {
     /** Measurements on a steady line differ by this share, also where several nodes take turns. */
     private static final double NOISE = 0.07;
     private static final double NANOS_PER_SHARE = 1_500e6;
-    private static final long RESERVE_NANOS_MAX = 70_000_000L;
+    static final long RESERVE_NANOS_MAX = 70_000_000L;
 
     /** After a positive rate that the line has carried. */
     Variability with(long nowNanos, double rate) {

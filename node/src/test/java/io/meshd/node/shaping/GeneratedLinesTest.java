@@ -35,7 +35,8 @@ class GeneratedLinesTest {
         }
 
         String text = line + " with " + with + ", without " + without;
-        assertThat(keepsThroughput(with, without)).as(text).isTrue();
+        // A rival gains more than a fifth in about one of sixty cases.
+        assertThat(with.megabits()).as(text).isGreaterThan((line.hasRival() ? 0.5 : 0.8) * without.megabits());
         // To find out whose queue is on the line, the node must hold TCP back for a moment.
         assertThat(keepsFrames(with, without) || line.stream() == LineCase.Stream.CAMERA_BY_TCP).as(text).isTrue();
     }

@@ -62,6 +62,11 @@ record LineCase(long seed, Kind kind, double megabits, int delayMillis, int buff
                 random.nextBoolean() ? Others.NOBODY : pick(random, Others.values()), random.nextInt(5) == 0);
     }
 
+    /** Whether a host outside the mesh competes for the line. */
+    boolean hasRival() {
+        return others == Others.CUBIC || others == Others.BBR || others == Others.LATE_CUBIC;
+    }
+
     private static <T> T pick(RandomGenerator random, T[] all) {
         return all[random.nextInt(all.length)];
     }
