@@ -117,7 +117,9 @@ final class PathMtu {
             long raise = low < cap ? foundNanos + RAISE_NANOS : Deadlines.NEVER;
             next = Deadlines.earlier(raise, confirmedNanos + CONFIRM_NANOS);
         }
-        return trials.isEmpty() && wasSilent(isActive) ? Deadlines.earlier(next, foundNanos + silentPauseNanos()) : next;
+        return trials.isEmpty() && wasSilent(isActive)
+                ? Deadlines.earlier(next, foundNanos + silentPauseNanos())
+                : next;
     }
 
     private boolean wasSilent(boolean isActive) {

@@ -127,7 +127,8 @@ class PackageIT {
     void end() {
         if (container != null) {
             // Its training runs have networks of their own, so the end of the lab would not stop them.
-            var _ = SystemCommands.run(List.of("flock", container.tree.file("/opt/a folder/cache/lock").toString(), "true"),
+            var _ = SystemCommands.run(
+                    List.of("flock", container.tree.file("/opt/a folder/cache/lock").toString(), "true"),
                     Duration.ofMinutes(5));
         }
         Objects.requireNonNull(lab).close();

@@ -279,7 +279,8 @@ final class RateControl {
     /** A line that delivers in fits and starts needs one too, though its mean rate may be steady. */
     private long reserveNanos() {
         return Math.max(variability.reserveNanos(),
-                Math.clamp(RESERVE_JITTERS * (delay.jitterNanos() - STEADY_JITTER_NANOS - packetNanos() / 2), 0, Variability.RESERVE_NANOS_MAX));
+                Math.clamp(RESERVE_JITTERS * (delay.jitterNanos() - STEADY_JITTER_NANOS - packetNanos() / 2), 0,
+                        Variability.RESERVE_NANOS_MAX));
     }
 
     private double reserveShare() {
