@@ -62,8 +62,11 @@ final class DnsExchange {
                 socket.send(new DatagramPacket(message, message.length));
                 try {
                     return receive(query, socket, againNanos);
-                } catch (SocketTimeoutException _) {
-                    // Query or answer may be lost.
+                } catch (SocketTimeoutException e) {
+                    // A query at the last moment could come back by a loop when this one has ended, and begin anew.
+                    if (endNanos - System.nanoTime() < FIRST_REPEAT_NANOS / 2) {
+                        throw e;
+                    }
                 }
             }
         }
