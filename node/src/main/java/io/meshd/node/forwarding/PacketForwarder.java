@@ -155,7 +155,7 @@ public final class PacketForwarder {
         }
     }
 
-    /** wireguard-go, the core of most apps, ignores marks of the outer packet, so routers must drop (RFC 6040 section 4.3). */
+    /** wireguard-go, the core of most apps, ignores outer marks, so routers must drop (RFC 6040 section 4.3). */
     private static int outerClass(Neighbour owner, byte[] buffer, int offset) {
         return owner.tunnel.isStock() ? Ecn.NOT_ECT : Ecn.outer(IpPacket.trafficClass(buffer, offset));
     }

@@ -206,7 +206,7 @@ final class DaemonCommandTest {
                 "203.0.113.5:4000  reflexive, record  unsound, held for 40 s  -  25 %  12 s ago  beta",
                 "relay beta: open", "relay delta: refused, quota", "NAT here: address dependent; there: unknown",
                 "line, … ago: full at 10.0 Mbit/s, so transfers wait here and small flows go first; "
-                        + "queue on the line 4.20 ms",
+                        + "queue on the line 4.20 ms; 17 packets of transfers dropped here",
                 "gamma may connect to: tcp/22; refused: tcp/80 (2 packets). To allow it, run `meshd service allow "
                         + "--peer gamma RULES`",
                 "the policy of the mesh has refused gamma: udp/53 (1 packet). See `meshd policy show`",
