@@ -47,7 +47,10 @@ function open(...content) {
       if (!dialog.open) {
         // Keys and invitations do not remain in the page.
         replace(dialog);
-        opener.isConnected || refocus(opener);
+        // This event comes with the next frame, when the user may have gone on to another element.
+        if (document.activeElement === document.body && !opener.isConnected) {
+          refocus(opener);
+        }
       }
     };
     dialog.showModal();
