@@ -680,7 +680,10 @@ public final class MeshNode {
      * {@link #hasLeft()}.
      */
     public void leave(long nowNanos) {
-        act(nowNanos, () -> discovery.leave(now, outbox));
+        act(nowNanos, () -> {
+            discovery.leave(now, outbox);
+            tunnel.releaseTimestamps(outbox);
+        });
     }
 
     public boolean hasLeft() {

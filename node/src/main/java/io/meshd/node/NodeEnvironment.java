@@ -78,7 +78,7 @@ public interface NodeEnvironment {
 
     /**
      * Reserves handshake timestamps up to this moment: the node may use them from now on, and a later run must begin
-     * above it. The call comes long before the node uses them, so that they are on disk by then. If they cannot be
+     * above it. It replaces the former moment, which is later if the node gives back what it has not used. If it cannot be
      * written, the node continues nevertheless.
      */
     void reserveTimestamps(long seconds, int nanos);

@@ -2,6 +2,7 @@ package io.meshd.tunnel;
 
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Outbox;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Generates handshake timestamps that never decrease, even if the wall clock is set back or the node restarts.
@@ -11,16 +12,21 @@ import io.meshd.protocol.Outbox;
  * by the node thread.
  */
 final class TimestampClock {
-    // Limits the node to one disk write a minute, and the jump after a restart to one minute.
-    private static final long RESERVE_SECONDS = 60;
+    /** Lets an idle disk sleep. After a crash, timestamps are ahead of the wall clock by at most this much. */
+    private static final long RESERVE_SECONDS = TimeUnit.HOURS.toSeconds(12);
+    /** For timestamps that are ahead already, so that crashes do not add up, and for a node that is about to stop. */
+    private static final long SHORT_RESERVE_SECONDS = 60;
 
     private Tai64n floor;
     private Tai64n ceiling;
+    private Tai64n greatest;
+    private long reserveSeconds = RESERVE_SECONDS;
     private long wallClockOffsetNanos;
 
     TimestampClock(Tai64n floor, long wallClockOffsetNanos) {
         this.floor = floor;
         this.ceiling = floor;
+this.greatest = floor;
         this.wallClockOffsetNanos = wallClockOffsetNanos;
     }
 
@@ -36,11 +42,24 @@ final class TimestampClock {
         Tai64n wanted = Tai64n.whitened(nowNanos + wallClockOffsetNanos);
         Tai64n least = Tai64n.latest(last, floor).next();
         Tai64n timestamp = Tai64n.latest(wanted, least);
+        greatest = Tai64n.latest(greatest, timestamp);
         if (timestamp.compareTo(ceiling) > 0) {
-            ceiling = timestamp.plusSeconds(RESERVE_SECONDS);
-            out.emit(new Event.TimestampReserved(ceiling.seconds(), ceiling.nanos()));
+            announce(Tai64n.latest(wanted.plusSeconds(reserveSeconds), timestamp.plusSeconds(SHORT_RESERVE_SECONDS)), out);
         }
         return timestamp;
+    }
+
+    /** Lowers the ceiling to what was used, so that the next run can follow the wall clock from its start. */
+    void releaseReserve(Outbox out) {
+        reserveSeconds = SHORT_RESERVE_SECONDS;
+        if (greatest.compareTo(ceiling) < 0) {
+            announce(greatest, out);
+        }
+    }
+
+    private void announce(Tai64n reserved, Outbox out) {
+        ceiling = reserved;
+        out.emit(new Event.TimestampReserved(ceiling.seconds(), ceiling.nanos()));
     }
 
     /** Excludes all timestamps up to this one. Needed when a peer is removed, because it may be added again. */

@@ -71,6 +71,11 @@ public final class Tunnel {
         local.timestamps.setWallClockOffsetNanos(offsetNanos);
     }
 
+    /** Gives back the reserved timestamps that were not used, because the node is about to stop. */
+    public void releaseTimestamps(Outbox out) {
+        local.timestamps.releaseReserve(out);
+    }
+
     /** This node's static public key. */
     public TunnelKey publicKey() {
         return local.publicKey;

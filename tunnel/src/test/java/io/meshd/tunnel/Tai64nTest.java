@@ -5,9 +5,12 @@ import static io.meshd.tunnel.TunnelSimulation.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.Event;
+import io.meshd.protocol.Outbox;
 import io.meshd.tunnel.TunnelSimulation.Host;
+import java.lang.reflect.Proxy;
 import java.util.HexFormat;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class Tai64nTest {
@@ -64,7 +67,7 @@ class Tai64nTest {
     }
 
     @Test
-    void announcesACeilingBeforeTheFirstInitiationAndOnceAMinute() {
+    void announcesACeilingBeforeTheFirstInitiationAndTwiceADay() {
         a.addStock(b);
         tunnelSimulation.fate = _ -> {
             assertThat(a.events(Event.TimestampReserved.class)).isNotEmpty();
@@ -73,9 +76,56 @@ class Tai64nTest {
         a.send(b);
         tunnelSimulation.run(55 * SECONDS);
         assertThat(a.sent(1)).hasSizeGreaterThan(9);
-        assertThat(a.events(Event.TimestampReserved.class)).hasSize(1);
-        tunnelSimulation.run(10 * SECONDS);
-        assertThat(a.events(Event.TimestampReserved.class)).hasSize(2);
+        for (int hour = 1; hour <= 25; hour++) {
+            tunnelSimulation.run(3_601 * SECONDS);
+            a.send(b);
+            assertThat(a.events(Event.TimestampReserved.class)).hasSize(1 + hour / 12);
+        }
+    }
+
+    @Test
+    void neverDecreasesAndIsAheadOnlyAfterACrash() {
+        SplittableRandom random = new SplittableRandom(65);
+        for (int story = 0; story < 200; story++) {
+            boolean isClockRight = story % 2 == 0;
+            Tai64n[] stored = {Tai64n.NONE};
+            Outbox disk = reserving(reserved -> stored[0] = reserved);
+            Tai64n received = Tai64n.NONE;
+            long now = 0;
+            long crashed = Long.MIN_VALUE / 2;
+            for (int run = 0; run < 20; run++) {
+                long offset = TunnelSimulation.WALL_CLOCK_OFFSET_NANOS
+                        + (isClockRight ? 0 : random.nextLong(-100_000, 100_000) * SECONDS);
+                TimestampClock clock = new TimestampClock(stored[0], offset);
+                Tai64n last = Tai64n.NONE;
+                int handshakes = random.nextInt(30);
+                int stop = random.nextInt(40);
+                for (int i = 0; i < handshakes; i++) {
+                    now += (1L << random.nextInt(16)) * SECONDS;
+                    last = clock.next(now, last, disk);
+                    assertThat(last.compareTo(received)).isPositive();
+                    assertThat(last.compareTo(stored[0])).isNotPositive();
+                    received = last;
+                    if (isClockRight) {
+                        assertThat(last.seconds() - Tai64n.whitened(now + offset).seconds())
+                                .isLessThan(now - crashed < 13 * 3_600 * SECONDS ? 13 * 3_600 : 62);
+                    }
+                    if (i == stop) {
+                        clock.releaseReserve(disk);
+                    }
+                }
+                crashed = stop < handshakes ? crashed : now;
+            }
+        }
+    }
+
+    private static Outbox reserving(Consumer<Tai64n> disk) {
+        return (Outbox) Proxy.newProxyInstance(Outbox.class.getClassLoader(), new Class<?>[]{Outbox.class},
+                (_, _, arguments) -> {
+                    Event.TimestampReserved reserved = (Event.TimestampReserved) arguments[0];
+                    disk.accept(new Tai64n(reserved.seconds(), reserved.nanos()));
+                    return null;
+                });
     }
 
     @Test

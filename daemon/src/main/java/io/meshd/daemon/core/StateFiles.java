@@ -33,12 +33,14 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each is one small file, replaced atomically. A file that cannot be understood counts as absent. If a file cannot
  * be written, as on a full disk, its content stays in memory with a warning in {@code status}, and is written when that
- * works. Only the timestamps cannot wait: one that is used and not saved could be used again by the next run.
+ * works. Changes that a crash may lose without harm wait for the next other write, so that an idle disk can sleep.
  */
 public final class StateFiles {
     /** The default routes that are granted. Exists only with such a route, because {@code meshd-closed.service} looks. */
@@ -61,20 +63,27 @@ public final class StateFiles {
     private static final String QUERIES = "exit_dns";
     public static final String FORWARDING = "forwarding";
     private static final String DHT = "dht.json";
+ private static final String TIMESTAMP = "timestamp";
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int FILE_BYTES_MAX = 16 << 20;
     /** Membership accepts numbers of runs below this: milliseconds until the year 10889. */
     private static final long EPOCH_MAX = 1L << 48;
-    private static final int MAPPING_SECRET_BYTES = 16;
+    private static final int DHT_NODES_ENOUGH = 8;
+ private static final int MAPPING_SECRET_BYTES = 16;
     private static final Pattern MAPPING_SECRET = Pattern.compile("[0-9a-f]{" + 2 * MAPPING_SECRET_BYTES + "}");
 
     private final Path directory;
     private final EventLog log;
     /** Content that is not on the disk yet, by the name of the file; in the order of the first failures. */
     private final Map<String, String> unwritten = new LinkedHashMap<>();
-    private String writtenPeers = "";
+    /** Content that is not worth waking the disk, by the name of the file. */
+    private final Map<String, String> postponed = new HashMap<>();
+    /** What was last given for a file, and the part of it that must be saved at once. */
+    private final Map<String, Offered> offered = new HashMap<>();
     /** The present warning. */
     private @Nullable String problem;
+
+    private record Offered(String text, Object essence) {}
 
     StateFiles(Path directory, EventLog log) {
         this.directory = directory;
@@ -88,7 +97,27 @@ public final class StateFiles {
 
     /** Saves a text in the file of this name, as soon as the disk accepts it. */
     private synchronized void keep(String name, String text) {
-        unwritten.put(name, text);
+        postponed.put(name, text);
+        writePostponed();
+    }
+
+    /** Saves a changed text at once if its essence has changed too, and else later. */
+    private synchronized void offer(String name, String text, Object essence) {
+        Offered former = offered.put(name, new Offered(text, essence));
+        if (former == null || !former.essence().equals(essence)) {
+            keep(name, text);
+            return;
+        }
+        if (!former.text().equals(text)) {
+            postponed.put(name, text);
+        }
+        writeAgain();
+    }
+
+    /** Saves what has waited for another write, or for the daemon's end. */
+    synchronized void writePostponed() {
+        unwritten.putAll(postponed);
+        postponed.clear();
         writeAgain();
     }
 
@@ -158,7 +187,7 @@ public final class StateFiles {
     }
 
     public Timestamp timestamp() {
-        String text = read("timestamp");
+        String text = read(TIMESTAMP);
         if (text == null) {
             return Timestamp.NONE;
         }
@@ -172,20 +201,15 @@ public final class StateFiles {
         }
     }
 
-    /**
-     * Reserves timestamps up to this one.
-     *
-     * @throws IOException if it is not on the disk; what was there before still is
-     */
-    void writeTimestamp(long seconds, int nanos) throws IOException {
-        Path file = directory.resolve("timestamp");
-        byte[] line = String.format(Locale.ROOT, "%d %09d\n", seconds, nanos).getBytes(UTF_8);
+    /** Reserves timestamps up to this one. On a full disk, it overwrites the file in place. */
+    synchronized void writeTimestamp(Timestamp reserved) {
+        String line = String.format(Locale.ROOT, "%d %09d\n", reserved.seconds(), reserved.nanos());
+        keep(TIMESTAMP, line);
         try {
-            AtomicFile.writeWithoutReserve(file, line, Access.SECRET);
-        } catch (IOException e) {
-            if (!FileException.lacksRoom(e) || !AtomicFile.overwrite(file, line)) {
-                throw e;
-            }
+            boolean _ = unwritten.containsKey(TIMESTAMP)
+                    && AtomicFile.overwrite(directory.resolve(TIMESTAMP), line.getBytes(UTF_8));
+        } catch (IOException _) {
+            // The warning stands, and the line waits with the other unwritten ones.
         }
     }
 
@@ -246,13 +270,16 @@ public final class StateFiles {
                 entry.put("record", Base64.getEncoder().encodeToString(NodeRecordCodec.encode(peer.record())));
             }
         }
-        String text = all.toPrettyString() + "\n";
-        if (text.equals(writtenPeers)) {
-            writeAgain();
-        } else {
-            keep("known_peers.json", text);
-            writtenPeers = text;
-        }
+        offer("known_peers.json", all.toPrettyString() + "\n",
+                known.stream().map(StateFiles::essence).collect(Collectors.toSet()));
+    }
+
+    /** Who and where a peer is, without the order of its addresses and the number of its run. */
+    private static List<Object> essence(KnownPeer peer) {
+        NodeRecord record = peer.record();
+        return List.of(peer.node(), Set.copyOf(peer.lastGood()), record == null
+                ? List.of()
+                : List.of(record.name(), record.prefixes(), Set.copyOf(record.endpoints()), record.extension()));
     }
 
     /** What earlier runs have left for the DHT. */
@@ -261,8 +288,11 @@ public final class StateFiles {
         return text == null ? DhtMemory.EMPTY : DhtMemoryText.parse(text);
     }
 
+    /** Saves secrets and the first nodes at once. Nodes come and go all the time, and any few of them will do. */
     void writeDht(DhtMemory memory) {
-        keep(DHT, DhtMemoryText.text(memory));
+        DhtMemory secrets = new DhtMemory(List.of(), memory.inbox(), memory.peers().stream()
+                .map(peer -> new DhtMemory.Partner(peer.key(), peer.pairs(), peer.inbox(), peer.isExposed(), 0)).toList());
+        offer(DHT, DhtMemoryText.text(memory), List.of(secrets, Math.min(memory.nodes().size(), DHT_NODES_ENOUGH)));
     }
 
     /** The prefixes that had routes when this was last saved. A daemon that was killed may have left these routes. */

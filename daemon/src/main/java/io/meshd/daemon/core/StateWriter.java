@@ -2,24 +2,22 @@ package io.meshd.daemon.core;
 
 import io.meshd.discovery.KnownPeer;
 import io.meshd.nat.rendezvous.DhtMemory;
-import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Saves what the node must remember, on a thread of its own, so that no packet and no change of trust waits for a disk.
- * A failure is a warning, and the content comes again: timestamps are reserved each minute, peers are reported each
- * half minute.
  */
 public final class StateWriter {
     private static final long CLOSE_SECONDS_MAX = 1;
 
     private final StateFiles state;
-    private final EventLog log;
+    
     private final Faults faults;
     private final ExecutorService thread = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("meshd-state").daemon(true).factory());
@@ -27,19 +25,14 @@ public final class StateWriter {
     private final Slot<List<KnownPeer>> peers;
     private final Slot<DhtMemory> dht;
 
-    /** Writes one kind of content. */
-    private interface Write<T> {
-        void write(T content) throws IOException;
-    }
-
     /** One file, of which only the newest content is written. */
     private final class Slot<T> {
         private final String what;
-        private final Write<T> write;
+        private final Consumer<T> write;
         private final AtomicReference<@Nullable T> next = new AtomicReference<>();
-        private @Nullable String trouble;
+        
 
-        Slot(String what, Write<T> write) {
+        Slot(String what, Consumer<T> write) {
             this.what = what;
             this.write = write;
         }
@@ -52,28 +45,18 @@ public final class StateWriter {
 
         private void write() {
             T content = next.getAndSet(null);
-            if (content == null) {
-                return;
+            if (content != null) {
+                write.accept(content);
             }
-            String problem = null;
-            try {
-                write.write(content);
-            } catch (IOException e) {
-                problem = "cannot save " + what + ": " + e.getMessage();
-            }
-            log.replace(trouble, problem);
-            trouble = problem;
         }
     }
 
-    public StateWriter(StateFiles state, EventLog log, Faults faults) {
+    public StateWriter(StateFiles state, Faults faults) {
         this.state = state;
-        this.log = log;
         this.faults = faults;
-        this.timestamp = new Slot<>("the time of the last handshakes",
-                moment -> this.state.writeTimestamp(moment.seconds(), moment.nanos()));
-        this.peers = new Slot<>("the addresses of peers", this.state::writeKnownPeers);
-        this.dht = new Slot<>("the nodes of the DHT", this.state::writeDht);
+        this.timestamp = new Slot<>("the time of the last handshakes", state::writeTimestamp);
+        this.peers = new Slot<>("the addresses of peers", state::writeKnownPeers);
+        this.dht = new Slot<>("the nodes of the DHT", state::writeDht);
     }
 
     /** Saves that handshake timestamps up to this one may be used. */
@@ -90,14 +73,20 @@ public final class StateWriter {
         dht.put(memory);
     }
 
-    /** Runs the work of saving the history. */
+    /** Runs the work of saving the history, and saves what has waited for the disk to wake. */
     public void history(Runnable save) {
         thread.execute(faults.guarded("writing the history", save));
+        writePostponed();
+    }
+
+    private void writePostponed() {
+        thread.execute(faults.guarded("writing the state", state::writePostponed));
     }
 
     /** Writes what still waits, for a second at most, so that a disk that hangs does not delay the end. */
     public void close() throws InterruptedException {
-        thread.shutdown();
+        writePostponed();
+thread.shutdown();
         boolean _ = thread.awaitTermination(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
     }
 }

@@ -42,8 +42,13 @@ public final class HistoryKeeper {
     private static final int SAMPLE_SECONDS_MAX = 60;
     /** The node thread comes by every second. If it did not for so long, the host slept or the process was stopped. */
     private static final long ASLEEP_NANOS = TimeUnit.SECONDS.toNanos(20);
-    /** What a crash costs at most, and as often as a memory card should be written to. */
+    /** What a crash costs a busy host at most, and as often as a memory card should be written to. */
     private static final int SAVE_MINUTES = 5;
+    /** Lets the disks of an idle host sleep. */
+    private static final int IDLE_SAVE_MINUTES = 6 * 60;
+    /** A minute with more traffic is not idle. Gossip, probes and the DNS queries of phones stay below it. */
+    private static final int IDLE_BYTES_MAX = 1_000_000;
+
     /** About 4 MB. While the disk is full, these last for half a day in a mesh of 25 hosts. */
     private static final int UNSAVED_SERIES_MAX = 20_000;
 
@@ -56,13 +61,15 @@ public final class HistoryKeeper {
     private final Consumer<Runnable> disk;
     private final Deque<Interval> unsaved = new ArrayDeque<>();
     private int unsavedSeries;
-    private long minutes;
+    private long minutesSinceSave;
+    /** The first minute is saved at once, so that a daemon that crashes again and again leaves a trace. */
+    private long saveAfterMinutes = 1;
     private long lookedNanos;
     private int sampleSeconds = SAMPLE_SECONDS;
     private boolean hasSample;
     private boolean isStopped;
-    /** The present warning. Guarded by the lock of the file. */
-    private @Nullable String trouble;
+    /** The present warning. Changed under the lock of the file. */
+    private volatile @Nullable String trouble;
 
     /** {@code disk} runs work that waits for the disk. */
     public HistoryKeeper(Path stateDirectory, long nowNanos, InstantSource clock, EventLog log,
@@ -118,8 +125,12 @@ public final class HistoryKeeper {
         while (unsavedSeries > UNSAVED_SERIES_MAX) {
             unsavedSeries -= unsaved.removeFirst().series().size();
         }
-        // The first minute is saved at once, so that a daemon that crashes again and again leaves a trace.
-        if (minutes++ % SAVE_MINUTES == 0 || isStopped) {
+        if (minute.trafficBytes() > IDLE_BYTES_MAX || unsavedSeries > UNSAVED_SERIES_MAX / 2 || trouble != null) {
+            saveAfterMinutes = Math.min(saveAfterMinutes, SAVE_MINUTES);
+        }
+        if (++minutesSinceSave >= saveAfterMinutes || isStopped) {
+            minutesSinceSave = 0;
+            saveAfterMinutes = IDLE_SAVE_MINUTES;
             disk.accept(this::save);
         }
     }

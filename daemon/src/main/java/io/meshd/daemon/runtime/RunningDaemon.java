@@ -161,7 +161,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         this.newcomers = new NewcomerPolicy(KnownPeers.of(context.home()), log, () -> snapshot().takenNames());
         this.updates = new TrustUpdates(this, context, new Reload(context.sources(), context.clock()), newcomers);
         cleanup.add(updates::close);
-        this.memory = new StateWriter(context.state(), log, faults);
+        this.memory = new StateWriter(context.state(), faults);
         cleanup.add(memory::close);
         this.history = new HistoryKeeper(context.home().state(), startedNanos, context.clock(), log, memory::history);
         cleanup.add(history::stop);

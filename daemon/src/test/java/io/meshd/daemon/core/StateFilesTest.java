@@ -1,16 +1,23 @@
 package io.meshd.daemon.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.config.ExitGrants;
+import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Bytes;
+import io.meshd.identity.HostPort;
+import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
+import io.meshd.nat.rendezvous.DhtMemory;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,7 +107,7 @@ class StateFilesTest {
         Bytes secret = files.mappingSecret();
         files.writeRoutes(List.of(Prefix.parse("10.42.0.0/16").orThrow()));
         assertThat(log.warnings()).singleElement().asString().contains("trying again", state.toString());
-        assertThatThrownBy(() -> files.writeTimestamp(1, 2)).isInstanceOf(IOException.class);
+        files.writeTimestamp(new StateFiles.Timestamp(1, 2));
 
         Files.delete(state);
         files.writeKnownPeers(List.of());
@@ -109,6 +116,41 @@ class StateFilesTest {
         assertThat(next.nextEpoch(0)).isEqualTo(NOW_MILLIS + 1);
         assertThat(next.mappingSecret()).isEqualTo(secret);
         assertThat(next.routes()).hasSize(1);
+        assertThat(next.timestamp()).isEqualTo(new StateFiles.Timestamp(1, 2));
+    }
+
+    @Test
+    void smallChangesWaitForAnotherWriteAndNewAddressesAndSecretsDoNot() {
+        StateFiles files = new StateFiles(directory, new EventLog());
+        PublicKey peer = Identity.generate(new SplittableRandom(1)).publicKey();
+        List<InetSocketAddress> all = IntStream.rangeClosed(1, 20).mapToObj(i -> HostPort.parseEndpoint("192.0.2." + i + ":1"))
+                .toList();
+        List<KnownPeer> first = List.of(new KnownPeer(peer, all.subList(0, 2), null));
+        List<KnownPeer> turned = List.of(new KnownPeer(peer, all.subList(0, 2).reversed(), null));
+        List<KnownPeer> moved = List.of(new KnownPeer(peer, all.subList(1, 3), null));
+        DhtMemory met = dht(peer, all.subList(0, 10), false, 600);
+        DhtMemory later = dht(peer, all.subList(10, 19), false, 1_200);
+        DhtMemory exposed = dht(peer, all.subList(10, 19), true, 1_200);
+        files.writeKnownPeers(first);
+        files.writeDht(met);
+
+        files.writeKnownPeers(turned);
+        files.writeDht(later);
+        assertThat(files.knownPeers()).isEqualTo(first);
+        assertThat(files.dht()).isEqualTo(met);
+
+        files.writePostponed();
+        assertThat(files.knownPeers()).isEqualTo(turned);
+        assertThat(files.dht()).isEqualTo(later);
+
+        files.writeKnownPeers(moved);
+        assertThat(files.knownPeers()).isEqualTo(moved);
+        files.writeDht(exposed);
+        assertThat(files.dht()).isEqualTo(exposed);
+    }
+
+    private static DhtMemory dht(PublicKey peer, List<InetSocketAddress> nodes, boolean isExposed, long seenSeconds) {
+        return new DhtMemory(nodes, null, List.of(new DhtMemory.Partner(peer, List.of(), null, isExposed, seenSeconds)));
     }
 
     @Test

@@ -25,6 +25,12 @@ public record Interval(int boot, long bootedSeconds, long fromSeconds, int secon
         return fromSeconds + seconds;
     }
 
+    /** The bytes that this host has exchanged with all its peers. */
+    public double trafficBytes() {
+        Figures line = series.get(SeriesId.LINE);
+        return line == null ? 0 : line.rxBytes + line.txBytes;
+    }
+
     Interval with(Map<SeriesId, Figures> other) {
         return new Interval(boot, bootedSeconds, fromSeconds, seconds, isFirst, isLast, isAfterSleep, other);
     }
