@@ -214,11 +214,12 @@ final class PathChoice {
     private static boolean isMeasured(Path current, Path rival, boolean losesLess, boolean isFaster, long nowNanos) {
         boolean isEnough = losesLess
                 ? losesClearlyLess(current.probes(), rival.probes(), nowNanos)
-                : !isFaster || Math.min(rival.roundTrip().samples(),
-                        current.roundTrip().samples()) >= PathTimings.TRAIN_PROVING;
+                : !isFaster || (Math.min(rival.roundTrip().samples(),
+                        current.roundTrip().samples()) >= PathTimings.TRAIN_PROVING
+                        && rival.roundTrip().recent().isComparable(current.roundTrip().recent()));
         boolean isFresh = rival.isFresh(nowNanos) && (!isFaster || (current.isFresh(nowNanos) && !current.isInTrain()));
         if (isEnough && isFresh) {
-            return true;
+            return !isFaster || rival.roundTrip().recent().isFaster(current.roundTrip().recent(), marginNanos(current));
         }
         if (!rival.isInTrain() && !rival.probes().hasPending() && rival.beginTrial(nowNanos)) {
             rival.startTrain(losesLess ? PathTimings.TRAIN_RIVAL : PathTimings.TRAIN_PROVING, nowNanos);
@@ -335,6 +336,11 @@ final class PathChoice {
     private static String faster(Path current) {
         return String.format(Locale.ROOT, "the new path is faster by more than %.1f ms",
                 hysteresisNanos(current) / MILLI);
+    }
+
+    /** Half the hysteresis: single probes only have to confirm what the smoothed values say. */
+    private static long marginNanos(Path path) {
+        return Math.max(PathTimings.HYSTERESIS_NANOS, path.roundTrip().smoothedNanos() / PathTimings.HYSTERESIS_DIVISOR) / 2;
     }
 
     private static long hysteresisNanos(Path path) {

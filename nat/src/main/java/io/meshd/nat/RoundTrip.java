@@ -11,6 +11,7 @@ package io.meshd.nat;
  * hour. Therefore, on idle paths and at the beginning, a much shorter time replaces the value at once.
  */
 final class RoundTrip {
+    private final RecentRoundTrips recent = new RecentRoundTrips();
     private long smoothedNanos;
     private long variationNanos;
     private int samples;
@@ -23,7 +24,8 @@ final class RoundTrip {
         boolean isAlone = samples < PathTimings.TRAIN_PROVING || nowNanos - sampledNanos > PathTimings.FRESH_NANOS;
         firstNanos = samples == 0 ? nowNanos : firstNanos;
         sampledNanos = nowNanos;
-        if (samples == 0 || (isAlone && measured < smoothedNanos / 2)) {
+ recent.add(measured, nowNanos);
+ if (samples == 0 || (isAlone && measured < smoothedNanos / 2)) {
             smoothedNanos = measured;
             variationNanos = measured / 2;
         } else {
@@ -33,7 +35,12 @@ final class RoundTrip {
         samples = Math.min(samples + 1, Integer.MAX_VALUE - 1);
     }
 
-    void reset() {
+    RecentRoundTrips recent() {
+ return recent;
+ }
+
+ void reset() {
+ recent.clear();
         samples = 0;
         smoothedNanos = 0;
         variationNanos = 0;

@@ -234,6 +234,43 @@ final class PathScenarioTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {30, 100, 250})
+    void doesNotFlapBetweenPathsThatShareAQueue(int queueMillis) {
+        TwoNodes nodes = new TwoNodes(queueMillis);
+        Link first = nodes.straightLink(10 * MILLIS);
+        nodes.directLink("2001:db8::1", "2001:db8::2", 10 * MILLIS);
+        talkOver(nodes, first);
+        nodes.run(30 * SECONDS);
+        int movesBefore = nodes.a.moves.size() + nodes.b.moves.size();
+
+        runWithQueues(nodes, queueMillis, 1_000);
+
+        assertThat(nodes.a.moves.size() + nodes.b.moves.size()).as(nodes.a.story() + nodes.b.story())
+                .isEqualTo(movesBefore);
+    }
+
+    @Test
+    void findsAFasterPathBehindASharedQueue() {
+        TwoNodes nodes = new TwoNodes(65);
+        talkOver(nodes, nodes.straightLink(40 * MILLIS));
+        runWithQueues(nodes, 100, 100);
+        Link fast = nodes.directLink("10.0.0.1", "10.0.0.2", MILLIS);
+
+        runWithQueues(nodes, 100, 100);
+
+        assertThat(nodes.a.chosen()).as(nodes.a.story()).isEqualTo(fast.atB);
+    }
+
+    /** Each step lasts 0.3 s on average, and changes the queue of one node. */
+    private static void runWithQueues(TwoNodes nodes, int queueMillis, int steps) {
+        for (int step = 0; step < steps; step++) {
+            TwoNodes.Node busy = nodes.random.nextBoolean() ? nodes.a : nodes.b;
+            busy.sharedDelayNanos = nodes.random.nextInt(4) == 0 ? nodes.random.nextLong(queueMillis * MILLIS) : 0;
+            nodes.run(nodes.random.nextLong(600 * MILLIS));
+        }
+    }
+
     @Test
     void movesToClearlyFasterPathAndStays() {
         TwoNodes nodes = new TwoNodes(8);

@@ -190,6 +190,9 @@ final class TwoNodes {
         int framesSent;
         int handshakesSent;
         int probesSent;
+        /** What this node's packets wait in a queue that all links share, as on a full line or a busy host. */
+        long sharedDelayNanos;
+        private long sharedUntilNanos = Long.MIN_VALUE;
         /** Number of probes to addresses without a link. */
         int probesWasted;
         private long packetsMade;
@@ -286,7 +289,8 @@ final class TwoNodes {
                 if (!isLost && !(this == a ? link.isCutToB : link.isCutToA)) {
                     long jitter = link.jitterNanos == 0 ? 0 : random.nextLong(link.jitterNanos);
                     Endpoint from = this == a ? link.atA : link.atB;
-                    after(link.delayNanos + jitter, () -> arrives.accept(from));
+                    sharedUntilNanos = Math.max(sharedUntilNanos, nowNanos + sharedDelayNanos);
+                    after(link.delayNanos + jitter + sharedUntilNanos - nowNanos, () -> arrives.accept(from));
                 }
                 return true;
             }
