@@ -10,6 +10,7 @@ import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.node.RouteView;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,10 +36,9 @@ final class OverriddenRoutes {
     }
 
     /** {@code taken} has prefixes that are no alternative. */
-    String warning(RouteView view, String reason, List<Prefix> taken) throws IOException {
-        return "the route to " + view.prefix() + " of " + view.peer() + " is not used, because " + reason
-                + ". This is right if both lead to the same network; otherwise " + remedy(view, taken);
-    }
+    Warning warning(RouteView view, String reason, List<Prefix> taken) throws IOException {
+        return new Warning(Warning.Kind.OWN_NETWORK, "the route to " + view.prefix() + " of " + view.peer() + " is not used, because " + reason
+                + ". This is right if both lead to the same network; otherwise " + remedy(view, taken), null, view.prefix().toString()); }
 
     private String remedy(RouteView view, List<Prefix> taken) throws IOException {
         Trust now = trust;

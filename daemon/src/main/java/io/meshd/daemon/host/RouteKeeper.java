@@ -14,6 +14,7 @@ import io.meshd.netio.netlink.NetlinkException;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.node.RouteView;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -75,7 +76,7 @@ final class RouteKeeper implements Part {
      */
     private final Set<Prefix> contested = new LinkedHashSet<>();
     /** The present warnings, each by its subject. */
-    private final Map<Object, String> warnings = new LinkedHashMap<>();
+    private final Map<Object, Warning> warnings = new LinkedHashMap<>();
     private volatile Map<Prefix, String> problems = Map.of();
     /** Own addresses that the host refuses. */
     private final Set<Overlay> refused = ConcurrentHashMap.newKeySet();
@@ -249,7 +250,7 @@ final class RouteKeeper implements Part {
                     changed |= install(view, own.get(view.prefix()), found);
                 } else {
                     onLink.stream().filter(range -> contains(range, view.prefix()) && warnings.containsKey(range))
-                            .forEach(range -> found.put(view.prefix(), warnings.get(range)));
+                            .forEach(range -> found.put(view.prefix(), warnings.get(range).text()));
                 }
             }
             for (Prefix orphan : orphans) {
@@ -437,8 +438,7 @@ final class RouteKeeper implements Part {
                 if (reason != null) {
                     found.putIfAbsent(prefix, reason);
                 }
-                setWarning(new OverriddenRoute(prefix),
-                        reason == null ? null : overridden.warning(view, reason, taken()));
+                keepWarning(new OverriddenRoute(prefix), reason == null ? null : overridden.warning(view, reason, taken()));
             }
         }
         return isAgainst;
@@ -542,10 +542,15 @@ final class RouteKeeper implements Part {
 
     /** Sets the warning about a subject; null withdraws it. */
     private void setWarning(Object about, @Nullable String text) {
-        String before = text == null ? warnings.remove(about) : warnings.put(about, text);
-        // There may be more than `status` shows. Repeating them would log all of them at each change of a route.
-        if (!Objects.equals(before, text)) {
-            log.replace(before, text);
+        keepWarning(about, text == null ? null : Warning.of(text));
+    }
+
+    private void keepWarning(Object about, @Nullable Warning warning) {
+        Warning before = warning == null ? warnings.remove(about) : warnings.put(about, warning);
+
+    // There may be more than `status` shows. Repeating them would log all of them at each change of a route.
+        if (!Objects.equals(before, warning)) {
+ log.exchange(before, warning);
         }
     }
 

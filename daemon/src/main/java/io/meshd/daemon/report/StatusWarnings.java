@@ -58,9 +58,7 @@ public final class StatusWarnings {
     /** A host that reaches a gateway within that one's network is in the network itself, and needs no route to it. */
     private static boolean isInSameLan(Warning warning, ReportBuilder reports, Collection<NeighbourView> neighbours) {
         List<Prefix> networks = ownNetworks(warning);
-        return !networks.isEmpty() &&
-
-                networks.stream().allMatch(network -> reports.sessions(neighbours.stream()
+        return !networks.isEmpty() && networks.stream().allMatch(network -> reports.sessions(neighbours.stream()
                         .filter(view -> view.record() != null && view.record().prefixes().contains(network))
                         .toList())
                         .sessions().stream().flatMap(session -> session.candidates().stream())

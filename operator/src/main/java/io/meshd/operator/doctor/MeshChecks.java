@@ -24,6 +24,8 @@ final class MeshChecks {
     private static final String GONE = "its owner is gone";
     /** The end of the daemon's text if another owner of the prefix has a smaller metric. */
     private static final String CARRIED = " carries it";
+    /** The beginning of the daemon's text if packets for a prefix take another route of the host. */
+    private static final String OWN_ROUTE = "this host has its own route";
     private static final String TRUST_THERE = "run there: meshd trust ";
     /** The daemon's text if others reach a peer that does not answer this host. No relay would change that. */
     static final String UNTRUSTED = "To change that, " + TRUST_THERE;
@@ -248,6 +250,8 @@ final class MeshChecks {
             if (isWithdrawn(route)) {
                 findings.pass(Topic.ROUTES, route.peer() + " does not claim " + route.prefix() + " now; `meshd approve "
                         + route.peer() + " --remove` takes the approval back");
+            } else if (isOwnNetwork(route)) {
+                findings.pass(Topic.ROUTES, "this host is itself in " + route.prefix() + " of " + route.peer());
             } else if (!route.installed() && isMissed) {
                 findings.fail(Topic.ROUTES, "the route to " + route.prefix() + " of " + route.peer()
                         + " is not installed: " + route.reason(), remedy(route));
@@ -255,6 +259,12 @@ final class MeshChecks {
         }
         findings.passUnlessFound(Topic.ROUTES, status.routes().installed() + " of " + status.routes().total()
                 + " routes are installed");
+    }
+
+    /** The daemon warns of another route unless it reaches the gateway within that network. */
+    private boolean isOwnNetwork(RoutesReport.Route route) {
+        return String.valueOf(route.reason()).startsWith(OWN_ROUTE)
+                && status.warnings().stream().noneMatch(warning -> warning.contains(route.prefix()));
     }
 
     /** Whether the owner has ended the access to a network, and is itself still reached in that family. */
