@@ -22,6 +22,7 @@ Measures meshd on this machine and prints Markdown. Needs root. Nothing leaves t
 
 Sections (default: all):
   throughput   one TCP stream, direct and relayed, and its processor time
+  office       a gateway with 50 busy WireGuard devices
   upload       pings beside an upload on slow lines
   pings        single pings, and an idle daemon
   commands     the time that commands take
@@ -61,8 +62,8 @@ while (($#)); do
     esac
     shift
 done
-((${#sections[@]})) || sections=(throughput upload pings commands keys events membership crowd decisions policy paths
-    memory)
+((${#sections[@]})) || sections=(throughput office upload pings commands keys events membership crowd decisions policy
+    paths memory)
 ((EUID == 0)) || fail "network namespaces need root: sudo build/bench.sh"
 needs ip=iproute2 nft=nftables conntrack=conntrack ping=iputils-ping iperf3=iperf3 jq=jq wg=wireguard-tools \
     "$wireguard=wireguard-go" >&2
