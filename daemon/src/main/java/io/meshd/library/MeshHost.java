@@ -5,6 +5,7 @@ import io.meshd.config.ports.PortForward;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.proxy.ProgramPorts;
 import io.meshd.daemon.runtime.EmbeddedDaemon;
+import io.meshd.daemon.runtime.ExitHook;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import javax.net.ServerSocketFactory;
 import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -37,26 +39,32 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MeshHost implements AutoCloseable {
 
-    private final EmbeddedDaemon daemon;
+    private static final Duration HOOKS_MAX = Duration.ofMinutes(1);
+
+ private final EmbeddedDaemon daemon;
     private final MeshSockets sockets;
     private final ProgramPorts ports;
     /** A kernel delivers after its program has exited. This closes nothing, because other hooks may need the mesh. */
-    private final Thread atExit;
+    private final ExitHook atExit;
 
     @SuppressWarnings("SystemOut")
     private MeshHost(EmbeddedDaemon daemon) {
         this.daemon = daemon;
         this.sockets = daemon.sockets();
         this.ports = daemon.ports();
-        this.atExit = Thread.ofPlatform().name("meshd-exit").unstarted(() -> {
+        this.atExit = new ExitHook(hook -> {
+            // A server may finish its requests in a hook, and nothing can hold back its writes to a port.
+            if (ports.hasOpen()) {
+                hook.awaitOthers(HOOKS_MAX);
+            }
             long ofPorts = ports.deliver();
-            long missing = Math.max(ofPorts, sockets.deliver(patienceAfter(ofPorts)));
+            long missing = Math.max(ofPorts, sockets.deliverAtExit(patienceAfter(ofPorts)));
             if (missing > 0) {
                 // The logging has shut down in a hook of its own.
                 System.err.println("meshd: " + undelivered(missing));
             }
         });
-        Runtime.getRuntime().addShutdownHook(atExit);
+        
     }
 
     /** A peer that has taken nothing for a whole wait gets no second one. */
@@ -239,20 +247,24 @@ public final class MeshHost implements AutoCloseable {
      */
     @Override
     public void close() {
-        long missing = ports.deliver();
-        // Their connections that are still open get a reset, so that no peer takes a part for the whole.
-        ports.closeAll();
-        missing += sockets.finish(patienceAfter(missing));
-        daemon.close();
-        try {
-            boolean _ = Runtime.getRuntime().removeShutdownHook(atExit);
-        } catch (IllegalStateException _) {
-            // The program exits already.
-        }
-        requireDelivered(missing);
+        requireDelivered(() -> {
+            long ofPorts = ports.deliver();
+            // Their connections that are still open get a reset, so that no peer takes a part for the whole.
+            ports.closeAll();
+            long missing = Math.max(ofPorts, sockets.finish(patienceAfter(ofPorts)));
+            daemon.close();
+            atExit.close();
+            return missing;
+        });
     }
 
-    static void requireDelivered(long missing) {
+    /** A thread that was interrupted earlier, as by {@code shutdownNow}, still delivers. */
+    static void requireDelivered(LongSupplier closing) {
+        boolean wasInterrupted = Thread.interrupted();
+        long missing = closing.getAsLong();
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
+        }
         if (missing > 0) {
             throw new UncheckedIOException(new SocketException(undelivered(missing)));
         }

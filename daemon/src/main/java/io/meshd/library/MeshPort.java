@@ -23,6 +23,6 @@ public final class MeshPort implements AutoCloseable {
      */
     @Override
     public void close() {
-        MeshHost.requireDelivered(port.closing().getAsLong());
+        MeshHost.requireDelivered(port.closing());
     }
 }

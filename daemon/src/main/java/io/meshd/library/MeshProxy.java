@@ -59,6 +59,6 @@ public final class MeshProxy implements AutoCloseable {
      */
     @Override
     public void close() {
-        MeshHost.requireDelivered(port.closing().getAsLong());
+        MeshHost.requireDelivered(port.closing());
     }
 }

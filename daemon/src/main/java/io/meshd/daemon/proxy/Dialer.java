@@ -15,6 +15,7 @@ import java.net.NoRouteToHostException;
 import java.net.Proxy;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
@@ -165,6 +166,7 @@ final class Dialer {
     private Socket connect(List<InetAddress> addresses, int port, Scope scope, Preparation beforeConnect)
             throws IOException {
         IOException first = null;
+        InetAddress silent = null;
         for (InetAddress address : addresses) {
             Socket socket = scope == Scope.MESH || (scope == Scope.PROXY && resolver.isInMesh(address))
                     ? sockets.socket()
@@ -177,6 +179,12 @@ final class Dialer {
             } catch (IOException e) {
                 socket.close();
                 first = first == null ? e : first;
+                if (e instanceof SocketTimeoutException) {
+                    silent = address;
+                } else if (silent != null && address.equals(addresses.getLast())) {
+                    // The host is there, so the line may have failed only for a while.
+                    return connect(List.of(silent), port, scope, beforeConnect);
+                }
             }
         }
         throw Objects.requireNonNull(first);

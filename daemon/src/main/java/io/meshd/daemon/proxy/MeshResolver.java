@@ -7,6 +7,7 @@ import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
+import io.meshd.identity.Parsed;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.dns.AddressQuery;
 import io.meshd.netio.dns.DnsServer;
@@ -37,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 /** Looks names up for a host in user space, and knows which addresses the mesh carries. Thread-safe. */
 final class MeshResolver implements MeshSockets.Resolver {
 
-    private static final int LOOKUPS_MAX = 16;
+    /** Each takes a thread. A browser that asks a silent name server for dozens of names must not stall others. */
+ private static final int LOOKUPS_MAX = 512;
 
     private static final long LOOK_MILLIS = 50;
 
@@ -193,6 +195,9 @@ final class MeshResolver implements MeshSockets.Resolver {
 
     /** Asks the host's resolver on a platform thread, because it would block the carrier of all connections. */
     List<InetAddress> askHost(String name) throws IOException {
+        if (IpAddress.parse(name) instanceof Parsed.Valid(IpAddress literal)) {
+            return List.of(literal.toInetAddress());
+        }
         FutureTask<List<InetAddress>> lookup = new FutureTask<>(() -> {
             try {
                 return List.of(InetAddress.getAllByName(name));

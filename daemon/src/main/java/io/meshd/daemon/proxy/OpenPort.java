@@ -5,7 +5,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -34,6 +33,11 @@ final class OpenPort implements AutoCloseable {
         Splicer.@Nullable Target open(Socket client) throws IOException;
     }
 
+    /** The directions that are delivered before the port closes. */
+    enum Delivered {
+        REQUESTS, RESPONSES, BOTH
+    }
+
     interface Work {
         void run() throws IOException, InterruptedException;
     }
@@ -44,7 +48,7 @@ final class OpenPort implements AutoCloseable {
         this.faults = faults;
     }
 
-    static OpenPort tcp(ServerSocket server, Handler handler, Splicer splicer, Faults faults) {
+    static OpenPort tcp(ServerSocket server, Delivered delivered, Handler handler, Splicer splicer, Faults faults) {
         OpenPort port = new OpenPort(server, server.getLocalPort(), faults);
         port.repeat(() -> {
             Socket client = server.accept();
@@ -55,9 +59,15 @@ final class OpenPort implements AutoCloseable {
             }
             port.start(() -> {
                 boolean isPassedOn = false;
-                Upload upload = new Upload();
-                upload.add(client);
-                port.uploads.add(upload);
+                Upload request = new Upload();
+                Upload response = new Upload();
+                List<Upload> awaited = switch (delivered) {
+                    case REQUESTS -> List.of(request);
+                    case RESPONSES -> List.of(response);
+                    case BOTH -> List.of(request, response);
+                };
+                request.from(client);
+                port.uploads.addAll(awaited);
                 try {
                     client.setSoLinger(true, 0);
                     Splicer.Target target = handler.open(client);
@@ -67,16 +77,17 @@ final class OpenPort implements AutoCloseable {
                         // This thread would keep the deep stack with which it has waited for the target.
                         port.start(() -> {
                             try {
-                                splicer.splice(client, target, upload);
-                            } finally {
-                                port.uploads.remove(upload);
+                                splicer.splice(client, target, request, response);
+} finally {
+awaited.forEach(port.uploads::remove);
                             }
                         });
                         isPassedOn = true;
                     }
                 } finally {
                     if (!isPassedOn) {
-                        port.uploads.remove(upload);
+request.fail();
+awaited.forEach(port.uploads::remove);
                         client.close();
                     }
                 }
@@ -90,10 +101,10 @@ final class OpenPort implements AutoCloseable {
     }
 
     /** As {@link Upload#deliver}, for the connections of these ports. */
-    static long deliver(List<OpenPort> ports, Duration patience, Duration most) {
+    static long deliver(List<OpenPort> ports, Upload.Patience patience) {
         return ports.isEmpty()
                 ? 0
-                : Upload.deliver(() -> ports.stream().flatMap(port -> port.uploads.stream()).toList(), patience, most);
+                : Upload.deliver(() -> ports.stream().flatMap(port -> port.uploads.stream()).toList(), patience);
     }
 
     /** Repeats a step until the port is closed. */

@@ -64,7 +64,7 @@ final class PortOpener implements AutoCloseable {
         ServerSocket server = new ServerSocket(at.getPort(), BACKLOG, at.getAddress());
         proxies.removeIf(ServerSocket::isClosed);
         proxies.add(server);
-        return OpenPort.tcp(server, handler, splicer, faults);
+        return OpenPort.tcp(server, OpenPort.Delivered.REQUESTS, handler, splicer, faults);
     }
 
     OpenPort forward(PortForward forward, boolean isShared) throws IOException {
@@ -76,8 +76,8 @@ final class PortOpener implements AutoCloseable {
         }
         Runnable onRefusal = () -> tell(forward,
                 "refused a request that came from a foreign web page, or was not for localhost");
-        return OpenPort.tcp(new ServerSocket(port, BACKLOG, UserspaceConfig.LOOPBACK),
-                client -> isShared || admits(forward, owner(client))
+        return OpenPort.tcp(new ServerSocket(port, BACKLOG, UserspaceConfig.LOOPBACK), OpenPort.Delivered.REQUESTS,
+ client -> isShared || admits(forward, owner(client))
                         ? new Splicer.Target(connect(forward, Dialer.Scope.MESH, Dialer.Preparation.none()),
                                 new BrowserCheck(client, resolver.spellings(forward.target().host()), onRefusal),
                                 Splicer.Opening.none())
@@ -92,7 +92,8 @@ final class PortOpener implements AutoCloseable {
             return DatagramFlows.start(sockets.datagrams(port), _ -> true, datagrams(forward, Dialer.Scope.HOST),
                     faults);
         }
-        return OpenPort.tcp(sockets.listen(port), peer -> {
+        // A program that closes its own port wants no more requests.
+        return OpenPort.tcp(sockets.listen(port), clients == null ? OpenPort.Delivered.BOTH : OpenPort.Delivered.RESPONSES, peer -> {
             Socket service = connect(forward, Dialer.Scope.HOST, clients == null
                     ? Dialer.Preparation.none()
                     : (socket, address) -> clients.add(socket, address, peer.getInetAddress()));

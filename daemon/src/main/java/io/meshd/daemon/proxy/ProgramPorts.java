@@ -19,7 +19,8 @@ public final class ProgramPorts {
 
     /** For how long a close waits while no peer takes any of the data that was written. */
     public static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final Duration NO_LIMIT = Duration.ofDays(1);
+    /** An open connection ends before Kubernetes kills a program, after 30 s. */
+    private static final Upload.Patience WAIT = new Upload.Patience(PATIENCE, Duration.ofSeconds(20), Duration.ofDays(1));
 
     private final PortOpener opener;
     private final ExposedClients clients = new ExposedClients(SocketOwner.isKnown());
@@ -70,7 +71,7 @@ public final class ProgramPorts {
         OpenPort port = opening.open();
         open.add(port);
         return new Opened(port.number(), () -> {
-            long missing = OpenPort.deliver(List.of(port), PATIENCE, NO_LIMIT);
+            long missing = OpenPort.deliver(List.of(port), WAIT);
             close(port);
             return missing;
         });
@@ -78,7 +79,11 @@ public final class ProgramPorts {
 
     /** Waits while peers take what programs have written to these ports, and returns the bytes that they lack. */
     public long deliver() {
-        return OpenPort.deliver(all(), PATIENCE, NO_LIMIT);
+        return OpenPort.deliver(all(), WAIT);
+    }
+
+    public synchronized boolean hasOpen() {
+        return !open.isEmpty();
     }
 
     synchronized List<OpenPort> all() {

@@ -53,10 +53,11 @@ final class Splicer {
      * Copies until both directions have ended. A failure resets both sides, so that none takes a part for the whole. What
      * the failed side has sent is passed on first, because it may say why.
      */
-    void splice(Socket client, Target target, Upload upload) throws IOException, InterruptedException {
+    void splice(Socket client, Target target, Upload ofClient, Upload ofServer) throws IOException, InterruptedException {
         try (client; Socket server = target.socket) {
-            End near = new End(client, upload);
-            End far = new End(server, upload);
+            ofServer.from(server);
+End near = new End(client, ofServer);
+End far = new End(server, ofClient);
             Direction request = new Direction(near, far, target.request);
             Direction response = new Direction(far, near, target.response);
 
@@ -77,14 +78,14 @@ final class Splicer {
         /** Counted down when nothing more is read from it. */
         final CountDownLatch drained = new CountDownLatch(1);
         private final OutputStream out;
-        /** Null unless this end leads into the mesh. */
-        private final @Nullable Upload upload;
+        /** What is written to it. */
+ private final Upload upload;
         private volatile boolean isWriting;
         private volatile @Nullable IOException failure;
 
         End(Socket socket, Upload upload) throws IOException {
-            upload.add(socket);
-            this.upload = socket instanceof StackSocket ? upload : null;
+            upload.to(socket);
+ this.upload = upload;
             socket.setSoLinger(true, 0);
             socket.setSoTimeout(0);
             socket.setTcpNoDelay(true);
@@ -101,21 +102,16 @@ final class Splicer {
         @Override
         public void write(byte[] bytes, int at, int length) throws IOException {
             isWriting = true;
-            note(length);
+            upload.writing(length);
             try {
                 out.write(bytes, at, length);
             } catch (IOException e) {
                 failure = e;
+upload.fail();
                 throw e;
             } finally {
                 isWriting = false;
-                note(0);
-            }
-        }
-
-        private void note(int bytes) {
-            if (upload != null) {
-                upload.writing(bytes);
+                upload.writing(0);
             }
         }
 
@@ -185,9 +181,7 @@ final class Splicer {
                     from.requireTrueEnd();
                     to.socket.setSoLinger(false, 0);
                     to.socket.shutdownOutput();
-                    if (to.upload != null) {
-                        to.upload.end();
-                    }
+                    to.upload.end();
                     return true;
                 } else if (count == first.length && in.available() > 0) {
                     copyWaiting(first, in, to);

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class UserspacePorts implements AutoCloseable {
 
     private static final Duration STOP_MAX = Duration.ofSeconds(5);
+    private static final Upload.Patience WAIT = new Upload.Patience(STOP_MAX, STOP_MAX, STOP_MAX);
 
     private final EventLog log;
     private final PortOpener opener;
@@ -150,11 +151,11 @@ public final class UserspacePorts implements AutoCloseable {
         port.stopListening();
         removed.add(port);
         Thread.ofVirtual().name("removed-port").start(() -> {
-            long missing = OpenPort.deliver(List.of(port), STOP_MAX, STOP_MAX);
+            long missing = OpenPort.deliver(List.of(port), WAIT);
             port.close();
             removed.remove(port);
             if (missing > 0) {
-                log.event("port " + port.number() + " was removed before peers took at least " + missing + " bytes",
+                log.event("port " + port.number() + " was removed before at least " + missing + " bytes were delivered",
                         Duration.ZERO);
             }
         });
@@ -186,7 +187,7 @@ public final class UserspacePorts implements AutoCloseable {
             all.addAll(open.values());
             all.addAll(removed);
         }
-        long missing = OpenPort.deliver(all, STOP_MAX, STOP_MAX);
+        long missing = OpenPort.deliver(all, WAIT);
         close();
         return missing;
     }

@@ -382,7 +382,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private void closeStack() {
         long missing = stack == null || userspace == null ? 0 : userspace.finish() + stack.close();
         if (missing > 0) {
-            LOG.log(System.Logger.Level.WARNING, "peers did not take at least {0} bytes in time", missing);
+            LOG.log(System.Logger.Level.WARNING, "at least {0} bytes were not delivered in time", missing);
         }
     }
 

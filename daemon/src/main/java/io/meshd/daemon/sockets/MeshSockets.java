@@ -127,9 +127,9 @@ public final class MeshSockets {
         }
     }
 
-    /** See {@link SharedStack#deliver}. */
-    public long deliver(Duration patience) {
-        return shared.deliver(patience);
+    /** See {@link SharedStack#deliverAtExit}. */
+    public long deliverAtExit(Duration patience) {
+        return shared.deliverAtExit(patience);
     }
 
     /** See {@link SharedStack#finish}. */

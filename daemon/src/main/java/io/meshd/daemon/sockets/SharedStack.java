@@ -25,6 +25,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets threads share an {@link IpStack}: readers of the network pass it packets, one thread takes its packets and runs
@@ -34,7 +35,7 @@ public final class SharedStack implements Part {
     /** How long a stopping daemon waits for data to be delivered. systemd gives it ten seconds in all. */
     private static final Duration STOP_MAX = Duration.ofSeconds(5);
     /** How long anybody waits if only the end of a stream is still on its way. */
-    private static final long FIN_NANOS = 1_000_000_000L;
+    static final long FIN_NANOS = 1_000_000_000L;
 
     private static final long LOOK_NANOS = 10_000_000L;
     /** What two system calls send. */
@@ -42,6 +43,9 @@ public final class SharedStack implements Part {
 
     /** Only within {@link #locked}. */
     final IpStack stack = new IpStack(new SecureRandom());
+
+    /** Once the process may end at any moment, each write waits until it is delivered, or nothing is for this time. */
+    volatile @Nullable Duration exitPatience;
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition work = lock.newCondition();
@@ -271,14 +275,18 @@ public final class SharedStack implements Part {
         }
     }
 
-    /** Waits for as long as peers take what was written, and leaves all open. Returns the bytes that they lack. */
-    public long deliver(Duration patience) {
+    /**
+     * Waits for as long as peers take what was written, and returns the bytes that they lack. Leaves all open, because
+     * other threads of a process that ends may still write. Those then wait for their own bytes.
+     */
+    public long deliverAtExit(Duration patience) {
         try (Locked _ = locked()) {
+            exitPatience = patience;
             return awaitDelivery(patience, Deadlines.NEVER);
         }
     }
 
-    /** The same after closing all connections, as a kernel does when their program exits. */
+    /** Closes all connections, as a kernel does when their program exits, and waits in the same way. */
     public long finish(Duration patience) {
         try (Locked _ = locked()) {
             stack.tcp().closeAll(System.nanoTime());

@@ -29,4 +29,9 @@ public final class StackSocket extends Socket {
     public long undeliveredBytes() {
         return implementation.undeliveredBytes();
     }
+
+    /** Whether the connection has ended before the peer had all that was written. */
+    public boolean hasLostBytes() {
+        return implementation.hasLostBytes();
+    }
 }

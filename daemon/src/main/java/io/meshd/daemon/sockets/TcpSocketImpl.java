@@ -22,11 +22,13 @@ import java.net.SocketImpl;
 import java.net.SocketOption;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A connection or a listener of the stack, behind a {@link Socket} or a {@link ServerSocket}. Thread-safe. */
@@ -74,6 +76,7 @@ final class TcpSocketImpl extends SocketImpl {
         InetSocketAddress to = (InetSocketAddress) target;
         List<InetAddress> hosts = to.isUnresolved() ? resolver.resolve(to.getHostString()) : List.of(to.getAddress());
         IOException first = null;
+        InetAddress silent = null;
         for (int i = 0; i < hosts.size(); i++) {
             try {
                 open(hosts.get(i), to.getPort(),
@@ -81,6 +84,13 @@ final class TcpSocketImpl extends SocketImpl {
                                 SharedStack.deadline(i + 1 < hosts.size() ? NEXT_ADDRESS_MILLIS : 0)));
                 return;
             } catch (SocketException | SocketTimeoutException e) {
+                if (e instanceof SocketTimeoutException) {
+                    silent = hosts.get(i);
+                } else if (silent != null && i + 1 == hosts.size()) {
+                    // The host is there, so the line may have failed only for a while.
+                    hosts = Stream.concat(hosts.stream(), Stream.of(silent)).toList();
+                    silent = null;
+                }
                 first = first == null || first instanceof NoRouteToHostException
                         ? resolver.explained(e, hosts.get(i), to.getPort())
                         : first;
@@ -250,8 +260,20 @@ final class TcpSocketImpl extends SocketImpl {
                     shared.await(changed, Deadlines.NEVER, "Write");
                 }
             }
+            if (shared.exitPatience != null) {
+                awaitAcknowledgement(connected(), shared.exitPatience);
+            }
         } finally {
             writing.unlock();
+        }
+    }
+
+    private void awaitAcknowledgement(TcpConnection open, Duration patience) throws IOException {
+        long endNanos = System.nanoTime() + patience.toNanos();
+        for (long missing = open.undeliveredBytes(); missing > 0; missing = open.undeliveredBytes()) {
+            requireSound(open);
+            shared.await(changed, endNanos, "Write");
+            endNanos = open.undeliveredBytes() < missing ? System.nanoTime() + patience.toNanos() : endNanos;
         }
     }
 
@@ -321,6 +343,8 @@ final class TcpSocketImpl extends SocketImpl {
         int seconds = options.lingerSeconds();
         if (seconds > 0) {
             awaitDelivery(SharedStack.deadline(Math.min(seconds, Integer.MAX_VALUE / 1_000) * 1_000));
+        } else if (shared.exitPatience != null) {
+            awaitDelivery(System.nanoTime() + SharedStack.FIN_NANOS);
         }
     }
 
@@ -357,6 +381,12 @@ final class TcpSocketImpl extends SocketImpl {
     long undeliveredBytes() {
         try (var _ = shared.locked()) {
             return connection != null && connection.isDelivering() ? connection.undeliveredBytes() : 0;
+        }
+    }
+
+    boolean hasLostBytes() {
+        try (var _ = shared.locked()) {
+            return connection != null && !connection.isDelivering() && connection.undeliveredBytes() > 0;
         }
     }
 

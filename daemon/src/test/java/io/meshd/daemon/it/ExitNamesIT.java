@@ -116,6 +116,7 @@ class ExitNamesIT {
         assertThat(warnings()).doesNotContain("DNS", "names are not found");
         assertThat(askedRouter()).isEqualTo(before);
 
+        String saved = a.host().run("nft", "list", "ruleset").orThrow().out();
         a.host().run("nft", "flush", "ruleset").orThrow();
         await(SOON, "after others have removed all rules", () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
         long beforeItIsAway = askedRouter();
@@ -127,6 +128,9 @@ class ExitNamesIT {
 
         await(SOON, "after the end of the grant", () -> assertThat(dig("bank.example")).isEqualTo(BY_ROUTER));
         assertThat(a.host().run("nft", "list", "tables").out().replace("meshd_names_", "")).doesNotContain("meshd");
+
+        a.host().nft("flush ruleset\n" + saved);
+        await(SOON, "after saved rules were loaded", () -> assertThat(dig("bank.example")).isEqualTo(BY_ROUTER));
     }
 
     @Test

@@ -5,16 +5,19 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.testing.Needs;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -76,6 +79,22 @@ class FullLineIT {
 
         await(PATIENCE, () -> assertThat(leastPingMillis(office.host(), false)).isGreaterThan(BUFFER_MILLIS / 4.0));
         await(PATIENCE, () -> assertThat(home.json("why", "office").get("queue")).hasToString("null"));
+    }
+
+    @Test
+    @Tag("story")
+    void pingsAndVideoPassAnUploadWhoseDropsAreCounted() throws IOException {
+        MeshdHost office = office();
+        office.host().start("video.log", "iperf3", "-s", "-p", "5202");
+        upload(office.host(), office.overlay(false));
+        awaitShaped("office", office.host(), false);
+
+        JsonNode video = new ObjectMapper().readTree(home.host().run(PATIENCE, "iperf3", "-J", "-c", office.overlay(false),
+                "-p", "5202", "-u", "-b", "600k", "-l", "1360", "-t", "3").orThrow().out()).at("/end/sum");
+
+        assertThat(video.get("packets").asInt()).isGreaterThan(100);
+        assertThat(video.get("lost_packets").asInt()).isZero();
+        assertThat(home.json("counters").findPath("send_queue").asLong()).isPositive();
     }
 
     @Test

@@ -4,6 +4,7 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.testing.Needs;
 import java.io.IOException;
@@ -143,6 +144,22 @@ class GatewayIT extends GatewayLab {
         assertThat(alpha.meshd("approve", "office", "--remove").orThrow().out()).contains("no longer reaches " + LAN);
         await(SOON, () -> assertThat(alpha.json("routes").toString()).doesNotContain(LAN));
         assertThat(alpha.pings(office.overlay(false))).isTrue();
+    }
+
+    @Test
+    void aMemberInsideTheClaimedNetworkHasNoWarning() {
+        connect();
+        claim(LAN);
+        MeshdHost server = new MeshdHost(printer, "");
+        server.trust(office, "--seed", "192.168.50.2:51821");
+        server.meshd("trust", "office", "--add", "--prefix", LAN).orThrow();
+        office.trust(server);
+
+        server.up();
+
+        await(SOON, () -> assertThat(server.json("routes").toString()).contains("has its own route"));
+        await(SOON, () -> assertThat(server.json("status").get("warnings").toString()).doesNotContain(LAN));
+        assertThat(server.meshd("doctor").out()).doesNotContainPattern("(WARN|FAIL) +(routes|local-networks)");
     }
 
     @Test

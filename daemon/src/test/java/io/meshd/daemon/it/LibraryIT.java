@@ -62,4 +62,25 @@ class LibraryIT {
                     .as(() -> app.host().log("app.log")).startsWith("Hello db of [servers], db runs PostgreSQL");
         }
     }
+
+    @Test
+    @Needs("python3")
+    void whatAProgramWritesInItsOwnShutdownHookArrives() {
+        MeshdHost db = mesh.found("db");
+        db.host().start("sink.log", "python3", "-uc", """
+                import socket
+                server = socket.create_server(("", %d))
+                for client in [server.accept()[0] for _ in range(2)]:
+                    print(len(client.makefile("rb").read()))
+                """.formatted(ExitingProgram.PORT));
+        LabHost app = mesh.lab().host("app");
+        app.run("tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", "4mbit", "burst", "4kb", "latency", "200ms")
+                .orThrow();
+
+        app.run(Duration.ofMinutes(2), java("--illegal-native-access=deny", ExitingProgram.class.getName(),
+                app.home().toString(), LabMesh.invite(db, "app"))).orThrow();
+
+        Waits.await(LabMesh.LIMIT,
+                () -> assertThat(db.host().log("sink.log")).isEqualTo((ExitingProgram.BYTES + "\n").repeat(2)));
+    }
 }

@@ -1,10 +1,13 @@
 package io.meshd.daemon.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.config.UserspaceConfig;
+import io.meshd.daemon.sockets.StackSocket;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -12,6 +15,7 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,6 +25,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What becomes of written data when a port or its host ends, on a line with a delay. */
 @EnabledOnOs(OS.LINUX)
@@ -67,7 +72,7 @@ class PortClosingTest {
             });
             StreamStory.pause(200);
 
-            assertThat(begin(() -> laptop.ports.ofProgram().deliver() + laptop.stack.deliver(LIMIT)))
+            assertThat(begin(() -> laptop.ports.ofProgram().deliver() + laptop.stack.deliverAtExit(LIMIT)))
                     .succeedsWithin(LIMIT)
                     .isEqualTo(0L);
         }
@@ -90,6 +95,81 @@ class PortClosingTest {
             laptop.configure(0, "", "");
 
             assertThat(server.getInputStream().readAllBytes()).hasSize(300_000);
+        }
+    }
+
+    @Test
+    void aRemovedServiceStillGetsWhatAPeerHasSent() throws IOException {
+        try (ServerSocket service = new ServerSocket()) {
+            service.setReceiveBufferSize(4_096);
+            service.bind(new InetSocketAddress(UserspaceConfig.LOOPBACK, 0));
+            db.configure(0, "", "80=localhost:" + service.getLocalPort());
+            try (Socket client = laptop.sockets.connect("db", 80, LIMIT); Socket server = service.accept()) {
+                AtomicLong sent = new AtomicLong();
+                // The service reads nothing yet, so this ends when all buffers are full.
+                for (StackSocket mesh = (StackSocket) client; mesh.undeliveredBytes() == 0; sent.addAndGet(32_000)) {
+                    mesh.getOutputStream().write(new byte[32_000]);
+                    mesh.awaitDelivery(Duration.ofSeconds(1));
+                }
+                long acknowledged = sent.get() - ((StackSocket) client).undeliveredBytes();
+
+                db.configure(0, "", "");
+                StreamStory.pause(500);
+
+                assertThat((long) server.getInputStream().readNBytes((int) acknowledged).length).isEqualTo(acknowledged);
+            }
+        }
+    }
+
+    @Test
+    void aResetDuringTheWaitCountsAsALoss() throws IOException {
+        SocketWay.Ends ends = SocketWay.FORWARD.connect(laptop, db, 1).getFirst();
+        try (Socket client = ends.client(); Socket server = ends.server()) {
+            client.getOutputStream().write(new byte[500_000]);
+            client.shutdownOutput();
+            FutureTask<Long> missing = begin(laptop.ports.ofProgram()::deliver);
+            StreamStory.pause(1_000);
+
+            server.setSoLinger(true, 0);
+            server.close();
+
+            assertThat(missing).succeedsWithin(LIMIT).matches(bytes -> bytes > 0);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSlowUploadIsAwaitedOnlyIfItsProgramHasClosedIt(boolean isClosed) throws IOException {
+        SocketWay.Ends ends = SocketWay.FORWARD.connect(laptop, db, 1).getFirst();
+        try (Socket client = ends.client(); Socket server = ends.server()) {
+            client.getOutputStream().write(new byte[600_000]);
+            if (isClosed) {
+                client.close();
+            }
+            var _ = begin(() -> {
+                while (server.getInputStream().readNBytes(30_000).length > 0) {
+                    StreamStory.pause(100);
+                }
+                return true;
+            });
+
+            long missing = OpenPort.deliver(laptop.ports.ofProgram().all(),
+                    new Upload.Patience(LIMIT, Duration.ofMillis(100), LIMIT));
+
+            assertThat(missing == 0).isEqualTo(isClosed);
+        }
+    }
+
+    @Test
+    void whileTheProcessEndsAWriteReturnsOnlyWhenItIsDelivered() throws IOException {
+        SocketWay.Ends ends = SocketWay.LIBRARY.connect(laptop, db, 1).getFirst();
+        try (Socket client = ends.client(); Socket server = ends.server()) {
+            assertThat(laptop.stack.deliverAtExit(Duration.ofSeconds(2))).isZero();
+
+            client.getOutputStream().write(new byte[50_000]);
+
+            assertThat(server.getInputStream().available()).isEqualTo(50_000);
+            assertThatThrownBy(() -> client.getOutputStream().write(new byte[150_000])).hasMessageContaining("timed out");
         }
     }
 }

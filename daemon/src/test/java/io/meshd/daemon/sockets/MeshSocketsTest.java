@@ -170,7 +170,7 @@ class MeshSocketsTest {
                 Socket client = sockets.connect("self", 80, Duration.ZERO);
                 Socket _ = server.accept()) {
             client.getOutputStream().write(new byte[200_000]);
-            assertThat(stack.deliver(Duration.ofMillis(500))).isBetween(200_000L - 65_535, 200_000L);
+            assertThat(stack.deliverAtExit(Duration.ofMillis(500))).isBetween(200_000L - 65_535, 200_000L);
         }
     }
 }
