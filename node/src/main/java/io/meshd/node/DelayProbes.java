@@ -7,10 +7,21 @@ import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.ip.DelayEcho;
 import io.meshd.protocol.time.Deadlines;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 
 /** Sends and answers the probes by which a {@link Line} finds its queue. Node thread. */
 final class DelayProbes {
+    /** A probe costs as much processor time as 12 kB of packets. So free lines get at most 100 a second together. */
+    private static final long FREE_NANOS_PER_LINE = 10_000_000L;
+    private static final long FREE_NANOS_MAX = 500_000_000L;
+    private static final long COUNT_NANOS = 1_000_000_000L;
+
+    /** The lines that were probed since the last count. */
+    private final Set<Line> probed = new HashSet<>();
+    private long countedNanos;
+    private long freeNanos;
     private final OwnRecord own;
     private final FrameTransport frameTransport;
     /** Reports count from here, so that they do not tell how long the host has been up. */
@@ -21,6 +32,7 @@ final class DelayProbes {
     DelayProbes(long nowNanos, long epochOffsetNanos, OwnRecord own, FrameTransport frameTransport) {
         this.epochOffsetNanos = epochOffsetNanos;
         this.startNanos = nowNanos;
+this.countedNanos = nowNanos;
         this.own = own;
         this.frameTransport = frameTransport;
     }
@@ -32,10 +44,20 @@ final class DelayProbes {
             to.line.reset();
             return;
         }
-        Frame.DelayProbe probe = to.line.probe(nowNanos, to.paths == null ? Deadlines.NEVER : to.paths.rttNanos());
-        if (probe != null && to.isStock()) {
+        if (nowNanos - countedNanos > COUNT_NANOS) {
+            countedNanos = nowNanos;
+            freeNanos = Math.min(probed.size() * FREE_NANOS_PER_LINE, FREE_NANOS_MAX);
+            probed.clear();
+        }
+        Frame.DelayProbe probe = to.line.probe(nowNanos, to.paths == null ? Deadlines.NEVER : to.paths.rttNanos(),
+                freeNanos);
+        if (probe == null) {
+            return;
+        }
+        probed.add(to.line);
+        if (to.isStock()) {
             echo(to, probe.id()).ifPresent(packet -> frameTransport.sendPacket(nowNanos, to, packet, outbox));
-        } else if (probe != null) {
+        } else {
             frameTransport.sendNow(nowNanos, to, null, probe, outbox);
         }
     }

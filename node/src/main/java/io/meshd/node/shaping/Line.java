@@ -45,8 +45,9 @@ public final class Line {
      * Returns the probe to send now, if one is due.
      *
      * @param idleRoundTripNanos what others have measured on the path, or {@link io.meshd.protocol.time.Deadlines#NEVER}
+     * @param freeNanos          the least time between probes while the line has no limit
      */
-    public Frame.@Nullable DelayProbe probe(long nowNanos, long idleRoundTripNanos) {
+    public Frame.@Nullable DelayProbe probe(long nowNanos, long idleRoundTripNanos, long freeNanos) {
         long large = largeBytes.sum();
         if (large == 0) {
             return null;
@@ -55,7 +56,7 @@ public final class Line {
             meter = new LineMeter(nowNanos, idleRoundTripNanos);
         }
 
-        return meter.probe(nowNanos, nextId, large + smallBytes.sum(), large) ? new Frame.DelayProbe(nextId++) : null;
+        return meter.probe(nowNanos, nextId, large + smallBytes.sum(), large, freeNanos) ? new Frame.DelayProbe(nextId++) : null;
     }
 
     /**

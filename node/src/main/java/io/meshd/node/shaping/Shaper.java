@@ -23,6 +23,9 @@ public final class Shaper<P> {
     private static final long CREDIT_NANOS = 8_000_000L;
     /** Packets leave this much early, so that a fast line wakes the thread for several at once. */
     private static final long EARLY_NANOS = 2_000_000L;
+    /** With many full lines, each gets larger portions, because each portion costs a system call. */
+    private static final long EARLY_NANOS_PER_LINE = 250_000L;
+    private static final long EARLY_NANOS_MAX = 10_000_000L;
 
     /** Packets that are not held delay the others by at most this time. */
     private static final long DEBT_NANOS = 250_000_000L;
@@ -130,7 +133,11 @@ public final class Shaper<P> {
             backlog.freeNanos = nowNanos - CREDIT_NANOS;
         }
         double rate = rate(nowNanos, backlog, limit);
-        while (backlog.freeNanos - nowNanos <= EARLY_NANOS) {
+        long earlyNanos = Math.clamp(backlogs.size() * EARLY_NANOS_PER_LINE, EARLY_NANOS, EARLY_NANOS_MAX);
+        if (backlog.freeNanos - nowNanos > 0 && earlyNanos > EARLY_NANOS) {
+            return;
+        }
+        while (backlog.freeNanos - nowNanos <= earlyNanos) {
             QueuedPacket packet = backlog.flows.poll(nowNanos, limit);
             if (packet == null) {
                 return;

@@ -10,6 +10,7 @@ import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -70,6 +71,18 @@ class LineTest {
         uplink.up.megabits = _ -> 10 * factor;
         uplink.run(factor > 2 ? 10 : 3);
         assertShaped(host);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 30})
+    void devicesOfABusyGatewayShareItsLine(int devices) {
+        uplink.up.megabits = _ -> 50;
+        uplink.freeProbeNanos = 500 * MILLI;
+        List<Uplink.Host> all = Stream.generate(() -> uploading(true)).limit(devices).toList();
+        uplink.run(10);
+        uplink.run(30);
+        assertThat(all.stream().mapToDouble(Uplink.Host::megabits).sum()).isGreaterThan(45);
+        assertThat(all).allMatch(one -> one.megabits() > 0.5 * 50 / devices);
     }
 
     @Test
@@ -237,7 +250,7 @@ class LineTest {
         int limits = 0;
         for (long now = 0; now < 5_000 * SECOND; now += 50 * MILLI) {
             line.sent(Uplink.packet(IpPacket.TCP, 1, 20_000, 0), 0, 20_000, Uplink.MTU);
-            Frame.DelayProbe probe = line.probe(now, MILLI);
+            Frame.DelayProbe probe = line.probe(now, MILLI, 0);
             long arrived = now + random.nextLong(SECOND);
             line.handle(now, now, arrived, new Frame.DelayReport(probe.id() + random.nextInt(-1, 2),
                     random.nextLong() >> random.nextInt(64), random.nextInt() >> random.nextInt(32),

@@ -25,6 +25,8 @@ final class Uplink {
     /** The peers' clock. */
     LongUnaryOperator clock = time -> time + 77 * SECOND;
     long now;
+    /** The least time between the probes of a free line, as on a host with many. */
+    long freeProbeNanos;
 
     private record Task(long atNanos, long order, Runnable action) implements Comparable<Task> {
         @Override
@@ -132,7 +134,7 @@ final class Uplink {
         }
 
         private void probe() {
-            Frame.DelayProbe probe = line.probe(now, idleRoundTripNanos);
+            Frame.DelayProbe probe = line.probe(now, idleRoundTripNanos, freeProbeNanos);
             if (probe != null) {
                 probes++;
                 carry(out, 16, () -> {
