@@ -41,7 +41,7 @@ public final class MeshHost implements AutoCloseable {
 
     private static final Duration HOOKS_MAX = Duration.ofMinutes(1);
 
- private final EmbeddedDaemon daemon;
+    private final EmbeddedDaemon daemon;
     private final MeshSockets sockets;
     private final ProgramPorts ports;
     /** A kernel delivers after its program has exited. This closes nothing, because other hooks may need the mesh. */
@@ -64,7 +64,7 @@ public final class MeshHost implements AutoCloseable {
                 System.err.println("meshd: " + undelivered(missing));
             }
         });
-        
+
     }
 
     /** A peer that has taken nothing for a whole wait gets no second one. */

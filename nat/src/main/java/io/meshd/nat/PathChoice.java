@@ -340,7 +340,8 @@ final class PathChoice {
 
     /** Half the hysteresis: single probes only have to confirm what the smoothed values say. */
     private static long marginNanos(Path path) {
-        return Math.max(PathTimings.HYSTERESIS_NANOS, path.roundTrip().smoothedNanos() / PathTimings.HYSTERESIS_DIVISOR) / 2;
+        return Math.max(PathTimings.HYSTERESIS_NANOS, path.roundTrip().smoothedNanos() / PathTimings.HYSTERESIS_DIVISOR)
+                / 2;
     }
 
     private static long hysteresisNanos(Path path) {

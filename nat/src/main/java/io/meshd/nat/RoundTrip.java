@@ -24,8 +24,8 @@ final class RoundTrip {
         boolean isAlone = samples < PathTimings.TRAIN_PROVING || nowNanos - sampledNanos > PathTimings.FRESH_NANOS;
         firstNanos = samples == 0 ? nowNanos : firstNanos;
         sampledNanos = nowNanos;
- recent.add(measured, nowNanos);
- if (samples == 0 || (isAlone && measured < smoothedNanos / 2)) {
+        recent.add(measured, nowNanos);
+        if (samples == 0 || (isAlone && measured < smoothedNanos / 2)) {
             smoothedNanos = measured;
             variationNanos = measured / 2;
         } else {
@@ -36,11 +36,11 @@ final class RoundTrip {
     }
 
     RecentRoundTrips recent() {
- return recent;
- }
+        return recent;
+    }
 
- void reset() {
- recent.clear();
+    void reset() {
+        recent.clear();
         samples = 0;
         smoothedNanos = 0;
         variationNanos = 0;

@@ -1,11 +1,8 @@
 package io.meshd.netio;
 
 import io.meshd.protocol.PacketCipher;
-import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import javax.crypto.SecretKey;
 import org.jspecify.annotations.Nullable;
 
@@ -18,34 +15,32 @@ import org.jspecify.annotations.Nullable;
 public final class NativeCipher implements PacketCipher {
     private static final int TAG_BYTES = 16;
     private static final int NONCE_BYTES = 12;
-    private static final int NONCE_COUNTER_OFFSET = 4;
-    private static final int KEY_BYTES = 32;
-    private static final int CONTENT_BYTES_MAX = 65_536;
-    private static final byte[] ZEROS = new byte[KEY_BYTES];
 
-    // The native memory: nonce, number of bytes that the library has processed, tag, an array of two OSSL_PARAM
-    // (openssl/core.h), of which the first describes the tag and the second ends the array, its name, and a key.
-    private static final int DONE_AT = 16;
-    private static final int TAG_AT = 24;
+    private static final int CONTENT_BYTES_MAX = 65_536;
+    private static final byte[] ZEROS = new byte[TAG_BYTES];
+
+    // The native memory: number of bytes that the library has processed, tag, an array of two OSSL_PARAM
+    // (openssl/core.h), of which the first describes the tag and the second ends the array, and its name.
+    private static final int TAG_AT = Long.BYTES;
+
     private static final int PARAMETERS_AT = TAG_AT + TAG_BYTES;
     private static final int PARAMETER_BYTES = 40;
     private static final int TYPE_AT = 8;
     private static final int DATA_AT = 16;
     private static final int SIZE_AT = 24;
     private static final int NAME_AT = PARAMETERS_AT + 2 * PARAMETER_BYTES;
-    private static final int KEY_AT = NAME_AT + Long.BYTES;
+
     private static final String TAG_NAME = "tag";
     private static final int OSSL_PARAM_OCTET_STRING = 5;
 
     private final OpenSsl.Cipher cipher;
-    private final Contexts sealing;
-    private final Contexts opening;
-    private final NativeMemory memory = new NativeMemory(KEY_AT + KEY_BYTES);
+    private final CipherContexts sealing;
+    private final CipherContexts opening;
+    private final NativeMemory memory = new NativeMemory(NAME_AT + Long.BYTES);
     private final NativeMemory content = new NativeMemory(CONTENT_BYTES_MAX);
-    private final long nonce = memory.address;
-    private final long done = nonce + DONE_AT;
-    private final long tag = nonce + TAG_AT;
-    private final long parameters = nonce + PARAMETERS_AT;
+    private final long done = memory.address;
+    private final long tag = memory.address + TAG_AT;
+    private final long parameters = memory.address + PARAMETERS_AT;
 
     /**
      * Creates a cipher for one thread. {@link #library()} must not be null.
@@ -53,14 +48,18 @@ public final class NativeCipher implements PacketCipher {
      * @param algorithm its name in OpenSSL; it must have a key of 32 bytes, a nonce of 12 and a tag of 16
      * @throws IllegalArgumentException if the library does not have it
      */
-    public NativeCipher(String algorithm) {
+    public static PacketCipher of(String algorithm) {
+        return algorithm.equals("ChaCha20-Poly1305") ? new NativeChaCha20Poly1305() : new NativeCipher(algorithm);
+    }
+
+    private NativeCipher(String algorithm) {
         cipher = new OpenSsl.Cipher(algorithm);
-        sealing = new Contexts(true);
-        opening = new Contexts(false);
+        sealing = new CipherContexts(cipher, true, NONCE_BYTES);
+        opening = new CipherContexts(cipher, false, NONCE_BYTES);
         memory.buffer.put(NAME_AT, TAG_NAME.getBytes(StandardCharsets.US_ASCII))
-                .putLong(PARAMETERS_AT, nonce + NAME_AT).putInt(PARAMETERS_AT + TYPE_AT, OSSL_PARAM_OCTET_STRING)
-                .putLong(PARAMETERS_AT + DATA_AT, tag).putLong(PARAMETERS_AT + SIZE_AT, TAG_BYTES)
-                .order(ByteOrder.LITTLE_ENDIAN);
+                .putLong(PARAMETERS_AT, memory.address + NAME_AT)
+                .putInt(PARAMETERS_AT + TYPE_AT, OSSL_PARAM_OCTET_STRING)
+                .putLong(PARAMETERS_AT + DATA_AT, tag).putLong(PARAMETERS_AT + SIZE_AT, TAG_BYTES);
     }
 
     /** The version of the host's library, such as "OpenSSL 3.0.17 1 Jul 2025"; null if there is no library. */
@@ -114,62 +113,7 @@ public final class NativeCipher implements PacketCipher {
     }
 
     private boolean process(long context, int length) {
-        return (length == 0 || cipher.update(context, content.address, length, done))
+        return (length == 0 || cipher.update(context, content.address, content.address, length, done))
                 && cipher.finish(context, tag, TAG_BYTES, done);
-    }
-
-    /**
-     * The library's contexts for the last two keys of one direction. Setting a key is slow, and each relayed packet
-     * needs two. The library's copy of a destroyed key is overwritten at the next message with another key.
-     */
-    private final class Contexts {
-        private final boolean seals;
-        private final MemorySegment[] contexts = {cipher.newContext(), cipher.newContext()};
-        private final @Nullable SecretKey[] keys = new SecretKey[2];
-        private int last;
-
-        Contexts(boolean seals) {
-            this.seals = seals;
-        }
-
-        /** Returns a context with this key and nonce; 0 if the key was destroyed. */
-        @SuppressWarnings("ReferenceEquality")
-        long begin(SecretKey key, long counter) {
-            if (key.isDestroyed()) {
-                return 0;
-            }
-            if (key != keys[last]) {
-                last = 1 - last;
-            }
-            SecretKey other = keys[1 - last];
-            if (other != null && other.isDestroyed()) {
-                setKey(1 - last, new byte[KEY_BYTES]);
-            }
-            if (key != keys[last]) {
-                byte[] secret = key.getEncoded();
-                if (secret.length == 0) {
-                    return 0;
-                }
-                setKey(last, secret);
-                keys[last] = key;
-            }
-            long context = contexts[last].address();
-            memory.buffer.putLong(NONCE_COUNTER_OFFSET, counter);
-            return cipher.init(seals, context, 0, 0, nonce, NONCE_BYTES) ? context : 0;
-        }
-
-        /** Passes the secret to the library, and wipes it. */
-        private void setKey(int index, byte[] secret) {
-            keys[index] = null;
-            try {
-                memory.buffer.put(KEY_AT, secret);
-                if (!cipher.init(seals, contexts[index].address(), nonce + KEY_AT, secret.length, nonce, NONCE_BYTES)) {
-                    throw new IllegalStateException("the library refuses a key");
-                }
-            } finally {
-                Arrays.fill(secret, (byte) 0);
-                memory.buffer.put(KEY_AT, ZEROS);
-            }
-        }
     }
 }

@@ -29,8 +29,6 @@ final class OpenSsl {
     private static final int TEXT_BYTES_MAX = 256;
 
     private static final MemorySegment VERSION = find("OpenSSL_version");
-    private static final MemorySegment FETCH = find("EVP_CIPHER_fetch");
-    private static final MemorySegment PROVIDER = find("EVP_CIPHER_get0_provider");
     private static final MemorySegment PROVIDER_CONTEXT = find("OSSL_PROVIDER_get0_provider_ctx");
     private static final MemorySegment QUERY = find("OSSL_PROVIDER_query_operation");
 
@@ -63,12 +61,18 @@ final class OpenSsl {
         return memory(call(VERSION, 0, 0), TEXT_BYTES_MAX).getString(0);
     }
 
+    /** The functions return an int; the upper half of its register may contain anything. */
+    private static boolean isDone(long result) {
+        return (int) result > 0;
+    }
+
     /**
-     * The functions of one cipher, called as the library itself calls them (provider-cipher(7)). Its own interface for
-     * programs, EVP, would add 0.1 µs for each packet, because it looks parameters up by name.
+     * The functions of one algorithm, called as the library itself calls them (provider(7)). Its own interface for
+     * programs, EVP, would add 0.1 µs for each packet, because it looks parameters up by name. Their numbers are those
+     * of openssl/core_dispatch.h.
      */
-    static final class Cipher {
-        private static final int OSSL_OP_CIPHER = 2;
+    private static final class Algorithm {
+        private static final int NEW_CONTEXT = 1;
         private static final int ALGORITHMS_MAX = 1_000;
         private static final int ALGORITHM_BYTES = 32;
         private static final int IMPLEMENTATION_AT = 16;
@@ -76,54 +80,26 @@ final class OpenSsl {
         private static final int FUNCTION_BYTES = 16;
         private static final int FUNCTION_AT = 8;
 
-        // Numbers of functions in openssl/core_dispatch.h.
-        private static final int NEW_CONTEXT = 1;
-        private static final int ENCRYPT_INIT = 2;
-        private static final int DECRYPT_INIT = 3;
-        private static final int UPDATE = 4;
-        private static final int FINAL = 5;
-        private static final int FREE_CONTEXT = 7;
-        private static final int GET_PARAMETERS = 10;
-        private static final int SET_PARAMETERS = 11;
+        private final String name;
+        private final long provider;
+        private final MemorySegment functions;
 
-        private final long providerContext;
-        private final MemorySegment newContext;
-        private final MemorySegment encryptInit;
-        private final MemorySegment decryptInit;
-        private final MemorySegment update;
-        private final MemorySegment finish;
-        private final MemorySegment freeContext;
-        private final MemorySegment getParameters;
-        private final MemorySegment setParameters;
-
-        /**
-         * Finds a cipher.
-         *
-         * @throws IllegalArgumentException if the library does not have it
-         */
-        Cipher(String algorithm) {
-            long cipher;
+        /** {@code kind} is the part of the names of EVP's functions, and {@code operation} its number. */
+        Algorithm(String kind, int operation, String name) {
+            this.name = name;
+            long fetched;
             try (Arena arena = Arena.ofConfined()) {
                 // Never freed, so that the functions remain.
-                cipher = call(FETCH, 0, arena.allocateFrom(algorithm).address());
+                fetched = call(find("EVP_" + kind + "_fetch"), 0, arena.allocateFrom(name).address());
             }
-            long provider = cipher == 0 ? 0 : call(PROVIDER, cipher, 0);
-            MemorySegment functions = provider == 0 ? MemorySegment.NULL : functions(provider, algorithm);
-            providerContext = provider == 0 ? 0 : call(PROVIDER_CONTEXT, provider, 0);
-            newContext = function(functions, NEW_CONTEXT, algorithm);
-            encryptInit = function(functions, ENCRYPT_INIT, algorithm);
-            decryptInit = function(functions, DECRYPT_INIT, algorithm);
-            update = function(functions, UPDATE, algorithm);
-            finish = function(functions, FINAL, algorithm);
-            freeContext = function(functions, FREE_CONTEXT, algorithm);
-            getParameters = function(functions, GET_PARAMETERS, algorithm);
-            setParameters = function(functions, SET_PARAMETERS, algorithm);
+            provider = fetched == 0 ? 0 : call(find("EVP_" + kind + "_get0_provider"), fetched, 0);
+            functions = provider == 0 ? MemorySegment.NULL : functions(provider, operation, name);
         }
 
         /** The OSSL_DISPATCH table of an algorithm; NULL if the provider does not have it. */
-        private static MemorySegment functions(long provider, String algorithm) {
+        private static MemorySegment functions(long provider, int operation, String algorithm) {
             try (Arena arena = Arena.ofConfined()) {
-                long all = call(QUERY, provider, OSSL_OP_CIPHER, arena.allocate(Integer.BYTES).address(), 0, 0, 0);
+                long all = call(QUERY, provider, operation, arena.allocate(Integer.BYTES).address(), 0, 0, 0);
                 for (int i = 0; all != 0 && i < ALGORITHMS_MAX; i++) {
                     MemorySegment next = memory(all + (long) i * ALGORITHM_BYTES, ALGORITHM_BYTES);
                     long names = next.get(ValueLayout.JAVA_LONG, 0);
@@ -140,7 +116,8 @@ final class OpenSsl {
             return MemorySegment.NULL;
         }
 
-        private static MemorySegment function(MemorySegment functions, int wanted, String algorithm) {
+        /** @throws IllegalArgumentException if the library does not have it */
+        MemorySegment function(int wanted) {
             for (long at = 0; at < functions.byteSize(); at += FUNCTION_BYTES) {
                 int number = functions.get(ValueLayout.JAVA_INT, at);
                 if (number == wanted) {
@@ -150,14 +127,77 @@ final class OpenSsl {
                     break;
                 }
             }
-            throw new IllegalArgumentException("no " + algorithm + " in " + version());
+            throw new IllegalArgumentException("no " + name + " in " + version());
         }
 
-        /** Creates a context, which is freed when it is no longer reachable. */
+        /** Creates a context, which the function of this number frees when it is no longer reachable. */
+        MemorySegment newContext(int freeing) {
+            MemorySegment free = function(freeing);
+            return memory(call(function(NEW_CONTEXT), call(PROVIDER_CONTEXT, provider, 0), 0), 1)
+                    .reinterpret(Arena.ofAuto(), context -> call(free, context.address(), 0));
+        }
+    }
+
+    /** A message authentication code with one context; see provider-mac(7). */
+    static final class Mac {
+        private static final int OSSL_OP_MAC = 3;
+        private static final int FREE_CONTEXT = 3;
+        private static final int INIT = 4;
+        private static final int UPDATE = 5;
+        private static final int FINAL = 6;
+
+        private final MemorySegment init;
+        private final MemorySegment update;
+        private final MemorySegment finish;
+        private final MemorySegment context;
+
+        Mac(String name) {
+            Algorithm algorithm = new Algorithm("MAC", OSSL_OP_MAC, name);
+            init = algorithm.function(INIT);
+            update = algorithm.function(UPDATE);
+            finish = algorithm.function(FINAL);
+            context = algorithm.newContext(FREE_CONTEXT);
+        }
+
+        /** The function writes the length of the tag to the long at {@code done}. */
+        boolean compute(long key, long keyBytes, long in, long length, long tag, long tagBytes, long done) {
+            long at = context.address();
+            return isDone(call(init, at, key, keyBytes, 0, 0, 0)) && isDone(call(update, at, in, length, 0, 0, 0))
+                    && isDone(call(finish, at, tag, done, tagBytes, 0, 0));
+        }
+    }
+
+    /** A cipher; see provider-cipher(7). */
+    static final class Cipher {
+        private static final int OSSL_OP_CIPHER = 2;
+        private static final int ENCRYPT_INIT = 2;
+        private static final int DECRYPT_INIT = 3;
+        private static final int UPDATE = 4;
+        private static final int FINAL = 5;
+        private static final int FREE_CONTEXT = 7;
+        private static final int GET_PARAMETERS = 10;
+        private static final int SET_PARAMETERS = 11;
+
+        private final Algorithm algorithm;
+        private final MemorySegment encryptInit;
+        private final MemorySegment decryptInit;
+        private final MemorySegment update;
+        private final MemorySegment finish;
+        private final MemorySegment getParameters;
+        private final MemorySegment setParameters;
+
+        Cipher(String name) {
+            algorithm = new Algorithm("CIPHER", OSSL_OP_CIPHER, name);
+            encryptInit = algorithm.function(ENCRYPT_INIT);
+            decryptInit = algorithm.function(DECRYPT_INIT);
+            update = algorithm.function(UPDATE);
+            finish = algorithm.function(FINAL);
+            getParameters = algorithm.function(GET_PARAMETERS);
+            setParameters = algorithm.function(SET_PARAMETERS);
+        }
+
         MemorySegment newContext() {
-            MemorySegment free = freeContext;
-            return memory(call(newContext, providerContext, 0), 1).reinterpret(Arena.ofAuto(),
-                    context -> call(free, context.address(), 0));
+            return algorithm.newContext(FREE_CONTEXT);
         }
 
         /** Sets the nonce and the key. If the key is a null pointer, the previous one remains. */
@@ -165,9 +205,9 @@ final class OpenSsl {
             return isDone(call(sealing ? encryptInit : decryptInit, context, key, keyBytes, nonce, nonceBytes, 0));
         }
 
-        /** Encrypts or decrypts bytes in place; the function writes their number to the long at {@code done}. */
-        boolean update(long context, long bytes, long length, long done) {
-            return isDone(call(update, context, bytes, done, length, bytes, length));
+        /** Encrypts or decrypts bytes; the function writes their number to the long at {@code done}. */
+        boolean update(long context, long in, long out, long length, long done) {
+            return isDone(call(update, context, out, done, length, in, length));
         }
 
         /** Ends a message. Returns false if a decrypted one does not have the tag that was set. */
@@ -183,11 +223,6 @@ final class OpenSsl {
         /** Sets the parameters in an array of OSSL_PARAM. */
         boolean set(long context, long parameters) {
             return isDone(call(setParameters, context, parameters));
-        }
-
-        /** The functions return an int; the upper half of its register may contain anything. */
-        private static boolean isDone(long result) {
-            return (int) result > 0;
         }
     }
 }

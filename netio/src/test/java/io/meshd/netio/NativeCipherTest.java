@@ -3,11 +3,13 @@ package io.meshd.netio;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.meshd.protocol.PacketCipher;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
@@ -47,13 +49,13 @@ class NativeCipherTest {
     @ParameterizedTest
     @ValueSource(strings = {"ChaCha20-Poly1305", "AES-256-GCM"})
     void sealsAndOpensAsTheJdkDoesWhateverTheLength(String algorithm) throws GeneralSecurityException {
-        NativeCipher cipher = new NativeCipher(algorithm);
+        PacketCipher cipher = NativeCipher.of(algorithm);
         SecretKey[] keys = {key(algorithm), key(algorithm)};
-        for (int length : new int[]{0, 1, 15, 16, 17, 31, 52, 63, 64, 65, 128, 255, 1280, 1404, 1420, 9000, 65_455}) {
+        for (int length : IntStream.concat(IntStream.of(65_455, 9_000), IntStream.rangeClosed(0, 1_600)).toArray()) {
             SecretKey key = keys[length % 2];
             byte[] in = new byte[length + 11];
             random.nextBytes(in);
-            int padding = (16 - length % 16) % 16;
+            int padding = random.nextBoolean() ? (16 - length % 16) % 16 : 0;
             byte[] plain = Arrays.copyOf(Arrays.copyOfRange(in, 11, in.length), length + padding);
             byte[] out = new byte[5 + plain.length + TAG];
 
@@ -70,7 +72,7 @@ class NativeCipherTest {
     @ParameterizedTest
     @ValueSource(strings = {"ChaCha20-Poly1305", "AES-256-GCM"})
     void refusesWhatWasChangedAndGoesOn(String algorithm) {
-        NativeCipher cipher = new NativeCipher(algorithm);
+        PacketCipher cipher = NativeCipher.of(algorithm);
         SecretKey key = key(algorithm);
         byte[] sealed = new byte[100 + TAG];
         cipher.seal(key, 1, new byte[100], 0, 100, 0, sealed, 0);
@@ -89,7 +91,7 @@ class NativeCipherTest {
     @ParameterizedTest
     @ValueSource(strings = {"ChaCha20-Poly1305", "AES-256-GCM"})
     void usesTheRightKeyWhileKeysAlternateAndEnd(String algorithm) throws GeneralSecurityException {
-        NativeCipher cipher = new NativeCipher(algorithm);
+        PacketCipher cipher = NativeCipher.of(algorithm);
         SecretKey[] keys = {key(algorithm), key(algorithm), key(algorithm)};
         byte[] plain = new byte[40];
         byte[] sealed = new byte[plain.length + TAG];
@@ -113,7 +115,7 @@ class NativeCipherTest {
 
     @Test
     void setsTheTwoKeysOfRelayedPacketsOnce() {
-        NativeCipher cipher = new NativeCipher("AES-256-GCM");
+        PacketCipher cipher = NativeCipher.of("AES-256-GCM");
         Wiped[] keys = {new Wiped(), new Wiped()};
 
         for (int counter = 0; counter < 10; counter++) {
@@ -125,7 +127,7 @@ class NativeCipherTest {
 
     @Test
     void usesNoKeyThatWasDestroyed() {
-        NativeCipher cipher = new NativeCipher("ChaCha20-Poly1305");
+        PacketCipher cipher = NativeCipher.of("ChaCha20-Poly1305");
         Wiped key = new Wiped();
         byte[] sealed = new byte[16 + TAG];
         assertThat(cipher.seal(key, 1, new byte[16], 0, 16, 0, sealed, 0)).isEqualTo(32);

@@ -32,7 +32,7 @@ final class DelayProbes {
     DelayProbes(long nowNanos, long epochOffsetNanos, OwnRecord own, FrameTransport frameTransport) {
         this.epochOffsetNanos = epochOffsetNanos;
         this.startNanos = nowNanos;
-this.countedNanos = nowNanos;
+        this.countedNanos = nowNanos;
         this.own = own;
         this.frameTransport = frameTransport;
     }

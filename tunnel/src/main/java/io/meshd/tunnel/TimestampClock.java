@@ -26,7 +26,7 @@ final class TimestampClock {
     TimestampClock(Tai64n floor, long wallClockOffsetNanos) {
         this.floor = floor;
         this.ceiling = floor;
-this.greatest = floor;
+        this.greatest = floor;
         this.wallClockOffsetNanos = wallClockOffsetNanos;
     }
 
@@ -44,7 +44,8 @@ this.greatest = floor;
         Tai64n timestamp = Tai64n.latest(wanted, least);
         greatest = Tai64n.latest(greatest, timestamp);
         if (timestamp.compareTo(ceiling) > 0) {
-            announce(Tai64n.latest(wanted.plusSeconds(reserveSeconds), timestamp.plusSeconds(SHORT_RESERVE_SECONDS)), out);
+            announce(Tai64n.latest(wanted.plusSeconds(reserveSeconds), timestamp.plusSeconds(SHORT_RESERVE_SECONDS)),
+                    out);
         }
         return timestamp;
     }

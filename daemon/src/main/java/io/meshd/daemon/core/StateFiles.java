@@ -63,13 +63,13 @@ public final class StateFiles {
     private static final String QUERIES = "exit_dns";
     public static final String FORWARDING = "forwarding";
     private static final String DHT = "dht.json";
- private static final String TIMESTAMP = "timestamp";
+    private static final String TIMESTAMP = "timestamp";
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int FILE_BYTES_MAX = 16 << 20;
     /** Membership accepts numbers of runs below this: milliseconds until the year 10889. */
     private static final long EPOCH_MAX = 1L << 48;
     private static final int DHT_NODES_ENOUGH = 8;
- private static final int MAPPING_SECRET_BYTES = 16;
+    private static final int MAPPING_SECRET_BYTES = 16;
     private static final Pattern MAPPING_SECRET = Pattern.compile("[0-9a-f]{" + 2 * MAPPING_SECRET_BYTES + "}");
 
     private final Path directory;
@@ -291,7 +291,8 @@ public final class StateFiles {
     /** Saves secrets and the first nodes at once. Nodes come and go all the time, and any few of them will do. */
     void writeDht(DhtMemory memory) {
         DhtMemory secrets = new DhtMemory(List.of(), memory.inbox(), memory.peers().stream()
-                .map(peer -> new DhtMemory.Partner(peer.key(), peer.pairs(), peer.inbox(), peer.isExposed(), 0)).toList());
+                .map(peer -> new DhtMemory.Partner(peer.key(), peer.pairs(), peer.inbox(), peer.isExposed(), 0))
+                .toList());
         offer(DHT, DhtMemoryText.text(memory), List.of(secrets, Math.min(memory.nodes().size(), DHT_NODES_ENOUGH)));
     }
 

@@ -17,7 +17,7 @@ public final class StateWriter {
     private static final long CLOSE_SECONDS_MAX = 1;
 
     private final StateFiles state;
-    
+
     private final Faults faults;
     private final ExecutorService thread = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("meshd-state").daemon(true).factory());
@@ -30,7 +30,6 @@ public final class StateWriter {
         private final String what;
         private final Consumer<T> write;
         private final AtomicReference<@Nullable T> next = new AtomicReference<>();
-        
 
         Slot(String what, Consumer<T> write) {
             this.what = what;
@@ -86,7 +85,7 @@ public final class StateWriter {
     /** Writes what still waits, for a second at most, so that a disk that hangs does not delay the end. */
     public void close() throws InterruptedException {
         writePostponed();
-thread.shutdown();
+        thread.shutdown();
         boolean _ = thread.awaitTermination(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
     }
 }

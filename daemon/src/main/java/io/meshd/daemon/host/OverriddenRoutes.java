@@ -37,8 +37,11 @@ final class OverriddenRoutes {
 
     /** {@code taken} has prefixes that are no alternative. */
     Warning warning(RouteView view, String reason, List<Prefix> taken) throws IOException {
-        return new Warning(Warning.Kind.OWN_NETWORK, "the route to " + view.prefix() + " of " + view.peer() + " is not used, because " + reason
-                + ". This is right if both lead to the same network; otherwise " + remedy(view, taken), null, view.prefix().toString()); }
+        return new Warning(Warning.Kind.OWN_NETWORK,
+                "the route to " + view.prefix() + " of " + view.peer() + " is not used, because " + reason
+                        + ". This is right if both lead to the same network; otherwise " + remedy(view, taken),
+                null, view.prefix().toString());
+    }
 
     private String remedy(RouteView view, List<Prefix> taken) throws IOException {
         Trust now = trust;

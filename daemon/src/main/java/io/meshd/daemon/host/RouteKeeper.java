@@ -438,7 +438,8 @@ final class RouteKeeper implements Part {
                 if (reason != null) {
                     found.putIfAbsent(prefix, reason);
                 }
-                keepWarning(new OverriddenRoute(prefix), reason == null ? null : overridden.warning(view, reason, taken()));
+                keepWarning(new OverriddenRoute(prefix),
+                        reason == null ? null : overridden.warning(view, reason, taken()));
             }
         }
         return isAgainst;
@@ -548,9 +549,9 @@ final class RouteKeeper implements Part {
     private void keepWarning(Object about, @Nullable Warning warning) {
         Warning before = warning == null ? warnings.remove(about) : warnings.put(about, warning);
 
-    // There may be more than `status` shows. Repeating them would log all of them at each change of a route.
+        // There may be more than `status` shows. Repeating them would log all of them at each change of a route.
         if (!Objects.equals(before, warning)) {
- log.exchange(before, warning);
+            log.exchange(before, warning);
         }
     }
 

@@ -113,7 +113,7 @@ public final class NodeCiphers implements Part {
     }
 
     private static PacketCipher ofLibrary(CipherSuite suite) {
-        return new NativeCipher(suite.toString());
+        return NativeCipher.of(suite.toString());
     }
 
     private static SecretKey key(CipherSuite suite) {

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class MeshResolver implements MeshSockets.Resolver {
 
     /** Each takes a thread. A browser that asks a silent name server for dozens of names must not stall others. */
- private static final int LOOKUPS_MAX = 512;
+    private static final int LOOKUPS_MAX = 512;
 
     private static final long LOOK_MILLIS = 50;
 

@@ -78,16 +78,16 @@ final class OpenPort implements AutoCloseable {
                         port.start(() -> {
                             try {
                                 splicer.splice(client, target, request, response);
-} finally {
-awaited.forEach(port.uploads::remove);
+                            } finally {
+                                awaited.forEach(port.uploads::remove);
                             }
                         });
                         isPassedOn = true;
                     }
                 } finally {
                     if (!isPassedOn) {
-request.fail();
-awaited.forEach(port.uploads::remove);
+                        request.fail();
+                        awaited.forEach(port.uploads::remove);
                         client.close();
                     }
                 }

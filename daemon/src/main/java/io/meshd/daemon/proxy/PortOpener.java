@@ -77,7 +77,7 @@ final class PortOpener implements AutoCloseable {
         Runnable onRefusal = () -> tell(forward,
                 "refused a request that came from a foreign web page, or was not for localhost");
         return OpenPort.tcp(new ServerSocket(port, BACKLOG, UserspaceConfig.LOOPBACK), OpenPort.Delivered.REQUESTS,
- client -> isShared || admits(forward, owner(client))
+                client -> isShared || admits(forward, owner(client))
                         ? new Splicer.Target(connect(forward, Dialer.Scope.MESH, Dialer.Preparation.none()),
                                 new BrowserCheck(client, resolver.spellings(forward.target().host()), onRefusal),
                                 Splicer.Opening.none())
@@ -93,19 +93,21 @@ final class PortOpener implements AutoCloseable {
                     faults);
         }
         // A program that closes its own port wants no more requests.
-        return OpenPort.tcp(sockets.listen(port), clients == null ? OpenPort.Delivered.BOTH : OpenPort.Delivered.RESPONSES, peer -> {
-            Socket service = connect(forward, Dialer.Scope.HOST, clients == null
-                    ? Dialer.Preparation.none()
-                    : (socket, address) -> clients.add(socket, address, peer.getInetAddress()));
-            if (service.getInetAddress().isLoopbackAddress()
-                    && proxies.stream()
-                            .anyMatch(proxy -> !proxy.isClosed() && proxy.getLocalPort() == service.getPort())) {
-                service.close();
-                tell(forward, "refused a peer, which would get the rights of this host from its proxy");
-                return null;
-            }
-            return new Splicer.Target(service);
-        }, splicer, faults);
+        return OpenPort.tcp(sockets.listen(port),
+                clients == null ? OpenPort.Delivered.BOTH : OpenPort.Delivered.RESPONSES, peer -> {
+                    Socket service = connect(forward, Dialer.Scope.HOST, clients == null
+                            ? Dialer.Preparation.none()
+                            : (socket, address) -> clients.add(socket, address, peer.getInetAddress()));
+                    if (service.getInetAddress().isLoopbackAddress()
+                            && proxies.stream()
+                                    .anyMatch(
+                                            proxy -> !proxy.isClosed() && proxy.getLocalPort() == service.getPort())) {
+                        service.close();
+                        tell(forward, "refused a peer, which would get the rights of this host from its proxy");
+                        return null;
+                    }
+                    return new Splicer.Target(service);
+                }, splicer, faults);
     }
 
     private Socket connect(PortForward forward, Dialer.Scope scope, Dialer.Preparation beforeConnect)

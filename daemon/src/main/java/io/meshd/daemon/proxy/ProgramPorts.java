@@ -20,7 +20,8 @@ public final class ProgramPorts {
     /** For how long a close waits while no peer takes any of the data that was written. */
     public static final Duration PATIENCE = Duration.ofSeconds(30);
     /** An open connection ends before Kubernetes kills a program, after 30 s. */
-    private static final Upload.Patience WAIT = new Upload.Patience(PATIENCE, Duration.ofSeconds(20), Duration.ofDays(1));
+    private static final Upload.Patience WAIT = new Upload.Patience(PATIENCE, Duration.ofSeconds(20),
+            Duration.ofDays(1));
 
     private final PortOpener opener;
     private final ExposedClients clients = new ExposedClients(SocketOwner.isKnown());

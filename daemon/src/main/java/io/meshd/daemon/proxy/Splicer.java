@@ -53,11 +53,12 @@ final class Splicer {
      * Copies until both directions have ended. A failure resets both sides, so that none takes a part for the whole. What
      * the failed side has sent is passed on first, because it may say why.
      */
-    void splice(Socket client, Target target, Upload ofClient, Upload ofServer) throws IOException, InterruptedException {
+    void splice(Socket client, Target target, Upload ofClient, Upload ofServer)
+            throws IOException, InterruptedException {
         try (client; Socket server = target.socket) {
             ofServer.from(server);
-End near = new End(client, ofServer);
-End far = new End(server, ofClient);
+            End near = new End(client, ofServer);
+            End far = new End(server, ofClient);
             Direction request = new Direction(near, far, target.request);
             Direction response = new Direction(far, near, target.response);
 
@@ -79,13 +80,13 @@ End far = new End(server, ofClient);
         final CountDownLatch drained = new CountDownLatch(1);
         private final OutputStream out;
         /** What is written to it. */
- private final Upload upload;
+        private final Upload upload;
         private volatile boolean isWriting;
         private volatile @Nullable IOException failure;
 
         End(Socket socket, Upload upload) throws IOException {
             upload.to(socket);
- this.upload = upload;
+            this.upload = upload;
             socket.setSoLinger(true, 0);
             socket.setSoTimeout(0);
             socket.setTcpNoDelay(true);
@@ -107,7 +108,7 @@ End far = new End(server, ofClient);
                 out.write(bytes, at, length);
             } catch (IOException e) {
                 failure = e;
-upload.fail();
+                upload.fail();
                 throw e;
             } finally {
                 isWriting = false;

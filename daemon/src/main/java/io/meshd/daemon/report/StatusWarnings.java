@@ -59,11 +59,11 @@ public final class StatusWarnings {
     private static boolean isInSameLan(Warning warning, ReportBuilder reports, Collection<NeighbourView> neighbours) {
         List<Prefix> networks = ownNetworks(warning);
         return !networks.isEmpty() && networks.stream().allMatch(network -> reports.sessions(neighbours.stream()
-                        .filter(view -> view.record() != null && view.record().prefixes().contains(network))
-                        .toList())
-                        .sessions().stream().flatMap(session -> session.candidates().stream())
-                        .anyMatch(path -> WORKING.contains(path.state())
-                                && isIn(network, path.endpoint())));
+                .filter(view -> view.record() != null && view.record().prefixes().contains(network))
+                .toList())
+                .sessions().stream().flatMap(session -> session.candidates().stream())
+                .anyMatch(path -> WORKING.contains(path.state())
+                        && isIn(network, path.endpoint())));
     }
 
     private static boolean isIn(Prefix network, String endpoint) {

@@ -123,7 +123,8 @@ class StateFilesTest {
     void smallChangesWaitForAnotherWriteAndNewAddressesAndSecretsDoNot() {
         StateFiles files = new StateFiles(directory, new EventLog());
         PublicKey peer = Identity.generate(new SplittableRandom(1)).publicKey();
-        List<InetSocketAddress> all = IntStream.rangeClosed(1, 20).mapToObj(i -> HostPort.parseEndpoint("192.0.2." + i + ":1"))
+        List<InetSocketAddress> all = IntStream.rangeClosed(1, 20)
+                .mapToObj(i -> HostPort.parseEndpoint("192.0.2." + i + ":1"))
                 .toList();
         List<KnownPeer> first = List.of(new KnownPeer(peer, all.subList(0, 2), null));
         List<KnownPeer> turned = List.of(new KnownPeer(peer, all.subList(0, 2).reversed(), null));
@@ -150,7 +151,8 @@ class StateFilesTest {
     }
 
     private static DhtMemory dht(PublicKey peer, List<InetSocketAddress> nodes, boolean isExposed, long seenSeconds) {
-        return new DhtMemory(nodes, null, List.of(new DhtMemory.Partner(peer, List.of(), null, isExposed, seenSeconds)));
+        return new DhtMemory(nodes, null,
+                List.of(new DhtMemory.Partner(peer, List.of(), null, isExposed, seenSeconds)));
     }
 
     @Test

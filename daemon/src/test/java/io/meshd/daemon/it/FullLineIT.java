@@ -89,8 +89,10 @@ class FullLineIT {
         upload(office.host(), office.overlay(false));
         awaitShaped("office", office.host(), false);
 
-        JsonNode video = new ObjectMapper().readTree(home.host().run(PATIENCE, "iperf3", "-J", "-c", office.overlay(false),
-                "-p", "5202", "-u", "-b", "600k", "-l", "1360", "-t", "3").orThrow().out()).at("/end/sum");
+        JsonNode video = new ObjectMapper()
+                .readTree(home.host().run(PATIENCE, "iperf3", "-J", "-c", office.overlay(false),
+                        "-p", "5202", "-u", "-b", "600k", "-l", "1360", "-t", "3").orThrow().out())
+                .at("/end/sum");
 
         assertThat(video.get("packets").asInt()).isGreaterThan(100);
         assertThat(video.get("lost_packets").asInt()).isZero();

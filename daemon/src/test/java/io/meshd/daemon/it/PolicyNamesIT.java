@@ -223,7 +223,10 @@ class PolicyNamesIT {
                     chain in { type filter hook input priority 0; iifname "mesh0" ct state new reject; }
                 }
                 """);
-        assertThat(hq.host().run(hq.command("peer", "add", "tablet", "--node-endpoint", hq.seed()).toArray(String[]::new)).orThrow().err()).as("before any query")
+        assertThat(
+                hq.host().run(hq.command("peer", "add", "tablet", "--node-endpoint", hq.seed()).toArray(String[]::new))
+                        .orThrow().err())
+                .as("before any query")
                 .contains("port 21854");
         assertThat(hq.meshd("doctor").out()).contains("queries to port 21854");
         await(SOON, () -> {

@@ -116,7 +116,8 @@ class PortClosingTest {
                 db.configure(0, "", "");
                 StreamStory.pause(500);
 
-                assertThat((long) server.getInputStream().readNBytes((int) acknowledged).length).isEqualTo(acknowledged);
+                assertThat((long) server.getInputStream().readNBytes((int) acknowledged).length)
+                        .isEqualTo(acknowledged);
             }
         }
     }
@@ -169,7 +170,8 @@ class PortClosingTest {
             client.getOutputStream().write(new byte[50_000]);
 
             assertThat(server.getInputStream().available()).isEqualTo(50_000);
-            assertThatThrownBy(() -> client.getOutputStream().write(new byte[150_000])).hasMessageContaining("timed out");
+            assertThatThrownBy(() -> client.getOutputStream().write(new byte[150_000]))
+                    .hasMessageContaining("timed out");
         }
     }
 }

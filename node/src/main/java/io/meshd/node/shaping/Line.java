@@ -56,7 +56,9 @@ public final class Line {
             meter = new LineMeter(nowNanos, idleRoundTripNanos);
         }
 
-        return meter.probe(nowNanos, nextId, large + smallBytes.sum(), large, freeNanos) ? new Frame.DelayProbe(nextId++) : null;
+        return meter.probe(nowNanos, nextId, large + smallBytes.sum(), large, freeNanos)
+                ? new Frame.DelayProbe(nextId++)
+                : null;
     }
 
     /**

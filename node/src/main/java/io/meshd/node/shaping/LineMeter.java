@@ -34,7 +34,7 @@ final class LineMeter {
 
     /** Notes a probe with this id if one is due after so many bytes, and returns whether it is. */
     boolean probe(long nowNanos, int id, long bytes, long largeBytes, long freeNanos) {
- long more = largeBytes - (last == null ? 0 : last.largeBytes);
+        long more = largeBytes - (last == null ? 0 : last.largeBytes);
         long afterNanos = last == null ? Long.MAX_VALUE : nowNanos - last.sentNanos;
         boolean isDue = control.state() == LineState.SHAPED
                 ? more > 0 && afterNanos >= (more >= SPACING_BYTES ? SHAPED_NANOS : SLOW_NANOS)

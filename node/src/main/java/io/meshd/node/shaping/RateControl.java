@@ -172,7 +172,8 @@ final class RateControl {
     private void watch(long nowNanos, Arrivals.Arrival arrival) {
         fastest = Math.max(RATE_MIN, recent.rate(0));
         // Without a transfer, a limit has nothing to slow down.
-        if (!recent.hasTransfer() || delay.queueNanos() < toleratedNanos() + Math.max(MARGIN_NANOS, OWN_PACKETS * packetNanos()) + reserveNanos() || fastest > RATE_MAX) {
+        if (!recent.hasTransfer() || delay.queueNanos() < toleratedNanos()
+                + Math.max(MARGIN_NANOS, OWN_PACKETS * packetNanos()) + reserveNanos() || fastest > RATE_MAX) {
             sinceNanos = arrival.sentNanos();
             seenNanos = Deadlines.NEVER;
         } else if (seenNanos == Deadlines.NEVER) {
@@ -272,7 +273,7 @@ final class RateControl {
         baseBeforeNanos = delay.baseNanos();
         queuedNanos = atNanos;
         phase = next;
- seenNanos = Deadlines.NEVER;
+        seenNanos = Deadlines.NEVER;
         effectNanos = atNanos;
         lowSinceNanos = Deadlines.NEVER;
         sinceNanos = atNanos;

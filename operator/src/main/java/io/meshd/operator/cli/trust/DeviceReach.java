@@ -67,13 +67,13 @@ final class DeviceReach {
             return;
         }
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
-        
+
         invocation.note(administrators != null && administrators.includesThisHost()
                 ? "all hosts that follow this administrator accept " + device.name()
                 : "for the other hosts to reach " + device.name() + ", run on an administrator of the mesh, or else on "
                         + "each host: meshd approve " + node.config().node().name()
 
-    // Other offers of this host may have been turned down.
+                        // Other offers of this host may have been turned down.
                         + claimed.stream().filter(prefix -> !known.contains(prefix))
                                 .map(prefix -> " --prefix " + prefix).collect(Collectors.joining()));
     }
