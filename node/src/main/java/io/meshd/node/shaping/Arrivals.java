@@ -75,6 +75,12 @@ final class Arrivals {
                 / (double) Math.max(1, recent.getLast().nanosSince(recent.getFirst()));
     }
 
+    /** Whether the last two arrived less than half as far apart as they left, as after a stall. */
+    boolean isCatchingUp() {
+        Arrival before = recent.get(Math.max(0, recent.size() - 2));
+        return 2 * recent.getLast().nanosSince(before) < recent.getLast().sentNanos - before.sentNanos;
+    }
+
     long firstSentNanos() {
         return recent.getFirst().sentNanos;
     }

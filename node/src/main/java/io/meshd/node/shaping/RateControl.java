@@ -28,8 +28,6 @@ final class RateControl {
     private static final long MARGIN_NANOS = 8 * MILLI;
     /** A node that has fewer packets in a queue does not cause it. */
     private static final int OWN_PACKETS = 6;
-    /** After a stall, the answers come at once. Those that tell of a lasting queue keep coming for this time. */
-    private static final long SEEN_NANOS = 100 * MILLI;
     /** The least time over which a rate is measured. */
     private static final long SPAN_NANOS = 100 * MILLI;
     private static final long DRAIN_NANOS = 250 * MILLI;
@@ -100,8 +98,7 @@ final class RateControl {
     private Phase phase = Phase.FREE;
     /** When the phase began; on a free line, when the last probe was sent that met no queue. */
     private long sinceNanos;
-    /** On a free line, since when the answers tell of a queue. */
-    private long seenNanos = Deadlines.NEVER;
+    
     private double capacity;
     /** The highest since the line was free: nearest to its whole rate, of which this peer may have a share. */
     private double fastest = RATE_MAX;
@@ -175,11 +172,8 @@ final class RateControl {
         if (!recent.hasTransfer() || delay.queueNanos() < toleratedNanos()
                 + Math.max(MARGIN_NANOS, OWN_PACKETS * packetNanos()) + reserveNanos() || fastest > RATE_MAX) {
             sinceNanos = arrival.sentNanos();
-            seenNanos = Deadlines.NEVER;
-        } else if (seenNanos == Deadlines.NEVER) {
-            seenNanos = nowNanos;
-        } else if (arrival.sentNanos() - sinceNanos > SPAN_NANOS + Math.min(delay.baseNanos(), DRAIN_NANOS)
-                && nowNanos - seenNanos > SEEN_NANOS) {
+            } else if (arrival.sentNanos() - sinceNanos > SPAN_NANOS + Math.min(delay.baseNanos(), DRAIN_NANOS)
+                && !recent.isCatchingUp()) {
             // The bursts of a slow start form shorter queues, long before the line is full.
             enter(Phase.DRAINING, nowNanos);
             limitedNanos = nowNanos;
@@ -273,7 +267,6 @@ final class RateControl {
         baseBeforeNanos = delay.baseNanos();
         queuedNanos = atNanos;
         phase = next;
-        seenNanos = Deadlines.NEVER;
         effectNanos = atNanos;
         lowSinceNanos = Deadlines.NEVER;
         sinceNanos = atNanos;
