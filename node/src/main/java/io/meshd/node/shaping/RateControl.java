@@ -98,7 +98,7 @@ final class RateControl {
     private Phase phase = Phase.FREE;
     /** When the phase began; on a free line, when the last probe was sent that met no queue. */
     private long sinceNanos;
-    
+
     private double capacity;
     /** The highest since the line was free: nearest to its whole rate, of which this peer may have a share. */
     private double fastest = RATE_MAX;
@@ -172,7 +172,7 @@ final class RateControl {
         if (!recent.hasTransfer() || delay.queueNanos() < toleratedNanos()
                 + Math.max(MARGIN_NANOS, OWN_PACKETS * packetNanos()) + reserveNanos() || fastest > RATE_MAX) {
             sinceNanos = arrival.sentNanos();
-            } else if (arrival.sentNanos() - sinceNanos > SPAN_NANOS + Math.min(delay.baseNanos(), DRAIN_NANOS)
+        } else if (arrival.sentNanos() - sinceNanos > SPAN_NANOS + Math.min(delay.baseNanos(), DRAIN_NANOS)
                 && !recent.isCatchingUp()) {
             // The bursts of a slow start form shorter queues, long before the line is full.
             enter(Phase.DRAINING, nowNanos);
