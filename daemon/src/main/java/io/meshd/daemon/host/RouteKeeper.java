@@ -249,8 +249,8 @@ final class RouteKeeper implements Part {
                 if (kept.contains(view.prefix())) {
                     changed |= install(view, own.get(view.prefix()), found);
                 } else {
-                    onLink.stream().filter(range -> contains(range, view.prefix()) && warnings.containsKey(range))
-                            .forEach(range -> found.put(view.prefix(), warnings.get(range).text()));
+                    onLink.stream().filter(range -> contains(range, view.prefix())).map(warnings::get)
+                            .filter(Objects::nonNull).forEach(warning -> found.put(view.prefix(), warning.text()));
                 }
             }
             for (Prefix orphan : orphans) {

@@ -1,6 +1,5 @@
 package io.meshd.daemon.it;
 
-import io.meshd.operator.cli.common.Invocation;
 import java.lang.annotation.Annotation;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;

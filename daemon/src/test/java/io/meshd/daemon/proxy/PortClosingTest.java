@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -105,13 +104,13 @@ class PortClosingTest {
             service.bind(new InetSocketAddress(UserspaceConfig.LOOPBACK, 0));
             db.configure(0, "", "80=localhost:" + service.getLocalPort());
             try (Socket client = laptop.sockets.connect("db", 80, LIMIT); Socket server = service.accept()) {
-                AtomicLong sent = new AtomicLong();
+                long sent = 0;
                 // The service reads nothing yet, so this ends when all buffers are full.
-                for (StackSocket mesh = (StackSocket) client; mesh.undeliveredBytes() == 0; sent.addAndGet(32_000)) {
+                for (StackSocket mesh = (StackSocket) client; mesh.undeliveredBytes() == 0; sent += 32_000) {
                     mesh.getOutputStream().write(new byte[32_000]);
                     mesh.awaitDelivery(Duration.ofSeconds(1));
                 }
-                long acknowledged = sent.get() - ((StackSocket) client).undeliveredBytes();
+                long acknowledged = sent - ((StackSocket) client).undeliveredBytes();
 
                 db.configure(0, "", "");
                 StreamStory.pause(500);
@@ -132,7 +131,7 @@ class PortClosingTest {
             StreamStory.pause(1_000);
 
             server.setSoLinger(true, 0);
-            server.close();
+            ends.server().close();
 
             assertThat(missing).succeedsWithin(LIMIT).matches(bytes -> bytes > 0);
         }
@@ -145,7 +144,7 @@ class PortClosingTest {
         try (Socket client = ends.client(); Socket server = ends.server()) {
             client.getOutputStream().write(new byte[600_000]);
             if (isClosed) {
-                client.close();
+                ends.client().close();
             }
             var _ = begin(() -> {
                 while (server.getInputStream().readNBytes(30_000).length > 0) {
