@@ -53,11 +53,9 @@ public final class MeshHost implements AutoCloseable {
         this.sockets = daemon.sockets();
         this.ports = daemon.ports();
         this.atExit = new ExitHook(hook -> {
-            // A server may finish its requests in a hook, and nothing can hold back its writes to a port.
-            if (ports.hasOpen()) {
-                hook.awaitOthers(HOOKS_MAX);
-            }
-            long ofPorts = ports.deliver();
+            // A server may finish its requests in a hook.
+            hook.awaitOthers(HOOKS_MAX);
+    long ofPorts = ports.deliver();
             long missing = Math.max(ofPorts, sockets.deliverAtExit(patienceAfter(ofPorts)));
             if (missing > 0) {
                 // The logging has shut down in a hook of its own.

@@ -83,10 +83,6 @@ public final class ProgramPorts {
         return OpenPort.deliver(all(), WAIT);
     }
 
-    public synchronized boolean hasOpen() {
-        return !open.isEmpty();
-    }
-
     synchronized List<OpenPort> all() {
         return List.copyOf(open);
     }

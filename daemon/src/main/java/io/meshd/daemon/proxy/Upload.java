@@ -134,7 +134,8 @@ final class Upload {
             for (Upload one : List.copyOf(rests.keySet())) {
                 Rest rest = Objects.requireNonNull(rests.get(one));
                 boolean isLost = !rest.look() || (endsOpen && rest.missing > 0 && one.isHeldOpen());
-                lost += isLost ? rest.missing : 0;
+                boolean isGoodbye = one.to != null && rest.missing <= StackSocket.GOODBYE_BYTES_MAX;
+lost += isLost && !isGoodbye ? rest.missing : 0;
                 if (isLost || !present.contains(one)) {
                     rests.remove(one);
                 }

@@ -7,6 +7,7 @@ import io.meshd.netio.tun.PacketBatch;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.stack.IpStack;
 import io.meshd.stack.PacketOutput;
+import io.meshd.stack.SocketFailure;
 import io.meshd.stack.TcpConnection;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -258,7 +259,8 @@ public final class SharedStack implements Part {
         long quietUntilNanos = Deadlines.NEVER;
         while (true) {
             long now = System.nanoTime();
-            long left = written.entrySet().stream().mapToLong(one -> Math.max(0,
+            long left = written.entrySet().stream().filter(one -> one.getKey().failure() != SocketFailure.RESET
+                    || one.getKey().undeliveredBytes() > StackSocket.GOODBYE_BYTES_MAX).mapToLong(one -> Math.max(0,
                     one.getKey().undeliveredBytes() - (one.getKey().writtenBytes() - one.getValue()))).sum();
             quietUntilNanos = left < missing ? now + (left == 0 ? FIN_NANOS : patience.toNanos()) : quietUntilNanos;
             missing = left;

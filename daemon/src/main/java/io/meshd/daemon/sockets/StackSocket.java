@@ -8,6 +8,12 @@ import java.time.Duration;
 /** A socket on the mesh. Its reader can wait without a thread, whose stack is larger than an idle connection. */
 public final class StackSocket extends Socket {
 
+    /**
+     * TLS, HTTP/2 and databases say goodbye to a side that has closed already, and that answers with a reset. So few bytes
+     * before a reset do not count as lost.
+     */
+    public static final int GOODBYE_BYTES_MAX = 256;
+
     private final TcpSocketImpl implementation;
 
     StackSocket(TcpSocketImpl implementation) throws SocketException {

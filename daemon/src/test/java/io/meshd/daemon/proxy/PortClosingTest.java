@@ -173,4 +173,17 @@ class PortClosingTest {
                     .hasMessageContaining("timed out");
         }
     }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LIBRARY", "FORWARD"})
+    void aGoodbyeToASideThatHasClosedIsNoLoss(SocketWay way) throws IOException {
+        SocketWay.Ends ends = way.connect(laptop, db, 1).getFirst();
+        ends.server().close();
+        db.delayMillis = 200;
+        try (Socket client = ends.client()) {
+            client.getOutputStream().write(new byte[80]);
+        }
+
+        assertThat(laptop.ports.ofProgram().deliver() + laptop.stack.finish(LIMIT)).isZero();
+    }
 }
