@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MeshHost implements AutoCloseable {
 
-    private static final Duration HOOKS_MAX = Duration.ofMinutes(1);
+    private static final Duration HOOKS_MAX = Duration.ofSeconds(30);
 
     private final EmbeddedDaemon daemon;
     private final MeshSockets sockets;
@@ -55,7 +55,7 @@ public final class MeshHost implements AutoCloseable {
         this.atExit = new ExitHook(hook -> {
             // A server may finish its requests in a hook.
             hook.awaitOthers(HOOKS_MAX);
-    long ofPorts = ports.deliver();
+            long ofPorts = ports.deliver();
             long missing = Math.max(ofPorts, sockets.deliverAtExit(patienceAfter(ofPorts)));
             if (missing > 0) {
                 // The logging has shut down in a hook of its own.
@@ -71,7 +71,7 @@ public final class MeshHost implements AutoCloseable {
     }
 
     private static String undelivered(long bytes) {
-        return "peers did not take at least " + bytes + " bytes that were written";
+        return "peers did not acknowledge at least " + bytes + " bytes that were written";
     }
 
     /**

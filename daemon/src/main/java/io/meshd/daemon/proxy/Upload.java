@@ -135,7 +135,7 @@ final class Upload {
                 Rest rest = Objects.requireNonNull(rests.get(one));
                 boolean isLost = !rest.look() || (endsOpen && rest.missing > 0 && one.isHeldOpen());
                 boolean isGoodbye = one.to != null && rest.missing <= StackSocket.GOODBYE_BYTES_MAX;
-lost += isLost && !isGoodbye ? rest.missing : 0;
+                lost += isLost && !isGoodbye ? rest.missing : 0;
                 if (isLost || !present.contains(one)) {
                     rests.remove(one);
                 }

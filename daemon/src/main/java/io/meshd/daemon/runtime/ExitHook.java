@@ -72,12 +72,19 @@ public final class ExitHook implements AutoCloseable {
         try {
             TimeUnit.MILLISECONDS.sleep(START.toMillis());
             for (Thread other : platformThreads().filter(one -> one.threadId() < seen.newest
-                    && !seen.running.contains(one.threadId()) && !one.getName().equals(NAME)).toList()) {
+                    && !seen.running.contains(one.threadId()) && mayBeHook(one)).toList()) {
                 TimeUnit.NANOSECONDS.timedJoin(other, endNanos - System.nanoTime());
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** A daemon thread is more likely a worker, and the thread that has called exit waits for this one. */
+    private static boolean mayBeHook(Thread thread) {
+        return !thread.isDaemon() && !thread.getName().equals(NAME)
+                && Stream.of(thread.getStackTrace())
+                        .noneMatch(frame -> frame.getClassName().equals("java.lang.Shutdown"));
     }
 
     @Override

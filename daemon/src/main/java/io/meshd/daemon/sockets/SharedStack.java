@@ -261,7 +261,8 @@ public final class SharedStack implements Part {
             long now = System.nanoTime();
             long left = written.entrySet().stream().filter(one -> one.getKey().failure() != SocketFailure.RESET
                     || one.getKey().undeliveredBytes() > StackSocket.GOODBYE_BYTES_MAX).mapToLong(one -> Math.max(0,
-                    one.getKey().undeliveredBytes() - (one.getKey().writtenBytes() - one.getValue()))).sum();
+                            one.getKey().undeliveredBytes() - (one.getKey().writtenBytes() - one.getValue())))
+                    .sum();
             quietUntilNanos = left < missing ? now + (left == 0 ? FIN_NANOS : patience.toNanos()) : quietUntilNanos;
             missing = left;
             if (delivering.stream().noneMatch(TcpConnection::isDelivering)

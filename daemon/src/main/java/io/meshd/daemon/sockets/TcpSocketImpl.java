@@ -272,6 +272,10 @@ final class TcpSocketImpl extends SocketImpl {
         long endNanos = System.nanoTime() + patience.toNanos();
         for (long missing = open.undeliveredBytes(); missing > 0; missing = open.undeliveredBytes()) {
             requireSound(open);
+            if (Deadlines.isDue(endNanos, System.nanoTime())) {
+                // A pool of sockets to a peer that is off gets one long wait.
+                shared.exitPatience = Duration.ofNanos(SharedStack.FIN_NANOS);
+            }
             shared.await(changed, endNanos, "Write");
             endNanos = open.undeliveredBytes() < missing ? System.nanoTime() + patience.toNanos() : endNanos;
         }
