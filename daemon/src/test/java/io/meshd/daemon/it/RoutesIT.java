@@ -300,10 +300,10 @@ class RoutesIT {
         a.up();
         meet();
 
-        await(SOON, () -> assertThat(warnings()).contains(network));
+        await(SOON, () -> assertThat(route(network).get("reason").asText()).contains("eth0"));
         assertThat(way(gateway)).contains("eth0");
         assertThat(route(network).get("installed").asBoolean()).isFalse();
-        assertThat(route(network).get("reason").asText()).contains("eth0");
+        await(SOON, "the peer is in that network too", () -> assertThat(warnings()).doesNotContain(network));
 
         b.meshd("down").orThrow();
 
