@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * to a container. One thread at a time.
  */
 final class DevicePort {
-    private static final String LOST = "devices of this host find no names, because ";
+    static final String LOST = "devices of this host find no names, because ";
     /** More than can be on their way between the two counters. */
     private static final int DROPPED_MIN = 3;
 

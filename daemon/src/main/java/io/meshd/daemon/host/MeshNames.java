@@ -205,6 +205,10 @@ final class MeshNames implements Part, AutoCloseable {
         problem = found;
         String unserved = devicePort.keep(served,
                 served.addresses().stream().allMatch(address -> servers.containsKey(at(address, port))));
+        if (unserved == null && !served.devices().isEmpty() && forwarder.failsDevices()) {
+            unserved = DevicePort.LOST + "the name server at 127.0.0.1 refuses their queries, or answers late or not at"
+                    + " all: let it look up names for this host, or give the devices another by `meshd peer add --dns`";
+        }
         log.replace(deviceProblem, unserved);
         deviceProblem = unserved;
         String refused = resolver.want(new ResolverRegistration.Registration(device, deviceIndex.getAsInt(),

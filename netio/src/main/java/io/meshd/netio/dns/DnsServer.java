@@ -49,8 +49,8 @@ public final class DnsServer implements AutoCloseable {
     static final Prefix LOOPBACKS = Prefix.parse("127.53.0.0/16").orThrow();
 
     /** Connections of one sender, so that it leaves some for the others. */
-    private static final int EACH_MAX = 16;
-    private static final int CONNECTIONS_MAX = 128;
+    private static final int EACH_MAX = 32;
+    private static final int CONNECTIONS_MAX = 256;
     /** After the last whole query; longer than any answer takes. */
     private static final int IDLE_SECONDS = 30;
     private static final long CLOSE_MILLIS_MAX = 1000;

@@ -55,7 +55,7 @@ record LocalNames(String zone, Scope scope) {
         }
         // As dnsmasq's domain-needed. Other types serve DNSSEC, which asks about top-level domains.
         boolean isBare = !name.isEmpty() && !name.contains(".")
-                && (query.asks(RawQuery.A) || query.asks(RawQuery.AAAA));
+                && (query.asks(RawQuery.A) || query.asks(RawQuery.AAAA) || query.asks(RawQuery.HTTPS));
         return SPECIAL.stream().filter(special -> ("." + name).endsWith("." + special.zone)).findFirst()
                 .orElse(isBare ? new LocalNames(name, Scope.SITE) : null);
     }

@@ -57,9 +57,22 @@ record NameServers(Path file, List<Path> upstreamFiles) {
         return servers;
     }
 
-    /** Returns the {@link #upstreamServers} without daemons of this program, which would refuse other names. */
+    /**
+     * Returns the servers that programs ask, in their order, so that others get the filter and the encryption of a
+     * resolver on this host too. Daemons of this program are left out, because they would refuse other names.
+     */
+    List<InetSocketAddress> ofPrograms(@Nullable MeshZone zone) {
+        List<InetSocketAddress> servers = withoutDaemons(all(), zone);
+        return servers.isEmpty() ? outside(zone) : servers;
+    }
+
+    /** Returns the {@link #upstreamServers} without daemons of this program. */
     List<InetSocketAddress> outside(@Nullable MeshZone zone) {
-        return upstreamServers().stream().filter(server -> {
+        return withoutDaemons(upstreamServers(), zone);
+    }
+
+    private static List<InetSocketAddress> withoutDaemons(List<InetSocketAddress> servers, @Nullable MeshZone zone) {
+        return servers.stream().filter(server -> {
             IpAddress address = IpAddress.of(server.getAddress());
             return !DnsServer.LOOPBACKS.contains(address)
                     && (zone == null || !zone.self().addresses().contains(address));

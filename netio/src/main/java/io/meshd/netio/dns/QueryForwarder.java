@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -30,10 +31,14 @@ public final class QueryForwarder {
     static final int ALL_MAX = 1_024;
     /** So many queries of each sender are taken while others hold most of the places. */
     static final int EACH_LEAST = 16;
+    /** More than a filter refuses for the advertisements of one page. */
+    static final int REFUSALS_MAX = 32;
 
     private final Upstreams upstreams = new Upstreams(Upstreams.Sockets.OF_HOST);
     private final InetSocketAddress local;
     private final Function<@Nullable MeshZone, List<InetSocketAddress>> configured;
+    private final Function<@Nullable MeshZone, List<InetSocketAddress>> behindResolver;
+    private final AtomicInteger refusalsInARow = new AtomicInteger();
     private final Map<Question, CompletableFuture<byte[]>> asked = new ConcurrentHashMap<>();
     private final Map<IpAddress, Integer> waiting = new HashMap<>();
     private int allWaiting;
@@ -52,12 +57,18 @@ public final class QueryForwarder {
     private record Question(Bytes message, boolean overTcp, Route route) {}
 
     public QueryForwarder() {
-        this(NameServers.LOCAL, zone -> NameServers.ofThisHost().outside(zone));
+        this(NameServers.LOCAL, NameServers.ofThisHost()::ofPrograms, NameServers.ofThisHost()::outside);
     }
 
     QueryForwarder(InetSocketAddress local, Function<@Nullable MeshZone, List<InetSocketAddress>> configured) {
+        this(local, configured, configured);
+    }
+
+    QueryForwarder(InetSocketAddress local, Function<@Nullable MeshZone, List<InetSocketAddress>> configured,
+            Function<@Nullable MeshZone, List<InetSocketAddress>> behindResolver) {
         this.local = local;
         this.configured = configured;
+        this.behindResolver = behindResolver;
     }
 
     /** Whether a name is in a forwarded domain. Those of the mesh never are. */
@@ -68,6 +79,11 @@ public final class QueryForwarder {
     /** Whether a server has lately answered late or not at all. */
     public boolean isSilent(InetSocketAddress server) {
         return upstreams.isSilent(server);
+    }
+
+    /** Whether the name server at 127.0.0.1, which devices depend on, is silent or has lately refused each query. */
+    public boolean failsDevices() {
+        return isSilent(local) || refusalsInARow.get() >= REFUSALS_MAX;
     }
 
     /**
@@ -130,7 +146,7 @@ public final class QueryForwarder {
         return domains.outside().contains(name)
                 // A resolver on this host would send the query back.
                 ? Stream.concat(
-                        configured.apply(zone).stream().filter(server -> !server.getAddress().isLoopbackAddress()),
+                        behindResolver.apply(zone).stream().filter(server -> !server.getAddress().isLoopbackAddress()),
                         domains.serversOf(name).stream()).toList()
                 : domains.serversOf(name);
     }
@@ -143,8 +159,14 @@ public final class QueryForwarder {
             return special.unknown(query, overTcp);
         }
         byte[] answer = route == Route.DEVICE ? upstreams.ask(query, List.of(local), overTcp) : null;
+        if (route == Route.DEVICE) {
+            boolean isRefused = answer != null && query.codeOf(answer) == RawAnswer.REFUSED;
+            int _ = refusalsInARow.updateAndGet(count -> isRefused ? Math.min(count + 1, REFUSALS_MAX) : 0);
+        }
         if (answer == null) {
-            answer = upstreams.ask(query, configured.apply(zone).stream()
+            // A resolver on this host would tell its own names and the forwarded domains to whoever asks.
+            boolean isPrivate = special != null || isInDomain(query.name(), zone);
+            answer = upstreams.ask(query, (isPrivate ? behindResolver : configured).apply(zone).stream()
                     .filter(server -> special == null || LocalNames.isOfSite(server)).toList(), overTcp);
         }
         return special != null && (answer == null || LocalNames.namesMesh(answer))

@@ -31,6 +31,7 @@ record RawQuery(Bytes message, String name, int questionEnd, @Nullable Options o
     static final int TXT = 16;
     static final int AAAA = 28;
     static final int OPT = 41;
+    static final int HTTPS = 65;
     static final int ANY = 255;
     // Bits of the second word of the header.
     static final int ANSWER = 0x8000;

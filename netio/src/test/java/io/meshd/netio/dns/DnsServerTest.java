@@ -97,7 +97,7 @@ final class DnsServerTest {
     void tooManyConnectionsAreClosed() throws IOException {
         List<Socket> sockets = new ArrayList<>();
         try {
-            for (int i = 0; i < 17; i++) {
+            for (int i = 0; i < 33; i++) {
                 Socket socket = new Socket();
                 socket.connect(server.address(), PATIENCE_MILLIS);
                 socket.setSoTimeout(PATIENCE_MILLIS);

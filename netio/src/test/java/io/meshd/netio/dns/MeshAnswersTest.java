@@ -139,6 +139,40 @@ final class MeshAnswersTest {
     }
 
     @Test
+    void theHostsResolverFiltersForOthersAndTellsStrangersNoForwardedDomain() throws Exception {
+        try (NameServer resolver = new NameServer(Map.of("A files.corp.example", NAS.bytes()), RawAnswer.NXDOMAIN)) {
+            QueryForwarder home = new QueryForwarder(closed(), _ -> List.of(resolver.at()),
+                    _ -> List.of(internet.at()));
+            ExitAnswers exit = new ExitAnswers(_ -> true, _ -> false, () -> zone, home);
+
+            assertThat(ask(new MeshAnswers(() -> zone, PHONE::equals, home), PHONE, "bank.example"))
+                    .isEqualTo("code 3");
+            assertThat(ask(exit, NAS, "bank.example")).isEqualTo("code 3");
+            assertThat(internet.questions).isEmpty();
+
+            String _ = ask(exit, NAS, "files.corp.example");
+            assertThat(resolver.questions).hasSize(2);
+            assertThat(internet.questions).hasSize(1);
+        }
+    }
+
+    @Test
+    void noticesThatTheHostsOwnServerRefusesAllNames() throws Exception {
+        try (NameServer own = new NameServer(Map.of("A nas.example", NAS.bytes()), RawAnswer.REFUSED)) {
+            QueryForwarder home = new QueryForwarder(own.at(), _ -> List.of(internet.at()));
+            MeshAnswers host = new MeshAnswers(() -> zone, PHONE::equals, home);
+            for (int i = 0; i < QueryForwarder.REFUSALS_MAX; i++) {
+                assertThat(home.failsDevices()).isFalse();
+                String _ = ask(host, PHONE, "bank.example");
+            }
+            assertThat(home.failsDevices()).isTrue();
+
+            String _ = ask(host, PHONE, "nas.example");
+            assertThat(home.failsDevices()).isFalse();
+        }
+    }
+
+    @Test
     @Tag("slow")
     void aSilentServerIsAskedLastAndTheHostsOwnIsNeverPassedOver() throws Exception {
         try (DatagramSocket off = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {

@@ -47,6 +47,18 @@ class NameServersTest {
     }
 
     @Test
+    void othersGetTheServersOfProgramsInTheirOrder() throws IOException {
+        Files.writeString(behind, "nameserver 192.0.2.1\n");
+        for (String resolver : List.of("127.0.0.53", "127.0.0.1", "127.0.2.1")) {
+            Files.writeString(file, "nameserver 127.53.1.2\nnameserver " + resolver + "\nnameserver 192.0.2.9\n");
+            assertThat(texts(servers.ofPrograms(null))).containsExactly(resolver, "192.0.2.9");
+        }
+
+        Files.writeString(file, "nameserver 127.53.1.2\n");
+        assertThat(texts(servers.ofPrograms(null))).containsExactly("192.0.2.1");
+    }
+
+    @Test
     void looksBehindAProgramOnThisHost() throws IOException {
         Files.writeString(file, "nameserver 127.0.0.53\n");
         assertThat(texts(servers.upstreamServers())).containsExactly("127.0.0.53");
