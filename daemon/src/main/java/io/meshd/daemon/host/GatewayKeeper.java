@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,7 @@ final class GatewayKeeper implements Part {
     private final KernelForwarding kernel = new KernelForwarding(Sysctls.ofThisHost());
     private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1,
             Thread.ofPlatform().name("meshd-gateway").daemon(true).factory());
+    private final AtomicBoolean hasSeenIptables = new AtomicBoolean();
     private volatile Wanted wanted = Wanted.NOTHING;
     /** Whether what is wanted or the host's networks may have changed. */
     private volatile boolean isDue = true;
@@ -142,8 +144,22 @@ final class GatewayKeeper implements Part {
                 keep();
             });
         }
+        // Saved rules of iptables bring back the exceptions, without a table of ours.
+        if (last != null && tables.contains("filter") && !hasSeenIptables.getAndSet(true)) {
+            run(this::removeLeftExceptions);
+        }
         if (!wanted.isNothing() || isUsed) {
             run(this::keep);
+        }
+    }
+
+    private void removeLeftExceptions() {
+        try {
+            if (wanted.isNothing() && !isUsed) {
+                others.remove();
+            }
+        } catch (IOException e) {
+            LOG.log(System.Logger.Level.DEBUG, "cannot read the rules of other firewalls: {0}", e.getMessage());
         }
     }
 

@@ -136,6 +136,22 @@ class OrdinaryGatewaysIT extends GatewayLab {
     }
 
     @Test
+    void exceptionsInSavedRulesEndWithTheClaim() {
+        shell("iptables -P FORWARD DROP").orThrow();
+        connect();
+        claim(LAN);
+        await(SOON, () -> assertSucceeds(alpha.ping(PRINTER)));
+        shell("iptables-save > \"$MESHD/rules.v4\" && grep meshd-mesh0 \"$MESHD/rules.v4\"").orThrow();
+        office.meshd("claim", "--remove", LAN).orThrow();
+        office.meshd("down").orThrow();
+
+        shell("iptables-restore < \"$MESHD/rules.v4\"").orThrow();
+        office.meshd("up", "--detach").orThrow();
+
+        await(SOON, () -> assertThat(shell("iptables-save").out()).contains("FORWARD DROP").doesNotContain("meshd"));
+    }
+
+    @Test
     void endOfAnIpv6ClaimKeepsADefaultRouteThatWasAdvertisedMeanwhile() {
         connect();
         shell("sysctl -qw net.ipv6.conf.eth0.forwarding=1").orThrow();

@@ -6,9 +6,10 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Says that the host's firewall drops the DNS queries of WireGuard devices, which then find no name at all. */
+/** Says that the host's firewall drops the DNS queries of devices or of an exit node's peers, which then find no name. */
 public record DroppedQueries(String problem, String remedy) {
 
     /** For the interface of this mesh. Null if they pass, or if the rules cannot be read. */
@@ -22,18 +23,27 @@ public record DroppedQueries(String problem, String remedy) {
     }
 
     static @Nullable DroppedQueries obstacle(Ruleset rules, String device, HostView host) {
+        return obstacle(rules, device, host, "devices", DnsServer.OWN_PORT);
+    }
+
+    static @Nullable DroppedQueries atExit(Ruleset rules, String device, HostView host) {
+        return obstacle(rules, device, host, "peers that use this exit node", DnsServer.EXIT_PORT);
+    }
+
+    private static @Nullable DroppedQueries obstacle(Ruleset rules, String device, HostView host, String who,
+            int port) {
         Map<FirewallOpening, List<Stop>> stopped = new LinkedHashMap<>();
         for (String protocol : List.of("udp", "tcp")) {
-            List<Stop> stops = rules.stops("input",
-                    new InspectedPacket(false, device, "", protocol, DnsServer.OWN_PORT, 0, true));
+            List<Stop> stops = (host.hasIpv6() ? Stream.of(false, true) : Stream.of(false)).flatMap(isV6 -> rules
+                    .stops("input", new InspectedPacket(isV6, device, "", protocol, port, 0, true)).stream()).toList();
             if (!stops.isEmpty()) {
-                stopped.put(FirewallOpening.service(device, protocol, DnsServer.OWN_PORT), stops);
+                stopped.put(FirewallOpening.service(device, protocol, port), stops);
             }
         }
         return stopped.isEmpty()
                 ? null
-                : new DroppedQueries("devices find no names, because their queries to port " + DnsServer.OWN_PORT
-                        + " are dropped by " + stopped.values().iterator().next().getFirst().where(),
-                        FirewallOpening.remedy(stopped, host::exists));
+                : new DroppedQueries(who + " find no names, because their queries to port " + port + " are dropped by "
+                        + stopped.values().iterator().next().getFirst().where(),
+                        FirewallOpening.remedy(stopped, host::bootFile));
     }
 }

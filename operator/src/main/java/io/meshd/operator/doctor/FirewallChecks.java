@@ -61,6 +61,7 @@ final class FirewallChecks {
         List<String> devices = devices();
         devices.forEach(device -> overlay(rules, device));
         deviceNames(rules, devices);
+        exitNames(rules, devices);
         passedOn(rules, devices);
         measured();
         findings.passUnlessFound(Topic.FIREWALL, "no rule blocks the mesh" + closed(rules, devices));
@@ -70,6 +71,14 @@ final class FirewallChecks {
     private void deviceNames(Ruleset rules, List<String> devices) {
         if (subject.peers().stream().anyMatch(DeviceProfile::asksForNames)) {
             devices.stream().map(device -> DroppedQueries.obstacle(rules, device, subject.host()))
+                    .filter(Objects::nonNull)
+                    .forEach(found -> findings.fail(Topic.FIREWALL, found.problem(), found.remedy()));
+        }
+    }
+
+    private void exitNames(Ruleset rules, List<String> devices) {
+        if (subject.config().configuredPrefixes().stream().anyMatch(Prefix::isDefaultRoute)) {
+            devices.stream().limit(1).map(device -> DroppedQueries.atExit(rules, device, subject.host()))
                     .filter(Objects::nonNull)
                     .forEach(found -> findings.fail(Topic.FIREWALL, found.problem(), found.remedy()));
         }
@@ -155,7 +164,7 @@ final class FirewallChecks {
     }
 
     private String remedy(FirewallOpening opening, List<Stop> stops) {
-        return FirewallOpening.remedy(Map.of(opening, stops), subject.host()::exists);
+        return FirewallOpening.remedy(Map.of(opening, stops), subject.host()::bootFile);
     }
 
     /**
@@ -245,7 +254,7 @@ final class FirewallChecks {
             Map.Entry<FirewallOpening, List<Stop>> first = stopped.entrySet().iterator().next();
             findings.fail(Topic.FORWARD_FILTER, "forwarded packets from " + first.getKey().in() + " to "
                     + first.getKey().out() + " are dropped by " + first.getValue().getFirst().where(),
-                    unkept.isEmpty() ? FirewallOpening.remedy(stopped, subject.host()::exists) : claim(unkept));
+                    unkept.isEmpty() ? FirewallOpening.remedy(stopped, subject.host()::bootFile) : claim(unkept));
         }
     }
 

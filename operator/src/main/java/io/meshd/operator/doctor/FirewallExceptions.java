@@ -113,7 +113,7 @@ public final class FirewallExceptions {
         return stopped.isEmpty()
                 ? null
                 : stopped.values().iterator().next().getFirst().where() + " drops the packets: run as root: "
-                        + FirewallOpening.remedy(stopped, new HostView()::exists);
+                        + FirewallOpening.remedy(stopped, new HostView()::bootFile);
     }
 
     private List<FirewallOpening.Flow> flows(List<Passage> wanted) {

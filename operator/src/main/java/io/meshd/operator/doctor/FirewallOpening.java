@@ -10,10 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Packets that a firewall must accept for the mesh, and the commands for that. No command removes or changes an
@@ -40,7 +41,9 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
     static final String OF_DOCKER = "DOCKER-USER";
     /** Tables and chains that programs make when they start. A file that names one at boot is refused as a whole. */
     private static final Pattern OF_PROGRAM = Pattern
-            .compile("(?i)(libvirt|docker|netavark|incus|lx[cd]|cni|kube|cali|cilium|f2b|ts-|podman|mullvad).*");
+            .compile(
+                    "(?i)(libvirt|docker|netavark|incus|lx[cd]|cni|kube|cali|cilium|f2b|ts-|podman|mullvad|pve|proxmox|nm-).*");
+    private static final Pattern INCLUDE = Pattern.compile("(?m)^\\s*include\\s");
     private static final String ZONE = "filter_IN_";
     private static final String ZONE_OF_IPTABLES = "IN_";
     /** Since firewalld 2.5, a chain with this ending leads to that of the zone. */
@@ -103,20 +106,20 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
      * Returns a command line and, after a comma, what else is necessary to make the change permanent.
      *
      * @param stops  all places where these packets are dropped
-     * @param exists whether the host has a file
+     * @param files  see {@link HostView#bootFile}
      */
-    String remedy(List<Stop> stops, Predicate<Path> exists) {
-        return remedy(Map.of(this, stops), exists);
+    String remedy(List<Stop> stops, Function<Path, @Nullable String> files) {
+        return remedy(Map.of(this, stops), files);
     }
 
     /** Does the same for several openings at once. */
-    static String remedy(Map<FirewallOpening, List<Stop>> wanted, Predicate<Path> exists) {
+    static String remedy(Map<FirewallOpening, List<Stop>> wanted, Function<Path, @Nullable String> files) {
         Set<String> commands = new LinkedHashSet<>();
         Set<String> places = new LinkedHashSet<>();
         wanted.forEach((opening, stops) -> stops.forEach(stop -> {
             commands.add(opening.command(stop));
             if (!isOfUfw(stop) && !isOfFirewalld(stop)) {
-                places.add(opening.lasting(stop, exists));
+                places.add(opening.lasting(stop, files));
             }
         }));
         String line = String.join(" && ", commands);
@@ -136,16 +139,24 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
     }
 
     /** How a rule stays. In a file, it has neither a handle nor a number. */
-    private String lasting(Stop stop, Predicate<Path> exists) {
+    private String lasting(Stop stop, Function<Path, @Nullable String> files) {
         boolean isNft = stop.chain().program() == Program.NFT;
         String made = isNft ? stop.chain().table() : isOfDocker(stop) ? OF_DOCKER : stop.chain().name();
+        String repeat = "repeat this after each start of the program that makes " + made;
         if (OF_PROGRAM.matcher(made).matches()) {
-            return "repeat this after each start of the program that makes " + made
-                    + " (no file for the boot may name it)";
+            return repeat + " (no file for the boot may name it)";
+        }
+        String file = Objects.requireNonNull(FILES.get(program(stop))).stream()
+                .filter(one -> files.apply(Path.of(one)) != null).findFirst().orElse(null);
+        String text = file == null ? "" : Objects.requireNonNullElse(files.apply(Path.of(file)), "");
+        boolean isBuiltIn = !isNft && !stop.chain().hook().isEmpty();
+        if (!isBuiltIn && !text.isEmpty() && !text.contains(made) && !INCLUDE.matcher(text).find()) {
+            return repeat + " (" + file + " does not, so it must not name it)";
         }
         return "for the next boot write `" + (isNft ? nftRule() : "-A " + made + " " + iptablesRule()) + "` "
                 + (stop.handle() < 0 ? "at the end of" : "before the dropping rule of") + " the chain "
-                + stop.chain().name() + " in " + place(program(stop), exists);
+                + stop.chain().name() + " in "
+                + Objects.requireNonNullElse(file, "the file from which " + program(stop) + " reads its rules at boot");
     }
 
     private static String program(Stop stop) {
@@ -153,11 +164,6 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
             return "nft";
         }
         return stop.chain().family().equals("ip6") ? "ip6tables" : "iptables";
-    }
-
-    private static String place(String program, Predicate<Path> exists) {
-        return Objects.requireNonNull(FILES.get(program)).stream().filter(file -> exists.test(Path.of(file)))
-                .findFirst().orElse("the file from which " + program + " reads its rules at boot");
     }
 
     private String command(Stop stop) {

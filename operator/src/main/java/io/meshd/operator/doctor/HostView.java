@@ -48,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  * longer than {@link #PATIENCE_MILLIS}.
  */
 public class HostView {
+    private static final int BOOT_FILE_BYTES_MAX = 1 << 20;
     private static final long PATIENCE_MILLIS = 2_500;
     /**
      * The largest number of routes through routers that are read. A host may have one for each network of the internet,
@@ -284,6 +285,18 @@ public class HostView {
     /** Whether a path exists, of whatever type. */
     boolean exists(Path file) {
         return Files.exists(file);
+    }
+
+    /** The text of a file with rules for the boot. Null if there is none, empty if it cannot be read whole. */
+    @Nullable
+    String bootFile(Path file) {
+        try {
+            return Files.isRegularFile(file) && Files.size(file) <= BOOT_FILE_BYTES_MAX
+                    ? Files.readString(file, StandardCharsets.ISO_8859_1)
+                    : exists(file) ? "" : null;
+        } catch (IOException _) {
+            return "";
+        }
     }
 
     /** Whether this process can create files in a directory. False on a file system that is mounted read-only. */

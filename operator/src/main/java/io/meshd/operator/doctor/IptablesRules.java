@@ -121,6 +121,7 @@ final class IptablesRules {
             case "--dport", "--dports" -> isPort(value, packet.dport());
             case "--sport", "--sports" -> isPort(value, packet.sport());
             case "--dst-type" -> value.equals(packet.destinationType().toUpperCase(Locale.ROOT));
+            case "--pkt-type" -> value.equals("unicast");
             case "--icmp-type" -> value.equals(packet.isEchoRequest() ? "8" : "0");
             case "--icmpv6-type" -> value.equals(packet.isEchoRequest() ? "128" : "129");
             default -> null;

@@ -170,6 +170,7 @@ final class NftRules {
         return switch (meta.isEmpty() ? field : meta) {
             case "iifname", "iif" -> packet.in();
             case "oifname", "oif" -> packet.out();
+            case "pkttype" -> "host";
             case "l4proto" -> packet.transport();
             case "ip protocol" -> packet.isV6() ? null : packet.transport();
             case "ip6 nexthdr" -> packet.isV6() ? packet.transport() : null;

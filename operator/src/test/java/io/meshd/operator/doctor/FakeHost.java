@@ -194,6 +194,12 @@ final class FakeHost extends HostView {
     }
 
     @Override
+    @Nullable
+    String bootFile(Path file) {
+        return exists(file) ? "" : null;
+    }
+
+    @Override
     boolean exists(Path file) {
         return files.contains(file.toString());
     }

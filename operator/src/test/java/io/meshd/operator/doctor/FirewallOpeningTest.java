@@ -2,6 +2,7 @@ package io.meshd.operator.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,7 +19,7 @@ final class FirewallOpeningTest {
     private static String remedy(FirewallOpening opening, Ruleset rules, String hook, InspectedPacket packet,
             String... files) {
         return FirewallOpening.remedy(Map.of(opening, rules.stops(hook, packet)),
-                file -> Set.of(files).contains(file.toString()));
+                file -> Set.of(files).contains(file.toString()) ? "" : null);
     }
 
     private static Ruleset iptables(String rules) {
@@ -50,6 +51,39 @@ final class FirewallOpeningTest {
 
         assertThat(remedy(FirewallOpening.port(PORT), iptables(rules), "input", CALL))
                 .startsWith("iptables -I INPUT 2 -p udp ");
+    }
+
+    @Test
+    void ruleGoesBeforeARejectWithALimitAsInArchLinux() {
+        String nft = RulesetTest.rules(RulesetTest.chain("inet", "input", "input", "drop"),
+                RulesetTest.rule("inet", "input", 9,
+                        "{'match':{'op':'==','left':{'meta':{'key':'pkttype'}},'right':'host'}}",
+                        "{'limit':{'rate':5,'burst':5,'per':'second'}}", "{'reject':{'type':'icmpx'}}"));
+        String tables = "*filter\n:INPUT DROP [0:0]\n-A INPUT -m pkttype --pkt-type unicast -j REJECT\nCOMMIT\n";
+
+        assertThat(remedy(FirewallOpening.port(PORT), Ruleset.parse(nft, "", ""), "input", CALL))
+                .startsWith("nft insert rule inet filter input handle 9 ");
+        assertThat(remedy(FirewallOpening.port(PORT), iptables(tables), "input", CALL))
+                .startsWith("iptables -I INPUT 1 ");
+    }
+
+    @Test
+    void aFileForTheBootGetsNoChainThatItLacks() {
+        String rules = "*filter\n:INPUT ACCEPT [0:0]\n:PANEL-IN - [0:0]\n-A INPUT -j PANEL-IN\n-A PANEL-IN -j DROP\nCOMMIT\n";
+        List<Ruleset.Stop> stops = iptables(rules).stops("input", CALL);
+
+        assertThat(FirewallOpening.port(PORT).remedy(stops, _ -> rules)).contains("write `-A PANEL-IN ");
+        assertThat(FirewallOpening.port(PORT).remedy(stops, _ -> "*filter\n:INPUT DROP [0:0]\nCOMMIT\n"))
+                .contains("repeat this after each start of the program that makes PANEL-IN").doesNotContain("write");
+    }
+
+    @Test
+    void queriesAtAnExitNodeAreLetInForBothFamilies() throws IOException {
+        String closed = "*filter\n:INPUT DROP [0:0]\nCOMMIT\n";
+
+        assertThat(DroppedQueries.atExit(Ruleset.parse("", closed, closed), "mesh0", new FakeHost()).remedy()).contains(
+                "iptables -A INPUT -i mesh0 -p udp --dport 21853 ",
+                "ip6tables -A INPUT -i mesh0 -p tcp --dport 21853 ");
     }
 
     @Test
@@ -126,7 +160,7 @@ final class FirewallOpeningTest {
         List<Ruleset.Stop> stops = new java.util.ArrayList<>(rules.stops("input", CALL));
         stops.addAll(rules.stops("input", new InspectedPacket(true, "eth0", "", "udp", PORT, 0, true)));
 
-        assertThat(FirewallOpening.remedy(Map.of(FirewallOpening.port(PORT), stops), _ -> false)).startsWith(
+        assertThat(FirewallOpening.remedy(Map.of(FirewallOpening.port(PORT), stops), _ -> null)).startsWith(
                 "iptables -I INPUT 6 -p udp --dport 51821 -j ACCEPT "
                         + "&& ip6tables -I INPUT 6 -p udp --dport 51821 -j ACCEPT, ");
     }

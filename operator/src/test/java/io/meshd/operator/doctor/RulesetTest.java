@@ -38,12 +38,12 @@ final class RulesetTest {
             rule("inet", "out", 5, "{'match':{'op':'==','left':{'payload':{'protocol':'ip','field':'daddr'}},'right':"
                     + "{'set':[{'prefix':{'addr':'10.0.0.0','len':8}},'192.168.7.1']}}}", "{'accept':null}"));
 
-    private static String rules(String... objects) {
+    static String rules(String... objects) {
         return ("{'nftables':[{'metainfo':{'json_schema_version':1}}," + String.join(",", objects) + "]}")
                 .replace('\'', '"');
     }
 
-    private static String chain(String family, String name, String hook, String policy) {
+    static String chain(String family, String name, String hook, String policy) {
         String base = hook.isEmpty()
                 ? ""
                 : String.format(Locale.ROOT, ",'type':'filter','hook':'%s','prio':0,'policy':'%s'", hook, policy);
@@ -51,7 +51,7 @@ final class RulesetTest {
                 base);
     }
 
-    private static String rule(String family, String chain, int handle, String... parts) {
+    static String rule(String family, String chain, int handle, String... parts) {
         return String.format(Locale.ROOT,
                 "{'rule':{'family':'%s','table':'filter','chain':'%s','handle':%d,'expr':[%s]}}", family, chain, handle,
                 String.join(",", parts));
