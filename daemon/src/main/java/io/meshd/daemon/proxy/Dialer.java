@@ -214,6 +214,7 @@ final class Dialer {
                     ? new NoRouteToHostException("it is not in the mesh")
                     : new SocketException("the proxy does not lead to loopback: add it to no_proxy");
         }
+        resolver.requireCarried(target.host(), found);
         return found;
     }
 

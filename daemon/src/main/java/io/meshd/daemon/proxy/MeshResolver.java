@@ -9,6 +9,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.Prefix;
+import io.meshd.nat.AddressScope;
 import io.meshd.netio.dns.AddressQuery;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.MeshZone;
@@ -157,6 +158,25 @@ final class MeshResolver implements MeshSockets.Resolver {
         }
     }
 
+    /**
+     * Keeps a name of the policy, or one that a server in the mesh has answered, from leading to a stranger with the same
+     * private address: its gateway may be gone, or this host's network may have the same range.
+     */
+    void requireCarried(String host, List<InetAddress> found) throws IOException {
+        MeshZone zone = view.zone;
+        String name = plain(host);
+        if (zone == null || (zone.addresses(name) == null
+                && zone.forwarded().serversOf(name).stream().noneMatch(server -> isInMesh(server.getAddress())))) {
+            return;
+        }
+        for (InetAddress address : found) {
+            if (!isInMesh(address) && AddressScope.of(address) != AddressScope.GLOBAL) {
+                throw new NoRouteToHostException("no gateway of the mesh leads to its address " + IpAddress.of(address)
+                        + ": see `meshd status`. For a machine in this host's own network, use the address");
+            }
+        }
+    }
+
     /** The short and the full form of a name in the mesh; else only the name. */
     Set<String> spellings(String name) {
         MeshZone zone = view.zone;
@@ -227,7 +247,8 @@ final class MeshResolver implements MeshSockets.Resolver {
         try {
             List<InetAddress> found = new AddressQuery(name, isV6).ask(upstreams, servers);
             if (found == null) {
-                throw new NoRouteToHostException("the exit node or name server for " + name + " does not answer");
+                throw new NoRouteToHostException("the exit node or name server for " + name
+                        + " does not answer: see `meshd status` and `meshd exit`");
             }
             return found;
         } catch (InterruptedException _) {

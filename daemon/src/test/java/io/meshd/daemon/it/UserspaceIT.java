@@ -236,6 +236,9 @@ class UserspaceIT {
             db.meshd("name", "add", "shop", "web").orThrow();
             assertThat(type(job + "meshd up --detach >&2; " + fetch.replaceFirst("web$", "shop")))
                     .startsWith("web sees");
+            db.meshd("name", "add", "printer", "192.168.77.30").orThrow();
+            await(SOON, () -> assertThat(type(job + fetch.replaceFirst("web$", "printer.mesh")))
+                    .contains("no gateway of the mesh leads to its address 192.168.77.30"));
             db.meshd("rename", "web", "www").orThrow();
             await(SOON, () -> assertThat(type(job + fetch)).contains("has another name"));
             db.meshd("rename", "www", "web").orThrow();
