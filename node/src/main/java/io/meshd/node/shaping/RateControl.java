@@ -320,7 +320,8 @@ final class RateControl {
         long backlogNanos = Math.clamp(delay.baseNanos(), BACKLOG_NANOS_MIN, BACKLOG_NANOS_MAX)
                 + Math.min(longestNanos, SPARE_NANOS + SPARE_RESERVES * reserveNanos());
         return state() == LineState.SHAPED
-                ? new SendLimit((long) Math.min(rate, RATE_MAX), (long) variability.mean(), backlogNanos, mayDrop,
+                ? new SendLimit((long) Math.min(rate, RATE_MAX), (long) capacity, (long) variability.mean(),
+                        backlogNanos, mayDrop,
                         untilNanos)
                 : null;
     }

@@ -29,6 +29,8 @@ public final class Shaper<P> {
 
     /** Packets that are not held delay the others by at most this time. */
     private static final long DEBT_NANOS = 250_000_000L;
+    /** In the long run they get at most this share of the time. Beyond it, the line's queue stays, and the limit ends. */
+    private static final double UNHELD_SHARE = 0.75;
     private static final double DOUBLING_NANOS = 500e6;
 
     /** Takes the packets whose time has come. */
@@ -44,6 +46,9 @@ public final class Shaper<P> {
         final long seed;
         /** When the line has carried all that was sent. */
         long freeNanos;
+        /** The time that packets which are not held may still take, and when the last one took some. */
+        long roomNanos = DEBT_NANOS;
+        long leftRoomNanos;
         /** Of the last limit. */
         long usualBytesPerSecond;
         long limitedNanos;
@@ -57,6 +62,7 @@ public final class Shaper<P> {
             });
             this.seed = nowNanos;
             this.freeNanos = nowNanos;
+            this.leftRoomNanos = nowNanos;
         }
 
         void follow(long nowNanos, SendLimit limit) {
@@ -90,9 +96,7 @@ public final class Shaper<P> {
             backlogs.put(line, backlog);
         }
         if (!line.responsive.contains(buffer, offset, length)) {
-            // The others leave room for it.
-            backlog.freeNanos = Math.min(nowNanos + DEBT_NANOS, Math.max(backlog.freeNanos, nowNanos - CREDIT_NANOS)
-                    + nanos(length, rate(nowNanos, backlog, line.limit(nowNanos))));
+            leaveRoom(nowNanos, backlog, length);
             nextNanos = Deadlines.earlier(nextNanos, backlog.freeNanos);
             return false;
         }
@@ -106,6 +110,22 @@ public final class Shaper<P> {
         }
         nextNanos = Deadlines.earlier(nextNanos, backlog.freeNanos);
         return true;
+    }
+
+    /**
+     * Delays the held packets for the time that another one takes on the line. So a limit below the line's rate cuts
+     * their part of it in proportion, and never to nothing.
+     */
+    private void leaveRoom(long nowNanos, Backlog backlog, int length) {
+        SendLimit limit = backlog.line.limit(nowNanos);
+        double rate = Math.max(rate(nowNanos, backlog, limit), limit == null ? 0 : limit.presentBytesPerSecond());
+        backlog.roomNanos = Math.min(DEBT_NANOS,
+                backlog.roomNanos + (long) (UNHELD_SHARE * (nowNanos - backlog.leftRoomNanos)));
+        backlog.leftRoomNanos = nowNanos;
+        long takenNanos = Math.min(backlog.roomNanos, nanos(length, rate));
+        backlog.roomNanos -= takenNanos;
+        backlog.freeNanos = Math.min(nowNanos + DEBT_NANOS,
+                Math.max(backlog.freeNanos, nowNanos - CREDIT_NANOS) + takenNanos);
     }
 
     /** Releases the packets that are due. */

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FlowQueuesTest {
-    private static final SendLimit LIMIT = new SendLimit(1, 1, 20 * MILLI, true, 0);
+    private static final SendLimit LIMIT = new SendLimit(1, 1, 1, 20 * MILLI, true, 0);
 
     private final Line line = new Line();
     private final List<Integer> dropped = new ArrayList<>();
@@ -72,7 +72,7 @@ class FlowQueuesTest {
     void withoutEcnPacketsAreDroppedIfTheLimitAllowsIt(boolean mayDrop, int count) {
         add(1, 500, MTU, Ecn.NOT_ECT);
 
-        assertThat(take(400, new SendLimit(1, 1, 20 * MILLI, mayDrop, 0))).doesNotContainNull();
+        assertThat(take(400, new SendLimit(1, 1, 1, 20 * MILLI, mayDrop, 0))).doesNotContainNull();
         assertThat(dropped).hasSize(count);
         assertThat(line.dropped.sum()).isEqualTo(count);
     }

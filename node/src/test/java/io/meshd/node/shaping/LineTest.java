@@ -42,6 +42,36 @@ class LineTest {
         assertThat(host.waitMillis(0.95)).as("95 %").isLessThanOrEqualTo(mostMillis);
     }
 
+    @ParameterizedTest
+    @CsvSource({"2, 600, 0.6, true", "5, 250, 1.5, true", "4, 200, 2.5, false", "4, 200, 3.3, false"})
+    void aStreamThatIsNotHeldStarvesNeitherAnUploadNorTypedKeys(double line, int bufferMillis, double stream,
+            boolean hasRival) {
+        double[] delivered = new double[2];
+        long[] slowest = new long[2];
+        for (int run = 0; run < 8; run++) {
+            int shapes = run % 2;
+            Uplink uplink = new Uplink(line);
+            uplink.up.delayNanos = (15 + run / 2) * MILLI;
+            uplink.up.bufferNanos = bufferMillis * MILLI;
+            Uplink.Host host = uplink.host(shapes == 1);
+            host.stream(stream, 1_228);
+            TcpModel upload = host.upload();
+            if (hasRival) {
+                uplink.after(run / 2 * 170 * MILLI, uplink.host(false)::upload);
+            }
+            Uplink.Host.Flow keys = host.flow(IpPacket.TCP);
+            uplink.every(200 * MILLI, () -> {
+                long typed = uplink.now;
+                keys.send(100, () -> slowest[shapes] = Math.max(slowest[shapes], uplink.now - typed));
+            });
+            uplink.run(32);
+            delivered[shapes] += upload.delivered;
+        }
+
+        assertThat(delivered[1]).isGreaterThan(0.6 * delivered[0]);
+        assertThat(slowest[1]).isLessThan(slowest[0] + 300 * MILLI);
+    }
+
     @Test
     void withoutALimitPingsWaitBehindAnUpload() {
         Uplink.Host host = uploading(false);
@@ -95,7 +125,7 @@ class LineTest {
         Uplink.Host host = uploading(true);
         uplink.run(5);
         uplink.run(60);
-        assertFigures(host, 9.3, 60, 140);
+        assertFigures(host, 9.3, 70, 140);
     }
 
     @Test

@@ -50,6 +50,7 @@ final class CounterText {
                 .row("  unrelated ICMP", number(drops.unrelatedIcmp()))
                 .row("  not accepted", number(drops.notAccepted()))
                 .row("  no session", number(drops.noSession()))
+                .row("  send queue", number(drops.sendQueue()))
                 .row("  replay", number(drops.replay()))
                 .row("  duplicate", number(drops.duplicate()))
                 .row("  malformed", number(drops.malformed()));
