@@ -24,11 +24,16 @@ final class Initiator {
             TimeUnit.MILLISECONDS.toNanos(300), TimeUnit.MILLISECONDS.toNanos(700),
             TimeUnit.MILLISECONDS.toNanos(1500)};
 
+    private static final int UNANSWERED_MAX = 3;
+    private static final long CLOCK_STEP_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     private final LocalNode local;
     private final Peer peer;
     private final CookieGenerator cookieGenerator;
     private Tai64n lastTimestamp = Tai64n.NONE;
     private @Nullable InFlight inFlight;
+    private long unanswered;
+    private @Nullable Long skippedAtOffset;
 
     /** An initiation that waits for its response. */
     private static final class InFlight {
@@ -80,6 +85,9 @@ final class Initiator {
             return false;
         }
         boolean isFirst = lastTimestamp.equals(Tai64n.NONE) && peer.lastHandshakeNanos() == Deadlines.NEVER;
+        if (peer.lastHandshakeNanos() == Deadlines.NEVER) {
+            skipAheadIfUnanswered(nowNanos);
+        }
         lastTimestamp = local.timestamps.next(nowNanos, lastTimestamp, out);
         byte[] responder = peer.key().bytes();
         NoiseInitiator noise = new NoiseInitiator(local.curve, LocalNode.handshakeState(), local.ephemeralPrivate(),
@@ -100,6 +108,18 @@ final class Initiator {
             sendOnce(nowNanos, only, out);
         }
         return true;
+    }
+
+    /**
+     * A peer is silent about an old timestamp, and this host may come from a backup that lacks the reserve of a later
+     * crash. Each skip is a write to the disk, so there is one for each setting of the clock.
+     */
+    private void skipAheadIfUnanswered(long nowNanos) {
+        long offset = local.timestamps.wallClockOffsetNanos();
+        if (++unanswered > UNANSWERED_MAX && (skippedAtOffset == null || offset - skippedAtOffset > CLOCK_STEP_NANOS)) {
+            skippedAtOffset = offset;
+            lastTimestamp = Tai64n.latest(lastTimestamp, local.timestamps.beyondEarlierRuns(nowNanos));
+        }
     }
 
     private static byte[] encode(int sender, byte[] body) {

@@ -17,6 +17,9 @@ final class TimestampClock {
     /** For timestamps that are ahead already, so that crashes do not add up, and for a node that is about to stop. */
     private static final long SHORT_RESERVE_SECONDS = 60;
 
+    /** Each crash in a row adds a short reserve. */
+    private static final int CRASHES = 10;
+
     private Tai64n floor;
     private Tai64n ceiling;
     private Tai64n greatest;
@@ -48,6 +51,18 @@ final class TimestampClock {
                     out);
         }
         return timestamp;
+    }
+
+    /**
+     * Returns a timestamp beyond all that an earlier run can have used, even one that a restored backup does not know.
+     */
+    Tai64n beyondEarlierRuns(long nowNanos) {
+        return Tai64n.whitened(nowNanos + wallClockOffsetNanos)
+                .plusSeconds(RESERVE_SECONDS + CRASHES * SHORT_RESERVE_SECONDS);
+    }
+
+    long wallClockOffsetNanos() {
+        return wallClockOffsetNanos;
     }
 
     /** Lowers the ceiling to what was used, so that the next run can follow the wall clock from its start. */

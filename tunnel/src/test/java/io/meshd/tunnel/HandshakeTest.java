@@ -280,7 +280,7 @@ class HandshakeTest {
         tunnelSimulation.connect(a, b);
         tunnelSimulation.run(200 * SECONDS);
         Host restored = tunnelSimulation.host(1);
-        restored.tunnel.setWallClockOffsetNanos(TunnelSimulation.WALL_CLOCK_OFFSET_NANOS - 3600 * SECONDS);
+        restored.tunnel.setWallClockOffsetNanos(TunnelSimulation.WALL_CLOCK_OFFSET_NANOS - 86_400 * SECONDS);
         restored.add(b);
         // The other host does not know this address, so it cannot begin a handshake itself.
         restored.addresses = List.of(TunnelSimulation.endpoint("10.0.9.9", 51820));

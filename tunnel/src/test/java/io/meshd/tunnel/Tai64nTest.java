@@ -79,7 +79,8 @@ class Tai64nTest {
         for (int hour = 1; hour <= 25; hour++) {
             tunnelSimulation.run(3_601 * SECONDS);
             a.send(b);
-            assertThat(a.events(Event.TimestampReserved.class)).hasSize(1 + hour / 12);
+            // One more for the skip beyond earlier runs.
+            assertThat(a.events(Event.TimestampReserved.class)).hasSizeBetween(2, 2 + hour / 12);
         }
     }
 
@@ -144,6 +145,33 @@ class Tai64nTest {
 
         assertThat(b.delivered).hasSize(2);
         assertThat(restarted.events(Event.TimestampReserved.class)).hasSize(1);
+    }
+
+    @Test
+    void aBackupFromBeforeACrashReachesItsPeerAndWritesSeldom() {
+        long now = TunnelSimulation.WALL_CLOCK_OFFSET_NANOS;
+        TunnelSimulation.addStock(a, b);
+        a.stopped = true;
+        Host crashed = tunnelSimulation.host(1, Tai64n.whitened(now).plusSeconds(12 * 3600 + 120));
+        crashed.addStock(b);
+        crashed.send(b);
+        tunnelSimulation.run(SECONDS);
+        assertThat(b.delivered).hasSize(1);
+        crashed.stopped = true;
+        // As at a new address behind a NAT.
+        tunnelSimulation.fate = datagram -> datagram.from == b && datagram.type() == 1 ? new long[0] : new long[]{0};
+
+        Host restored = tunnelSimulation.host(1, Tai64n.whitened(now));
+        restored.tunnel.setWallClockOffsetNanos(now - 86_400 * SECONDS);
+        restored.addStock(b);
+        restored.send(b);
+        tunnelSimulation.run(60 * SECONDS);
+        assertThat(b.delivered).as("while the clock is wrong too").hasSize(1);
+        restored.tunnel.setWallClockOffsetNanos(now);
+        tunnelSimulation.run(10 * SECONDS);
+
+        assertThat(b.delivered).hasSize(2);
+        assertThat(restored.events(Event.TimestampReserved.class)).hasSizeLessThanOrEqualTo(2);
     }
 
     @Test
