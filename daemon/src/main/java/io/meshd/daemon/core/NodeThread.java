@@ -83,12 +83,19 @@ public final class NodeThread {
     }
 
     private void run() {
+        boolean isBroken = false;
         try {
             while (!stopped) {
-                // A turn catches the exceptions of tasks, so this one comes from the node itself.
-                boolean isWhole = attempt(this::turn);
-                if (!isWhole || node.hasFailed()) {
-                    replace();
+                try {
+                    // A turn catches the exceptions of tasks, so this one comes from the node itself.
+                    isBroken = isBroken || !attempt(this::turn) || node.hasFailed();
+                    if (isBroken) {
+                        replace();
+                        isBroken = false;
+                    }
+                } catch (OutOfMemoryError _) {
+                    // In a library, the program can fill the heap for a moment. Without this thread, all would hang.
+                    Thread.sleep(REST_MILLIS_MAX);
                 }
             }
         } catch (InterruptedException _) {

@@ -256,7 +256,8 @@ public final class NetworkWatch implements Part {
             }
         } catch (IOException e) {
             if (!closed) {
-                LOG.log(System.Logger.Level.WARNING, "cannot read the host's network settings: {0}", e.getMessage());
+                LOG.log(System.Logger.Level.WARNING, "cannot read the network settings of this host: {0}",
+                        e.getMessage());
             }
         }
     }
