@@ -2,6 +2,7 @@ package io.meshd.node;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
+import io.meshd.protocol.RecordExtension.Release;
 import java.util.List;
 
 /**
@@ -14,11 +15,18 @@ import java.util.List;
  * @param mtu          largest inner packet in bytes
  * @param capabilities bit set of {@code Capability}
  * @param relay        how it uses relays and serves as one
+ * @param release      the version of the program
  */
 public record NodeSettings(String name, String networkId, List<IpAddress> addresses, List<Prefix> prefixes, int mtu,
-        long capabilities, RelaySettings relay) {
+        long capabilities, RelaySettings relay, Release release) {
     public NodeSettings {
         addresses = List.copyOf(addresses);
         prefixes = List.copyOf(prefixes);
+    }
+
+    /** For a program that does not tell its version. */
+    public NodeSettings(String name, String networkId, List<IpAddress> addresses, List<Prefix> prefixes, int mtu,
+            long capabilities, RelaySettings relay) {
+        this(name, networkId, addresses, prefixes, mtu, capabilities, relay, Release.UNTOLD);
     }
 }

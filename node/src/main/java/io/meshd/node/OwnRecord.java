@@ -77,7 +77,9 @@ public final class OwnRecord {
     private NodeRecord sign(long sequence) {
         return NodeRecord.sign(identity, epoch, sequence, settings.name(), settings.networkId(),
                 settings.capabilities() | Capability.CHAINS_KEYS, settings.mtu(), claims(), endpoints,
-                RecordExtension.of(settings.relay().streamPlace(endpoints), kernelPort, kernelMapped));
+                RecordExtension.with(
+                        RecordExtension.of(settings.relay().streamPlace(endpoints), kernelPort, kernelMapped),
+                        settings.release()));
     }
 
     /** Returns whether a record is of this mesh and of this node's major version. */

@@ -5,6 +5,12 @@ import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Arrays;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,9 +26,69 @@ public final class RecordExtension {
     /** Address and port, as in the list of endpoints. */
     private static final int KERNEL_MAPPED = 3;
     private static final int KERNEL_MAPPED_BYTES_MAX = 21;
+    /** Three numbers of two bytes, and a time of four. */
+    private static final int RELEASE = 4;
+    private static final int RELEASE_BYTES = 10;
     private static final int FIELD_BYTES_MAX = 255;
 
     private RecordExtension() {}
+
+    /**
+     * The version of a node's program.
+     *
+     * @param commitSeconds the time of its commit since 1970; 0 if that is unknown
+     */
+    public record Release(int major, int minor, int patch, long commitSeconds) {
+        /** Of a program that does not tell it. */
+        public static final Release UNTOLD = new Release(0, 0, 0, 0);
+        private static final Pattern TEXT = Pattern
+                .compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4})(?:\\+(\\d{14})\\..*)?");
+        private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuuMMddHHmmss")
+                .withZone(ZoneOffset.UTC);
+
+        /** Reads what the build has written, such as {@code 0.2.0+20261226093000.g1835ff9}. */
+        public static Release parse(String text) {
+            Matcher parts = TEXT.matcher(text);
+            return parts.matches()
+                    ? new Release(Integer.parseInt(parts.group(1)), Integer.parseInt(parts.group(2)),
+                            Integer.parseInt(parts.group(3)),
+                            parts.group(4) == null ? 0 : TIME.parse(parts.group(4), Instant::from).getEpochSecond())
+                    : UNTOLD;
+        }
+
+        /** False also if the two cannot be compared. */
+        public boolean isOlderThan(Release other) {
+            int order = Arrays.compare(new int[]{major, minor, patch},
+                    new int[]{other.major, other.minor, other.patch});
+            return !equals(UNTOLD)
+                    && (order < 0 || (order == 0 && commitSeconds != 0 && commitSeconds < other.commitSeconds));
+        }
+
+        @Override
+        public String toString() {
+            return major + "." + minor + "." + patch
+                    + (commitSeconds == 0 ? "" : "+" + TIME.format(Instant.ofEpochSecond(commitSeconds)));
+        }
+    }
+
+    /** These fields, and then the version. That comes last, so it never displaces a field that connections need. */
+    public static Bytes with(Bytes fields, Release release) {
+        return fields.length() > FIELD_BYTES_MAX - RELEASE_BYTES - 2
+                ? fields
+                : Bytes.copyOf(new WireWriter(FIELD_BYTES_MAX).array(fields.toArray()).u8(RELEASE).u8(RELEASE_BYTES)
+                        .u16(release.major).u16(release.minor).u16(release.patch).i32((int) release.commitSeconds)
+                        .toArray());
+    }
+
+    /** Null for the versions up to 0.2.0, which have no such field. */
+    public static @Nullable Release release(NodeRecord record) {
+        byte[] value = field(record, RELEASE);
+        if (value == null || value.length < RELEASE_BYTES) {
+            return null;
+        }
+        WireReader reader = new WireReader(value, 0, value.length);
+        return new Release(reader.u16(), reader.u16(), reader.u16(), Integer.toUnsignedLong(reader.i32()));
+    }
 
     /**
      * The extension with these fields.

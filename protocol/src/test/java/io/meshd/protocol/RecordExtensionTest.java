@@ -6,11 +6,14 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
+import io.meshd.protocol.RecordExtension.Release;
 import io.meshd.testing.Property;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RecordExtensionTest {
     private static final Identity IDENTITY = Identity.generate(new SplittableRandom(1));
@@ -30,6 +33,26 @@ class RecordExtensionTest {
         }
         assertThat(RecordExtension.of(null, 0)).isEqualTo(Bytes.EMPTY);
         assertThat(RecordExtension.streamPlace(record(Bytes.EMPTY))).isNull();
+    }
+
+    @Test
+    void theVersionFollowsTheOtherFieldsAndDisplacesNone() {
+        Release release = Release.parse("0.12.3+20261226093000.g1835ff9.modified");
+        NodeRecord record = record(RecordExtension.with(RecordExtension.of(null, 51_822), release));
+
+        assertThat(RecordExtension.release(record)).isEqualTo(release).hasToString("0.12.3+20261226093000");
+        assertThat(RecordExtension.kernelPort(record)).isEqualTo(51_822);
+        assertThat(RecordExtension.release(record(Bytes.EMPTY))).isNull();
+        Bytes full = Bytes.copyOf(new byte[250]);
+        assertThat(RecordExtension.with(full, release)).isEqualTo(full);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0.9.0, 0.10.0, true", "0.2.0+20261226093000.g1, 0.2.0+20261226093001.g0, true",
+            "0.2.0+20271226093000.g1, 0.2.1, true", "0.2.0, 0.2.0+20261226093000.g1, false", "unknown, 0.2.0, false"})
+    void versionsAreComparedByNumbersAndThenByTime(String one, String other, boolean isOlder) {
+        assertThat(Release.parse(one).isOlderThan(Release.parse(other))).isEqualTo(isOlder);
+        assertThat(Release.parse(other).isOlderThan(Release.parse(one))).isFalse();
     }
 
     @Test

@@ -39,9 +39,11 @@ import io.meshd.node.NodePlan;
 import io.meshd.node.NodeSettings;
 import io.meshd.node.PeerGrant;
 import io.meshd.node.RelaySettings;
+import io.meshd.operator.cli.common.Version;
 import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.RecordExtension.Release;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.invitation.DhtHint;
 import io.meshd.trust.EphemeralHosts;
@@ -194,7 +196,8 @@ public final class ConfigurationSources implements AutoCloseable {
                 capabilities(config) | (dht == null ? 0 : Capability.DHT),
                 new RelaySettings(config.policy().allowRelay(), config.relay().serve(), config.relay().maxPeers(),
                         config.relay().maxBytesPerSecond(),
-                        config.relay().listenTcp(), config.relay().tcpAddress()));
+                        config.relay().listenTcp(), config.relay().tcpAddress()),
+                Release.parse(Version.text()));
         PublicKey self = setup.identity().publicKey();
         Parties parties = MeshParties.of(policy, config, self, trust, grants);
         NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),

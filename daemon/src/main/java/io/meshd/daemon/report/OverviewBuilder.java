@@ -8,6 +8,8 @@ import io.meshd.operator.control.DevicesReport;
 import io.meshd.operator.control.Overview;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.RecordExtension;
+import io.meshd.protocol.RecordExtension.Release;
 import io.meshd.trust.replay.WithdrawnNetworks;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,7 +30,7 @@ public final class OverviewBuilder {
     /** {@code ownNetworks} are granted, and left out because this host is in them. So they are no offers. */
     public Overview build(Collection<NeighbourView> neighbours, List<RouteView> routes, ExitGrants exits,
             List<Overview.Removed> removed, List<DevicesReport.Device> devices, List<Prefix> ownNetworks,
-            WithdrawnNetworks withdrawn) {
+            WithdrawnNetworks withdrawn, List<Overview.Older> older) {
         List<String> reached = new ArrayList<>();
         List<Overview.Missing> notReached = new ArrayList<>();
         List<Overview.Offer> offers = new ArrayList<>();
@@ -50,7 +52,20 @@ public final class OverviewBuilder {
             }
         }
         return new Overview(reached, notReached, exit(routes, exits), offers, removed,
-                devices.stream().filter(device -> device.via() != null).toList());
+                devices.stream().filter(device -> device.via() != null).toList(), older);
+    }
+
+    /** The peers whose version is older than this one. */
+    public static List<Overview.Older> olderThan(Release own, Collection<NeighbourView> neighbours) {
+        List<Overview.Older> older = new ArrayList<>();
+        for (NeighbourView view : neighbours) {
+            Release release = view.record() == null ? Release.UNTOLD : RecordExtension.release(view.record());
+            if (release == null || release.isOlderThan(own)) {
+                older.add(new Overview.Older(view.grant().name(), release == null ? null : release.toString()));
+            }
+        }
+        older.sort(Comparator.comparing(Overview.Older::name));
+        return older;
     }
 
     /** A living peer without a path counts as reached if nothing is wrong: a path is found when it is needed. */

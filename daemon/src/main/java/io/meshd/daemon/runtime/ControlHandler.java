@@ -214,7 +214,10 @@ final class ControlHandler implements NodeControl {
         Overview overview = new OverviewBuilder(reportBuilder, why).build(neighbours, node.routes(),
                 daemon.snapshot().exits(), log.removed().list(), devices,
                 log.present().stream().flatMap(one -> StatusWarnings.ownNetworks(one).stream()).toList(),
-                daemon.snapshot().map().withdrawn());
+                daemon.snapshot().map().withdrawn(),
+                daemon.snapshot().map().isAdministrator()
+                        ? OverviewBuilder.olderThan(node.plan().settings().release(), neighbours)
+                        : List.of());
         DhtReport ofDht = DhtStatus.of(daemon.snapshot(), node.inspection().dht(reportBuilder.nowNanos()), false);
         List<Warning> warnings = StatusWarnings.of(node, reportBuilder, neighbours, log.present(),
                 Stream.of(StatusWarnings.ownExpiry(daemon.snapshot(), clock.instant()),

@@ -54,6 +54,7 @@ class PolicyUpgradeIT {
         hq.up();
         awaitOpen(anna, nas, "tcp/631", "udp/443");
         awaitOpen(anna, hq, "tcp/22", "tcp/631");
+        assertThat(hq.meshd("status").out()).containsPattern("older version +anna .0.2.0 or earlier., nas ");
         assertThat(type(hq, "status").out()).contains("the upgrade has closed", "tcp/22", "tcp/443");
 
         type(hq, "policy apply "

@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
  * @param offers     networks that peers claim and this host does not grant, except default routes
  * @param removed    peers whose trust ended lately, the last one first
  * @param devices    the WireGuard devices of other hosts
+ * @param older      on an administrator, the peers with an older version of meshd
  */
 public record Overview(List<String> reached, List<Missing> notReached, @Nullable Exit exitNode, List<Offer> offers,
-        List<Removed> removed, List<DevicesReport.Device> devices) {
+        List<Removed> removed, List<DevicesReport.Device> devices, List<Older> older) {
     public Overview {
         reached = List.copyOf(reached);
         notReached = List.copyOf(notReached);
@@ -24,12 +25,20 @@ public record Overview(List<String> reached, List<Missing> notReached, @Nullable
         removed = List.copyOf(removed);
         // Earlier versions of the daemon do not report them.
         devices = devices == null ? List.of() : List.copyOf(devices);
+        older = older == null ? List.of() : List.copyOf(older);
     }
 
     public Overview(List<String> reached, List<Missing> notReached, @Nullable Exit exitNode, List<Offer> offers,
             List<Removed> removed) {
-        this(reached, notReached, exitNode, offers, removed, List.of());
+        this(reached, notReached, exitNode, offers, removed, List.of(), List.of());
     }
+
+    /**
+     * A peer with an older version.
+     *
+     * @param version null for 0.2.0 and earlier ones, which do not tell it
+     */
+    public record Older(String name, @Nullable String version) {}
 
     /**
      * A peer that is not reached.

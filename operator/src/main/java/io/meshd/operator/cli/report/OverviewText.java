@@ -8,6 +8,7 @@ import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.StatusReport;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 
 /** Formats the first lines of {@code status}: what matters now. */
@@ -61,6 +62,11 @@ final class OverviewText {
                     .map(peer -> (peer.name() == null ? peer.peerId().substring(0, 8) : peer.name()) + " ("
                             + Texts.ago(peer.at(), now) + ")")
                     .toList(), paint, Colour.FAINT));
+        }
+        if (!overview.older().isEmpty()) {
+            table.row("older version", names(overview.older().stream().map(peer -> peer.name() + " ("
+                    + Objects.requireNonNullElse(peer.version(), "0.2.0 or earlier") + ")").toList(), paint,
+                    Colour.FAINT));
         }
         String text = table.text(paint.columns()) + commands;
         return text.isEmpty() ? "" : text + "\n";

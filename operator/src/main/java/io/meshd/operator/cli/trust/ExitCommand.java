@@ -114,7 +114,10 @@ public final class ExitCommand implements Command {
 
     private static String text(ExitsReport report, int columns) {
         if (report.exits().isEmpty()) {
-            return "no peer offers the internet: run `meshd claim 0.0.0.0/0` on the one that is to do so\n";
+            return "no peer offers the internet: run `meshd claim 0.0.0.0/0` on the one that is to do so\n"
+                    + (report.chosen() == null
+                            ? ""
+                            : "this host has chosen an exit node, so it has no internet until `meshd exit off`\n");
         }
         TextTable table = new TextTable().row("PEER", "OFFERS", "RTT", "STATE").leavingOut("OFFERS", "RTT")
                 .wrapping("OFFERS", "STATE");
