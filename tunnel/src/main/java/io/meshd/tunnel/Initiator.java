@@ -32,6 +32,8 @@ final class Initiator {
     private final CookieGenerator cookieGenerator;
     private Tai64n lastTimestamp = Tai64n.NONE;
     private @Nullable InFlight inFlight;
+    /** A handshake that the peer began says nothing about this node's timestamps. */
+    private boolean wasAnswered;
     private long unanswered;
     private @Nullable Long skippedAtOffset;
 
@@ -85,7 +87,7 @@ final class Initiator {
             return false;
         }
         boolean isFirst = lastTimestamp.equals(Tai64n.NONE) && peer.lastHandshakeNanos() == Deadlines.NEVER;
-        if (peer.lastHandshakeNanos() == Deadlines.NEVER) {
+        if (!wasAnswered) {
             skipAheadIfUnanswered(nowNanos);
         }
         lastTimestamp = local.timestamps.next(nowNanos, lastTimestamp, out);
@@ -284,6 +286,7 @@ final class Initiator {
                 new Keypair.Sealer(keys[0], response.sender(), nowNanos), new Keypair.Opener(keys[1], nowNanos),
                 secret);
         flight.entry.keypair = keypair;
+        wasAnswered = true;
         flight.wipe();
         inFlight = null;
         return keypair;

@@ -175,6 +175,27 @@ class Tai64nTest {
     }
 
     @Test
+    void aBackupAlsoSkipsAheadAfterASessionThatThePeerBegan() {
+        Tai64n now = Tai64n.whitened(TunnelSimulation.WALL_CLOCK_OFFSET_NANOS);
+        Host crashed = tunnelSimulation.host(1, now.plusSeconds(12 * 3600));
+        TunnelSimulation.addStock(crashed, b);
+        crashed.send(b);
+        tunnelSimulation.run(600 * SECONDS);
+        crashed.stopped = true;
+        Host restored = tunnelSimulation.host(1, now);
+        restored.addStock(b);
+        b.send(restored);
+        tunnelSimulation.run(600 * SECONDS);
+        assertThat(restored.delivered).hasSize(1);
+        tunnelSimulation.fate = datagram -> datagram.from == b && datagram.type() == 1 ? new long[0] : new long[]{0};
+
+        restored.send(b);
+        tunnelSimulation.run(20 * SECONDS);
+
+        assertThat(b.delivered).hasSize(2);
+    }
+
+    @Test
     void goesOnWhenTheClockIsSetBackWhileRunning() {
         TunnelSimulation.addStock(a, b);
         a.send(b);

@@ -222,6 +222,29 @@ class MeshNamesIT {
         }
     }
 
+    @Test
+    @Needs({"dbus-daemon", "systemd-resolved"})
+    void peersOfAnExitNodeAskItsSystemdResolvedButNotItsHostsFile() throws Exception {
+        separate("127.0.0.53", "true");
+        startResolved();
+        up();
+        beta.trust(alpha, "--seed", alpha.seed());
+        beta.up();
+        alpha.meshd("claim", "0.0.0.0/0").orThrow();
+        String dig = "dig +short +time=2 +tries=1 -p " + DnsServer.EXIT_PORT + " @" + alpha.overlay(false) + " "
+                + OTHER;
+        await(EFFECT, () -> assertThat(beta.host().run("sh", "-c", dig).out()).contains(OTHER_ADDRESS));
+
+        run("resolvectl", "reset-statistics").orThrow();
+        run("resolvectl", "flush-caches").orThrow();
+        assertThat(beta.host().run("sh", "-c", dig + " +dnssec").out()).contains(OTHER_ADDRESS);
+        assertThat(run("resolvectl", "statistics").out()).containsPattern("Total Transactions: [1-9]");
+
+        run("sh", "-c", "echo 127.0.1.1 " + OTHER + " >>/etc/hosts").orThrow();
+        await(EFFECT, () -> assertThat(run("dig", "+short", OTHER).out()).contains("127.0.1.1"));
+        assertThat(beta.host().run("sh", "-c", dig).out()).contains(OTHER_ADDRESS);
+    }
+
     /**
      * Runs the daemon with the limits of the package's unit: as its user, with its rights, and with the package's
      * polkit rule.

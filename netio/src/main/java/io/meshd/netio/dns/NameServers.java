@@ -24,6 +24,8 @@ record NameServers(Path file, List<Path> upstreamFiles) {
     private static final int PORT = 53;
     /** Where a name server of this host listens, if it has one. */
     static final InetSocketAddress LOCAL = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), PORT);
+    static final InetSocketAddress RESOLVED = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.53"), PORT);
+    static final InetSocketAddress RESOLVED_PROXY = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.54"), PORT);
     /** The C library reads as many (MAXNS). */
     private static final int SERVERS_MAX = 3;
     private static final int FILE_BYTES_MAX = 65_536;

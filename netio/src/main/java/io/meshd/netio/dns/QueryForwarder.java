@@ -32,13 +32,13 @@ public final class QueryForwarder {
     /** So many queries of each sender are taken while others hold most of the places. */
     static final int EACH_LEAST = 16;
     /** More than a filter refuses for the advertisements of one page. */
-    static final int REFUSALS_MAX = 32;
+    static final int FAILURES_MAX = 32;
 
     private final Upstreams upstreams = new Upstreams(Upstreams.Sockets.OF_HOST);
     private final InetSocketAddress local;
     private final Function<@Nullable MeshZone, List<InetSocketAddress>> configured;
     private final Function<@Nullable MeshZone, List<InetSocketAddress>> behindResolver;
-    private final AtomicInteger refusalsInARow = new AtomicInteger();
+    private final AtomicInteger failuresInARow = new AtomicInteger();
     private final Map<Question, CompletableFuture<byte[]>> asked = new ConcurrentHashMap<>();
     private final Map<IpAddress, Integer> waiting = new HashMap<>();
     private int allWaiting;
@@ -81,9 +81,9 @@ public final class QueryForwarder {
         return upstreams.isSilent(server);
     }
 
-    /** Whether the name server at 127.0.0.1, which devices depend on, is silent or has lately refused each query. */
+    /** Whether the name server at 127.0.0.1, which devices depend on, has lately refused or ignored each query. */
     public boolean failsDevices() {
-        return isSilent(local) || refusalsInARow.get() >= REFUSALS_MAX;
+        return failuresInARow.get() >= FAILURES_MAX;
     }
 
     /**
@@ -158,19 +158,46 @@ public final class QueryForwarder {
                 || (special.scope() == LocalNames.Scope.OWN_SITE && route != Route.DEVICE))) {
             return special.unknown(query, overTcp);
         }
-        byte[] answer = route == Route.DEVICE ? upstreams.ask(query, List.of(local), overTcp) : null;
-        if (route == Route.DEVICE) {
-            boolean isRefused = answer != null && query.codeOf(answer) == RawAnswer.REFUSED;
-            int _ = refusalsInARow.updateAndGet(count -> isRefused ? Math.min(count + 1, REFUSALS_MAX) : 0);
-        }
+        byte[] answer = route == Route.DEVICE ? askLocal(query, overTcp) : null;
         if (answer == null) {
             // A resolver on this host would tell its own names and the forwarded domains to whoever asks.
             boolean isPrivate = special != null || isInDomain(query.name(), zone);
-            answer = upstreams.ask(query, (isPrivate ? behindResolver : configured).apply(zone).stream()
-                    .filter(server -> special == null || LocalNames.isOfSite(server)).toList(), overTcp);
+            List<InetSocketAddress> servers = (isPrivate ? behindResolver : configured).apply(zone).stream()
+                    .filter(server -> special == null || LocalNames.isOfSite(server)).toList();
+            answer = servers.indexOf(NameServers.RESOLVED) == 0
+                    ? askResolved(query, overTcp, servers, zone)
+                    : upstreams.ask(query, servers, overTcp);
         }
         return special != null && (answer == null || LocalNames.namesMesh(answer))
                 ? special.unknown(query, overTcp)
                 : answer;
+    }
+
+    /** Gives others the filter and the encryption of systemd-resolved, but not what it makes up for this host. */
+    private byte @Nullable [] askResolved(RawQuery query, boolean overTcp, List<InetSocketAddress> servers,
+            @Nullable MeshZone zone) throws IOException, InterruptedException {
+        // Its stub strips signatures. The second one, since version 250, keeps them.
+        byte[] answer = query.wantsDnssec() ? upstreams.ask(query, List.of(NameServers.RESOLVED_PROXY), overTcp) : null;
+        answer = answer == null ? upstreams.ask(query, servers, overTcp) : answer;
+        // Such as 127.0.1.1 from /etc/hosts, for the public name of this host.
+        return answer != null && (RawAnswer.isAuthoritative(answer) || LocalNames.namesMesh(answer))
+                ? upstreams.ask(query, behindResolver.apply(zone), overTcp)
+                : answer;
+    }
+
+    /** Null if this host has no name server. */
+    private byte @Nullable [] askLocal(RawQuery query, boolean overTcp) throws IOException, InterruptedException {
+        boolean hasFailed = true;
+        try {
+            byte[] answer = upstreams.ask(query, List.of(local), overTcp);
+            hasFailed = answer != null && query.codeOf(answer) == RawAnswer.REFUSED;
+            return answer;
+        } finally {
+            if (hasFailed) {
+                int _ = failuresInARow.updateAndGet(count -> Math.min(count + 1, FAILURES_MAX));
+            } else {
+                failuresInARow.set(0);
+            }
+        }
     }
 }

@@ -45,6 +45,10 @@ final class RawAnswer {
                 .array();
     }
 
+    static boolean isAuthoritative(byte[] answer) {
+        return (ByteBuffer.wrap(answer).getShort(2) & AUTHORITATIVE) != 0;
+    }
+
     private static short flags(byte[] message, int more) {
         return (short) ((ByteBuffer.wrap(message).getShort(2) & REPEATED_FLAGS) | RawQuery.ANSWER | RECURSION_AVAILABLE
                 | more);

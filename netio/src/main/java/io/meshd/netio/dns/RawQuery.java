@@ -126,6 +126,10 @@ record RawQuery(Bytes message, String name, int questionEnd, @Nullable Options o
         return name.toString().toLowerCase(Locale.ROOT);
     }
 
+    boolean wantsDnssec() {
+        return options != null && options.wantsDnssec;
+    }
+
     /** Skips a record. Returns it if it has the options, and limits the size of datagrams that they allow. */
     private static @Nullable Options readRecord(ByteBuffer buffer) {
         String _ = readName(buffer);

@@ -161,7 +161,7 @@ final class MeshAnswersTest {
         try (NameServer own = new NameServer(Map.of("A nas.example", NAS.bytes()), RawAnswer.REFUSED)) {
             QueryForwarder home = new QueryForwarder(own.at(), _ -> List.of(internet.at()));
             MeshAnswers host = new MeshAnswers(() -> zone, PHONE::equals, home);
-            for (int i = 0; i < QueryForwarder.REFUSALS_MAX; i++) {
+            for (int i = 0; i < QueryForwarder.FAILURES_MAX; i++) {
                 assertThat(home.failsDevices()).isFalse();
                 String _ = ask(host, PHONE, "bank.example");
             }
@@ -170,6 +170,10 @@ final class MeshAnswersTest {
             String _ = ask(host, PHONE, "nas.example");
             assertThat(home.failsDevices()).isFalse();
         }
+        for (int i = 0; i < QueryForwarder.FAILURES_MAX; i++) {
+            String _ = ask(answers, PHONE, "bank.example");
+        }
+        assertThat(forwarder.failsDevices()).as("on a host without a name server").isFalse();
     }
 
     @Test

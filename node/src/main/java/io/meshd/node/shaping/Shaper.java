@@ -118,7 +118,8 @@ public final class Shaper<P> {
      */
     private void leaveRoom(long nowNanos, Backlog backlog, int length) {
         SendLimit limit = backlog.line.limit(nowNanos);
-        double rate = Math.max(rate(nowNanos, backlog, limit), limit == null ? 0 : limit.presentBytesPerSecond());
+        double rate = Math.max(rate(nowNanos, backlog, limit),
+                limit == null ? 0 : (double) limit.presentBytesPerSecond());
         backlog.roomNanos = Math.min(DEBT_NANOS,
                 backlog.roomNanos + (long) (UNHELD_SHARE * (nowNanos - backlog.leftRoomNanos)));
         backlog.leftRoomNanos = nowNanos;
