@@ -15,6 +15,7 @@ import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.dns.Upstreams;
 import io.meshd.trust.DomainName;
+import io.meshd.trust.policy.Party;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.DatagramSocket;
@@ -114,13 +115,27 @@ final class MeshResolver implements MeshSockets.Resolver {
             }
             List<InetSocketAddress> servers = now.zone.forwarded().serversOf(name);
             if (!servers.isEmpty()) {
-                return ask(name, servers);
+                return ask(name, now.now == null ? servers : withoutStrangers(servers, now.now));
             }
         }
         if (DomainName.contains(DomainName.DEFAULT, name) && name.contains(".")) {
             return List.of();
         }
         return now.exitServers == null ? askHost(name) : ask(name, now.exitServers);
+    }
+
+    /** Where no gateway carries its network for this host, another machine has the address of a server there. */
+    private List<InetSocketAddress> withoutStrangers(List<InetSocketAddress> servers, Snapshot now) throws IOException {
+        List<Prefix> networks = Stream.concat(now.parties().members().stream().map(Party::networks),
+                now.map().withdrawn().byHost().values().stream()).flatMap(List::stream).toList();
+        List<InetSocketAddress> own = servers.stream().filter(server -> isInMesh(server.getAddress())
+                || networks.stream().noneMatch(network -> network.contains(IpAddress.of(server.getAddress()))))
+                .toList();
+        if (own.isEmpty()) {
+            throw new NoRouteToHostException("no gateway of the mesh leads to its name server "
+                    + IpAddress.of(servers.getFirst().getAddress()) + ": see `meshd status`");
+        }
+        return own;
     }
 
     /** The mesh may have got this name, or its domain, while the host was off. */

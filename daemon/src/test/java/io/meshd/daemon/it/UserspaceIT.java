@@ -239,6 +239,16 @@ class UserspaceIT {
             db.meshd("name", "add", "printer", "192.168.77.30").orThrow();
             await(SOON, () -> assertThat(type(job + fetch.replaceFirst("web$", "printer.mesh")))
                     .contains("no gateway of the mesh leads to its address 192.168.77.30"));
+            // The office and the laptop's home have the same range.
+            web.host().run("ip", "address", "add", "192.168.77.1/24", "dev", "eth0").orThrow();
+            laptop.run("ip", "address", "add", "192.168.77.2/24", "dev", "eth0").orThrow();
+            web.meshd("claim", "192.168.77.0/24").orThrow();
+            await(SOON, () -> assertSucceeds(db.meshd("approve", "web")));
+            db.meshd("name", "forward", "corp.example", "192.168.77.1").orThrow();
+            await(SOON, () -> assertThat(type(job + fetch.replaceFirst("web$", "x.corp.example")))
+                    .contains("no gateway of the mesh leads to its name server 192.168.77.1"));
+            db.meshd("name", "remove", "corp.example").orThrow();
+            laptop.run("ip", "address", "del", "192.168.77.2/24", "dev", "eth0").orThrow();
             db.meshd("rename", "web", "www").orThrow();
             await(SOON, () -> assertThat(type(job + fetch)).contains("has another name"));
             db.meshd("rename", "www", "web").orThrow();

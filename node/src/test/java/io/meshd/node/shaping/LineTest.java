@@ -57,7 +57,7 @@ class LineTest {
             host.stream(stream, 1_228);
             TcpModel upload = host.upload();
             if (hasRival) {
-                uplink.after(run / 2 * 170 * MILLI, uplink.host(false)::upload);
+                uplink.after(170 * MILLI * (run / 2), uplink.host(false)::upload);
             }
             Uplink.Host.Flow keys = host.flow(IpPacket.TCP);
             uplink.every(200 * MILLI, () -> {
