@@ -95,7 +95,7 @@ public final class NodeThread {
                     }
                 } catch (OutOfMemoryError _) {
                     // In a library, the program can fill the heap for a moment. Without this thread, all would hang.
-                    Thread.sleep(REST_MILLIS_MAX);
+                    TimeUnit.MILLISECONDS.sleep(REST_MILLIS_MAX);
                 }
             }
         } catch (InterruptedException _) {

@@ -42,7 +42,8 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
     /** Tables and chains that programs make when they start. A file that names one at boot is refused as a whole. */
     private static final Pattern OF_PROGRAM = Pattern
             .compile(
-                    "(?i)(libvirt|docker|netavark|incus|lx[cd]|cni|kube|cali|cilium|f2b|ts-|podman|mullvad|pve|proxmox|nm-).*");
+                    "(?i)(libvirt|docker|netavark|incus|lx[cd]|cni|kube"
+                            + "|cali|cilium|f2b|ts-|podman|mullvad|pve|proxmox|nm-).*");
     private static final Pattern INCLUDE = Pattern.compile("(?m)^\\s*include\\s");
     private static final String ZONE = "filter_IN_";
     private static final String ZONE_OF_IPTABLES = "IN_";
