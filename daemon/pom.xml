@@ -22,6 +22,10 @@
     <netty.arch>x86_64</netty.arch>
     <!-- What ./meshd runs, whichever build made it. -->
     <dist.folder>${project.basedir}/target/dist</dist.folder>
+    <!-- A Debian system whose JDK goes into the packages; empty for the JDK of the build. -->
+    <runtime.system/>
+    <!-- A release names the owner of its signing key. -->
+    <packages.maintainer>nobody &lt;nobody@invalid&gt;</packages.maintainer>
     <packages.phase>package</packages.phase>
     <packages.folder>${project.basedir}/target/package</packages.folder>
     <packages.name>meshd-${project.version}-linux-${linux.arch}</packages.name>
@@ -430,6 +434,7 @@
               <arguments>
                 <argument>${packages.folder}</argument>
                 <argument>${dist.folder}/lib</argument>
+                <argument>${runtime.system}/</argument>
               </arguments>
             </configuration>
           </execution>
@@ -502,8 +507,9 @@
               <packageName>meshd</packageName>
               <version>${meshd.version}</version>
               <architecture>${linux.arch}</architecture>
-              <summary>mesh VPN without a server</summary>
-              <description>Joins hosts into one private network. The package brings its own Java, and starts nothing.</description>
+              <summary>Mesh VPN without a server</summary>
+              <description>Joins hosts into one private network. Brings its own Java, and starts nothing.</description>
+              <packager>${packages.maintainer}</packager>
               <targetDir>${dist.folder}</targetDir>
               <outputFileName>meshd-${project.version}.${linux.arch}.rpm</outputFileName>
               <attach>false</attach>
@@ -551,7 +557,7 @@
                   <name>/usr/lib/meshd/libexec</name>
                   <collect>
                     <from>${maven.multiModuleProjectDirectory}/packaging</from>
-                    <includes>make-*,close-internet</includes>
+                    <includes>make-*,close-internet,after-install</includes>
                     <directories>false</directories>
                   </collect>
                   <mode>0755</mode>
@@ -588,7 +594,7 @@
                   <name>/usr/lib/meshd/runtime</name>
                   <collect>
                     <from>${packages.folder}/runtime</from>
-                    <includes>bin/*,lib/jexec,lib/jspawnhelper</includes>
+                    <includes>bin/*,lib/jspawnhelper</includes>
                     <directories>false</directories>
                   </collect>
                   <mode>0755</mode>
@@ -597,22 +603,31 @@
                   <name>/usr/lib/meshd/runtime</name>
                   <collect>
                     <from>${packages.folder}/runtime</from>
-                    <excludes>bin/*,lib/jexec,lib/jspawnhelper</excludes>
+                    <excludes>bin/*,lib/jspawnhelper</excludes>
                   </collect>
                 </entry>
                 <entry>
                   <name>/usr/share</name>
                   <collect>
                     <from>${packages.folder}/share</from>
-                    <excludes>zsh/**,doc/**</excludes>
+                    <excludes>zsh/**,doc/**,man/**</excludes>
                     <directories>false</directories>
                   </collect>
+                </entry>
+                <entry>
+                  <name>/usr/share/man</name>
+                  <collect>
+                    <from>${packages.folder}/share/man</from>
+                    <directories>false</directories>
+                  </collect>
+                  <documentation>true</documentation>
                 </entry>
                 <entry>
                   <name>/usr/share/doc/meshd</name>
                   <collect>
                     <from>${packages.folder}/share/doc/meshd</from>
                   </collect>
+                  <documentation>true</documentation>
                 </entry>
                 <entry>
                   <name>/usr/share/zsh/site-functions/_meshd</name>
@@ -674,7 +689,7 @@
             <data>
               <type>directory</type>
               <src>${maven.multiModuleProjectDirectory}/packaging</src>
-              <includes>make-*,close-internet</includes>
+              <includes>make-*,close-internet,after-install</includes>
               <mapper>
                 <type>perm</type>
                 <prefix>/usr/lib/meshd/libexec</prefix>
@@ -810,6 +825,35 @@
               </mapper>
             </data>
             <data>
+              <type>file</type>
+              <src>${maven.multiModuleProjectDirectory}/packaging/deb/lintian-overrides</src>
+              <dst>/usr/share/lintian/overrides/meshd</dst>
+              <mapper>
+                <type>perm</type>
+                <uid>0</uid>
+                <gid>0</gid>
+                <user>root</user>
+                <group>root</group>
+                <filemode>644</filemode>
+                <dirmode>755</dirmode>
+              </mapper>
+            </data>
+            <data>
+              <type>file</type>
+              <src>${maven.multiModuleProjectDirectory}/packaging/needrestart.conf</src>
+              <dst>/etc/needrestart/conf.d/meshd.conf</dst>
+              <conffile>true</conffile>
+              <mapper>
+                <type>perm</type>
+                <uid>0</uid>
+                <gid>0</gid>
+                <user>root</user>
+                <group>root</group>
+                <filemode>644</filemode>
+                <dirmode>755</dirmode>
+              </mapper>
+            </data>
+            <data>
               <type>link</type>
               <symlink>true</symlink>
               <linkName>/usr/bin/meshd</linkName>
@@ -846,7 +890,7 @@
                 <data>
                   <type>directory</type>
                   <src>${packages.folder}/runtime</src>
-                  <includes>bin/*,lib/jexec,lib/jspawnhelper</includes>
+                  <includes>bin/*,lib/jspawnhelper</includes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/lib/meshd/runtime</prefix>
@@ -861,7 +905,7 @@
                 <data>
                   <type>directory</type>
                   <src>${packages.folder}/runtime</src>
-                  <excludes>bin/*,lib/jexec,lib/jspawnhelper</excludes>
+                  <excludes>bin/*,lib/jspawnhelper</excludes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/lib/meshd/runtime</prefix>
@@ -910,6 +954,32 @@
     </plugins>
   </build>
   <profiles>
+    <profile>
+      <!-- For build/release.sh: the list of the libraries. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <projectType>application</projectType>
+                  <outputFormat>json</outputFormat>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <skipAttach>true</skipAttach>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <id>no-packages</id>
       <activation>

@@ -60,7 +60,6 @@
       <outputDirectory>runtime</outputDirectory>
       <includes>
         <include>bin/*</include>
-        <include>lib/jexec</include>
         <include>lib/jspawnhelper</include>
       </includes>
       <fileMode>0755</fileMode>
@@ -70,7 +69,6 @@
       <outputDirectory>runtime</outputDirectory>
       <excludes>
         <exclude>bin/*</exclude>
-        <exclude>lib/jexec</exclude>
         <exclude>lib/jspawnhelper</exclude>
       </excludes>
       <fileMode>0644</fileMode>

@@ -457,7 +457,7 @@ class PackageIT {
         for (String name : List.of("meshd.service", "meshd-closed.service")) {
             Path unit = Objects.requireNonNull(lab).folder().resolve(name);
             Files.writeString(unit, Files.readString(ROOT.resolve("packaging").resolve(name))
-                    .replaceAll("=(meshd|/usr/lib/meshd/libexec/close-internet) ", "=/bin/true "));
+                    .replaceAll("=meshd ", "=/bin/true "));
 
             SystemCommands.Result verified = SystemCommands
                     .run(List.of("systemd-analyze", "verify", "--man=no", unit.toString()));
