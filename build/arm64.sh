@@ -7,18 +7,10 @@ cd "$(dirname "$0")/.."
 . build/needs.sh
 . build/system.sh
 needs_root_on_x86_64
-needs qemu-system-aarch64=qemu-system-arm qemu-aarch64-static=qemu-user-static \
-    mke2fs=e2fsprogs ip=iproute2 socat=socat
+needs qemu-system-aarch64=qemu-system-arm mke2fs=e2fsprogs ip=iproute2 socat=socat
 folder=$PWD/.build/arm64
 system=$folder/system
 lab=meshd-arm64
-
-# The kernel runs the system's ARM64 programs with the emulator.
-emulate() {
-    local formats=/proc/sys/fs/binfmt_misc
-    [[ -e $formats/register ]] || mount -t binfmt_misc binfmt_misc $formats
-    [[ -e $formats/qemu-aarch64 ]] || cat /usr/lib/binfmt.d/qemu-aarch64.conf >$formats/register
-}
 
 package=$(ls daemon/target/dist/meshd_*_all.deb 2>/dev/null || true)
 if [[ -z $package ]]; then
@@ -26,7 +18,7 @@ if [[ -z $package ]]; then
     package=$(ls daemon/target/dist/meshd_*_all.deb)
 fi
 mkdir -p "$folder"
-emulate
+emulate_arm64
 make_system "$system" trixie --architectures=arm64 --skip=check/qemu \
     --include=systemd-sysv,dbus,udev,kmod,procps,iproute2,linux-image-cloud-arm64,initramfs-tools,zstd \
     --chrooted-customize-hook='echo /dev/vda / ext4 defaults 0 1 >/etc/fstab && echo pi >/etc/hostname &&

@@ -36,3 +36,11 @@ in_system() {
         cd /
         exec "$@"' "$@"
 }
+
+# Has the kernel run the programs of ARM64 systems with an emulator.
+emulate_arm64() {
+    local formats=/proc/sys/fs/binfmt_misc
+    needs qemu-aarch64-static=qemu-user-static
+    [[ -e $formats/register ]] || mount -t binfmt_misc binfmt_misc $formats
+    [[ -e $formats/qemu-aarch64 ]] || cat /usr/lib/binfmt.d/qemu-aarch64.conf >$formats/register
+}

@@ -56,8 +56,10 @@ public final class NotTyped {
             "waits for the recovery line; StolenAdministratorIT types it, with the time of its theft",
             Map.of("docs/trust.md", Set.of("sudo meshd untrust alpha --since 2d --recovery")),
 
-            "needs an SSH server; build/newcomer.sh has one",
-            Map.of("README.md", Set.of("ssh beta.mesh")),
+            "need an SSH server or a release; build/newcomer.sh and build/release/install.sh have these",
+            Map.of("README.md", Set.of("ssh beta.mesh"),
+                    OPERATIONS, Set.of("curl -fsSL RELEASE_URL/install.sh | sudo sh",
+                            "curl -fsSL RELEASE_URL/install.sh | sudo MESHD_JOIN=meshd://… sh")),
             "an example of the notation",
             Map.of("CONTRIBUTING.md", Set.of("sudo meshd trust 'ssh-ed25519 AAAAC3… beta'",
                     "sudo meshd ping -c 2 beta")));

@@ -118,8 +118,9 @@ public final class Page {
     /** All pages: those in the root folder, such as the README, and those in {@code docs}, ordered by path. */
     public static List<Page> all() {
         try (Stream<Path> files = Files.walk(DOCS)) {
-            return Stream.concat(Stream.of("README.md", "CONTRIBUTING.md", "CHANGELOG.md",
-                    "authorized_keys.example/README.md").map(ROOT::resolve),
+            return Stream.concat(
+                    Stream.of("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", "packaging/README.md",
+                            "authorized_keys.example/README.md").map(ROOT::resolve),
                     files.filter(path -> path.toString().endsWith(".md")).sorted()).map(Page::new).toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -31,7 +31,9 @@ import org.commonmark.renderer.html.HtmlRenderer;
 final class Site {
     private static final String INDEX = "README.md";
     private static final Map<String, String> OUTSIDE = Map.of(INDEX, "index.html", "CONTRIBUTING.md",
-            "contributing.html", "CHANGELOG.md", "changes.html", "authorized_keys.example/README.md",
+            "contributing.html", "CHANGELOG.md", "changes.html", "SECURITY.md", "vulnerabilities.html",
+            "packaging/README.md", "packaging.html",
+            "authorized_keys.example/README.md",
             "authorized-keys.html");
 
     private final Map<String, Page> pages = new TreeMap<>();
@@ -49,9 +51,9 @@ final class Site {
                 "docs/monitoring/logs.md",
                 "docs/troubleshooting.md");
         group("Look up", "docs/cli.md", "docs/configuration.md", "authorized_keys.example/README.md",
-                "docs/security.md", "docs/control.md", "docs/schema/README.md", "docs/performance.md");
+                "docs/security.md", "SECURITY.md", "docs/control.md", "docs/schema/README.md", "docs/performance.md");
         group("Inside", "docs/architecture.md", "docs/protocol.md", "docs/examples/embed/README.md", "CONTRIBUTING.md",
-                "CHANGELOG.md");
+                "packaging/README.md", "CHANGELOG.md");
         List<Page> named = groups.values().stream().flatMap(List::stream).toList();
         groups.put("More", pages.values().stream().filter(page -> !named.contains(page)).toList());
         renderer = HtmlRenderer.builder().extensions(Page.EXTENSIONS).build();

@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# Installs a release by install.sh in an emulated ARM64 machine without Java, which joins a host on x86-64.
+# Usage: build/release/arm64.sh RELEASE [SUITE...]; default: bookworm trixie
+set -euo pipefail
+. "$(dirname "$0")/steps.sh"
+suites=("${@:2}")
+(($# > 1)) || suites=(bookworm trixie)
+hosts=alpha
+
+for suite in "${suites[@]}"; do
+    echo "== $suite"
+    make_machine_system "$suite" arm64
+    fetch_dependencies "$release"/apt/pool/meshd_*_arm64.deb
+    machine=$system
+    make_host_system bookworm
+    fetch_dependencies "$release"/apt/pool/meshd_*_amd64.deb
+    start_hosts
+    serve
+    start_machine pi "$machine" arm64
+    step "pi is an ARM64 machine without Java" on pi '[ "$(uname -m)" = aarch64 ] && ! test -e /usr/lib/jvm'
+    step "alpha installs" on alpha "$install MESHD_NO_CACHE=1 sh"
+    step "and invites" on alpha "sudo meshd invite"
+    # In emulation, the cache would take a quarter of an hour, and `join` may not wait long enough for the daemon.
+    step "pi installs and joins" on pi \
+        "$install MESHD_NO_CACHE=1 MESHD_JOIN=$(grep -o 'meshd://[^ ]*' <<<"$output" | head -n 1) sh 2>&1 | tee log;
+        grep -E '^joined|this host has joined, but the daemon does not answer' log"
+    soon "and pings" 300 on pi "sudo meshd ping -c 1 alpha"
+    soon "ssh works" 60 on alpha "ssh pi.mesh true"
+done
+echo passed

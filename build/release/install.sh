@@ -1,0 +1,67 @@
+#!/usr/bin/env bash
+# Installs a release by install.sh on clean Debian systems without Java, and removes it.
+# Usage: build/release/install.sh RELEASE [SUITE...]; default: bookworm trixie
+set -euo pipefail
+. "$(dirname "$0")/steps.sh"
+suites=("${@:2}")
+(($# > 1)) || suites=(bookworm trixie)
+# What an installation may change in the network, without counters and lifetimes.
+network='ip -br link; ip rule; ip -6 rule; ip route show table all; cat /etc/hosts'
+
+from_nothing_to_a_ping() {
+    local begun=$SECONDS
+    step "alpha installs" on alpha "$install sh"
+    step "and invites" on alpha "sudo meshd invite"
+    step "beta installs and joins" on beta "$install MESHD_JOIN=$(grep -o 'meshd://[^ ]*' <<<"$output" | head -n 1) sh"
+    step "and pings" on beta "sudo meshd ping -c 1 alpha"
+    echo "both hosts, one after the other: $((SECONDS - begun)) s"
+    soon "ssh works" 20 on alpha "ssh beta.mesh true"
+    step "names of files keep their umlauts" on beta "meshd identity init --home /root/küche && test -d /root/küche"
+    soon "the start-up cache follows" 600 on beta "ls /usr/lib/meshd/cache/*/{meshd,command}.aot"
+    step "a second run changes nothing" on beta "$install sh && meshd ping -c 1 alpha"
+}
+
+changed_files() {
+    spoil "$work"/served/apt/dists/stable/main/binary-amd64/Packages
+    refused "a changed index is refused" 'Hash Sum mismatch' on alpha "$install sh"
+    restore
+    sed -i 's/^Label: meshd/Label: mashd/' "$work/served/apt/dists/stable/InRelease"
+    refused "so is a changed release file" 'refuses its signature' on alpha "$install sh"
+    step "which leaves no source" on alpha "! test -e /etc/apt/sources.list.d/meshd.list"
+    restore
+    spoil "$work"/served/apt/pool/meshd_*_amd64.deb
+    refused "and a changed package" 'Hash Sum mismatch' on alpha "$install sh"
+    spoil "$work"/served/archives/meshd-*-linux-x86_64.tar.gz
+    refused "and a changed archive" 'not the one that was signed' as_user "curl -fsSL $url/install.sh | sh"
+    (cd "$work/served/archives" && sha256sum meshd-* >SHA256SUMS)
+    refused "also with its checksum" 'not the one that was signed' as_user "curl -fsSL $url/install.sh | sh"
+    step "nothing was installed" on alpha "! test -e /usr/lib/meshd && ! test -e ~user/.local/lib/meshd"
+    restore
+}
+
+as_user() { on alpha "id user >/dev/null 2>&1 || useradd -m user; runuser --login user --command '$1'"; }
+
+for suite in "${suites[@]}"; do
+    echo "== $suite"
+    make_host_system "$suite"
+    # Debian 13 lacks gpgv, which the archive needs.
+    fetch_dependencies "$release"/apt/pool/meshd_*_amd64.deb gpgv
+    start_hosts
+    serve
+    step "there is no Java" on alpha '! command -v java && ! test -e /usr/lib/jvm'
+    step "alpha has gpgv" on alpha 'command -v gpgv || apt-get install -y gpgv'
+    before=$(on beta "$network")
+    changed_files
+    from_nothing_to_a_ping
+
+    step "alpha invites a user without root" on alpha "meshd invite --name user"
+    step "who installs and joins" as_user \
+        "curl -fsSL $url/install.sh | MESHD_NO_CACHE=1 MESHD_JOIN=$(grep -o 'meshd://[^ ]*' <<<"$output" | head -n 1) sh"
+    step "and pings" as_user ".local/bin/meshd ping -c 1 beta"
+
+    step "beta removes meshd" on beta "apt-get remove -y meshd"
+    step "which leaves no rule, route or name" diff <(echo "$before") <(on beta "$network")
+    step "no table and no process" on beta "! nft list tables | grep meshd && ! pgrep -f 'io[.]meshd'"
+    step "and keeps the key" on beta "test -s /var/lib/meshd/identity"
+done
+echo passed

@@ -1,0 +1,110 @@
+#!/usr/bin/env bash
+# Upgrades 0.2.0 to a release by `apt upgrade`, in an ssh session through the mesh, beside two transfers: as usual, with a
+# broken configuration, and with a session that dies. Then goes back to 0.2.0. Needs a clone with its history.
+# Usage: build/release/upgrade.sh RELEASE [machine]; with "machine", beta is a virtual machine in place of a container
+set -euo pipefail
+. "$(dirname "$0")/steps.sh"
+old=$folder/meshd_0.2.0_amd64.deb
+is_machine=${2:-}
+# In emulation, the cache would take a quarter of an hour.
+quick=${is_machine:+MESHD_NO_CACHE=1}
+upgrade="$quick DEBIAN_FRONTEND=noninteractive apt-get upgrade -y"
+
+build_old() (
+    mkdir -p "$work/old" "$folder"
+    git archive 3826871c | tar -x -C "$work/old" --exclude='*/src/test'
+    cd "$work/old"
+    maven -DskipTests -Dspotless.check.skip=true -Denforcer.skip=true package
+    cp daemon/target/dist/meshd_0.2.0_amd64.deb "$old"
+)
+
+pid() { on beta "systemctl show -P MainPID meshd"; }
+is_new() { on beta "dpkg-query -W -f '\${Status} \${Version}' meshd | grep 'ok installed 0.*+'"; }
+runs_new() { on alpha "meshd status --json" | python3 -c 'import json, sys; assert not json.load(sys.stdin)["overview"]["older"]'; }
+
+back_to_old() {
+    step "beta installs 0.2.0" on beta "MESHD_NO_CACHE=1 apt-get install -y --allow-downgrades ./meshd_0.2.0_amd64.deb"
+}
+
+# A numbered line each 50 ms, in both directions. The receivers note when each arrives.
+begin_transfers() {
+    local send='for ((i = 1; ; i++)); do [ ! -e stop ] || break; printf "%d %01000d\n" $i 0; sleep 0.05; done; echo end'
+    local take='while read -r number _; do echo $number $EPOCHREALTIME; done >taken'
+    on alpha "rm -f stop taken"
+    on beta "rm -f stop taken"
+    soon "alpha reaches beta" 120 on alpha "ssh -o ConnectTimeout=5 beta.mesh true"
+    soon "and names it as older" 60 on alpha "meshd status | grep 'older version *beta'"
+    on alpha "($send) | ssh beta.mesh $(printf %q "$take")" &
+    transfers=($!)
+    on alpha "ssh -n beta.mesh $(printf %q "$send") | ($take)" &
+    transfers+=($!)
+    sleep 3
+}
+
+end_transfers() {
+    local host job
+    on alpha "touch stop"
+    on beta "touch stop"
+    for job in "${transfers[@]}"; do
+        wait "$job" || fails "a transfer has ended"
+    done
+    for host in alpha beta; do
+        step "the transfer to $host is whole" awk '$1 != NR && $1 != "end" { exit 1 } NR > 1 && $2 - last > gap { gap = $2 - last }
+            { last = $2; final = $1 } END { printf "%.1f", gap; exit final != "end" }' <(on $host "cat taken")
+        echo "its longest gap: $output s"
+    done
+}
+
+[[ -e $old ]] || with_progress "building 0.2.0" build_old
+if [[ -n $is_machine ]]; then
+    hosts=alpha
+    make_machine_system bookworm amd64
+    fetch_dependencies "$old"
+    machine=$system
+fi
+make_host_system bookworm
+fetch_dependencies "$old"
+start_hosts
+serve
+[[ -z $is_machine ]] || start_machine beta "$machine" amd64
+step "alpha installs the release" on alpha "$install MESHD_NO_CACHE=1 sh"
+back_to_old
+step "beta adds the repository" on beta "curl -fsSL $url/key.asc >/etc/apt/keyrings/meshd.asc &&
+    echo 'deb [signed-by=/etc/apt/keyrings/meshd.asc] $url/apt stable main' >/etc/apt/sources.list &&
+    rm -f /etc/apt/sources.list.d/* && apt-get update --no-list-cleanup && systemctl enable --now meshd"
+step "alpha invites" on alpha "meshd invite"
+soon "beta joins" 200 on beta "meshd join $(grep -o 'meshd://[^ ]*' <<<"$output" | head -n 1)"
+
+echo "== as usual"
+begin_transfers
+step "apt upgrade ends in its session" on alpha "ssh -tt beta.mesh '$upgrade' </dev/null"
+step "beta has the release" is_new
+soon "and runs it" 60 runs_new
+end_transfers
+
+echo "== with a broken configuration"
+back_to_old
+begin_transfers
+before=$(pid)
+on beta "touch /etc/meshd/meshd.toml; cp /etc/meshd/meshd.toml good.toml; echo nonsense >>/etc/meshd/meshd.toml"
+step "apt upgrade ends in its session" on alpha "ssh -tt beta.mesh '$upgrade' </dev/null"
+step "and says what is wrong" grep -qz 'meshd.toml.*the earlier version runs on' <<<"$output"
+step "the old daemon runs on" test "$(pid)" = "$before"
+step "and lets the owner mend it" on alpha "ssh -n beta.mesh 'cp good.toml /etc/meshd/meshd.toml && systemctl restart meshd'"
+soon "beta runs the release" 60 runs_new
+end_transfers
+
+echo "== with a session that dies"
+back_to_old
+begin_transfers
+on alpha "exec ssh -tt -o SetEnv=DOOMED=1 beta.mesh '$upgrade' </dev/null" >"$work/session" 2>&1 &
+for _ in $(seq 3000); do
+    ! grep -q 'Unpacking meshd' "$work/session" || break
+    sleep 0.1
+done
+step "the session dies while dpkg unpacks" on alpha "pkill -KILL -f '^ssh .*DOOMED'"
+step "before it was done" test -z "$(grep 'Setting up meshd' "$work/session" || true)"
+soon "beta has the release" 400 is_new
+soon "and runs it" 300 runs_new
+end_transfers
+echo passed

@@ -1,0 +1,54 @@
+# Two services, each with its own name in the mesh, and with no port on the host. See docs/operations.md#container.
+# MESHD_IMAGE names the image, and the file "invitation" has the line of `meshd invite --uses 2`.
+x-meshd: &meshd
+  image: ${MESHD_IMAGE:?the image of meshd}
+  restart: unless-stopped
+  cap_drop: [ALL]
+  secrets: [invitation]
+  healthcheck:
+    test: [CMD, meshd, daemon, status]
+    interval: 1m
+    start_period: 1m
+
+services:
+  # With an interface: peers reach all ports of the service at wiki.mesh, and the service reaches them.
+  wiki-mesh:
+    <<: *meshd
+    hostname: wiki
+    cap_add: [NET_ADMIN, NET_BIND_SERVICE]
+    devices: [/dev/net/tun]
+    environment:
+      MESHD_JOIN: /run/secrets/invitation
+    volumes: [wiki-state:/var/lib/meshd, wiki-config:/etc/meshd]
+  wiki:
+    image: nginx
+    network_mode: service:wiki-mesh
+    depends_on:
+      wiki-mesh: {condition: service_healthy, restart: true}
+
+  # Without any right. Open the port once: docker compose exec notes-mesh meshd expose 80
+  notes-mesh:
+    <<: *meshd
+    hostname: notes
+    user: "65534:65534"
+    read_only: true
+    command: [up, --userspace]
+    environment:
+      MESHD_JOIN: /run/secrets/invitation
+      MESHD_HOME: /var/lib/meshd-userspace
+    volumes: [notes-state:/var/lib/meshd-userspace]
+  notes:
+    image: nginx
+    network_mode: service:notes-mesh
+    depends_on:
+      notes-mesh: {condition: service_healthy, restart: true}
+
+secrets:
+  # Compose keeps the file's mode, and neither container may override it: let all read the file, in a folder of mode 700.
+  invitation:
+    file: invitation
+
+volumes:
+  wiki-state:
+  wiki-config:
+  notes-state:

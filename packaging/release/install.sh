@@ -1,0 +1,137 @@
+#!/bin/sh
+# Installs meshd by apt, dnf or zypper, else from an archive, and starts it. Checks each download with the key below.
+#   MESHD_JOIN=TOKEN|FILE   also joins a mesh by this invitation
+#   MESHD_START=no          starts nothing and creates no key, as the template of a machine needs it
+set -eu
+url='@URL@'
+version='@VERSION@'
+
+key() {
+    cat <<'END'
+@KEY@
+END
+}
+
+say() { echo "meshd: $*"; }
+has() { command -v "$1" >/dev/null 2>&1; }
+fail() {
+    echo "error: $*" >&2
+    exit 1
+}
+run() {
+    echo "+ $*"
+    "$@" </dev/null
+}
+
+# On a new machine, other programs run apt too, and it cannot wait for all of its locks.
+apt_get() {
+    echo "+ apt-get $*"
+    for _ in $(seq 300); do
+        LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -q -y "$@" </dev/null 2>"$work/errors" && return
+        grep -q 'Could not get lock' "$work/errors" || break
+        sleep 2
+    done
+    cat "$work/errors" >&2
+    return 1
+}
+
+by_apt() {
+    list=/etc/apt/sources.list.d/meshd.list
+    say "adding the repository in $list, and its key in /etc/apt/keyrings/meshd.asc"
+    mkdir -p /etc/apt/keyrings /etc/apt/sources.list.d
+    key >/etc/apt/keyrings/meshd.asc
+    echo "deb [arch=$(dpkg --print-architecture) signed-by=/etc/apt/keyrings/meshd.asc] $url/apt stable main" >$list
+    if ! apt_get update -o APT::Update::Error-Mode=any -o Dir::Etc::SourceList=$list -o Dir::Etc::SourceParts=- \
+        --no-list-cleanup; then
+        # Otherwise each later update of this host would fail.
+        rm $list
+        fail "apt cannot read the repository, or refuses its signature; meshd is not installed"
+    fi
+    # A new machine does not know the dependencies yet, and an old one names versions that are gone.
+    apt_get install --no-remove meshd && return
+    apt_get update || true
+    apt_get install --no-remove meshd || fail "apt cannot install meshd"
+}
+
+# by_rpm PROGRAM FOLDER
+by_rpm() {
+    say "adding the repository in $2/meshd.repo, and its key in /etc/pki/rpm-gpg/meshd.asc"
+    mkdir -p /etc/pki/rpm-gpg "$2"
+    key >/etc/pki/rpm-gpg/meshd.asc
+    printf '%s\n' '[meshd]' name=meshd "baseurl=$url/rpm" gpgcheck=1 repo_gpgcheck=1 \
+        gpgkey=file:///etc/pki/rpm-gpg/meshd.asc >"$2/meshd.repo"
+    run rpm --import /etc/pki/rpm-gpg/meshd.asc
+    run "$1" install -y meshd || fail "$1 cannot install meshd"
+}
+
+fetch() {
+    if has curl; then
+        run curl -fsSL -o "$work/$1" "$url/archives/$1"
+    else
+        run wget -q -O "$work/$1" "$url/archives/$1"
+    fi
+}
+
+# by_archive PREFIX: unpacks into PREFIX/lib, and links the command into PREFIX/bin.
+by_archive() {
+    name=meshd-$version-linux-$machine
+    has gpgv || fail "the signature needs gpgv: install GnuPG"
+    for file in SHA256SUMS SHA256SUMS.asc "$name.tar.gz"; do
+        fetch "$file"
+    done
+    key | grep -v '^[-=]' | base64 -d >"$work/key.gpg"
+    if ! run gpgv --homedir "$work" --keyring "$work/key.gpg" "$work/SHA256SUMS.asc" "$work/SHA256SUMS" \
+        || ! (cd "$work" && grep " $name.tar.gz\$" SHA256SUMS | sha256sum -c); then
+        fail "the archive is not the one that was signed; meshd is not installed"
+    fi
+    mkdir -p "$1/lib" "$1/bin"
+    run tar -xzf "$work/$name.tar.gz" --no-same-owner -C "$work"
+    # A daemon that runs keeps the files that it has open.
+    rm -rf "$1/lib/meshd"
+    mv "$work/$name" "$1/lib/meshd"
+    run ln -sf "$1/lib/meshd/bin/meshd" "$1/bin/meshd"
+    meshd=$1/bin/meshd
+    say "installed $meshd without a service; see $url/operations.html#other-distributions"
+}
+
+# The shell runs nothing until the download of this script is complete.
+main() {
+    umask 022
+    machine=$(uname -m)
+    case "$(uname -s) $machine $(getconf LONG_BIT 2>/dev/null)" in
+        'Linux x86_64 64' | 'Linux aarch64 64') ;;
+        *) fail "the packages need a Linux of 64 bits on x86-64 or ARM64; see $url/userspace.html#systems" ;;
+    esac
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    meshd=meshd options='' is_package=''
+    if [ "$(id -u)" != 0 ]; then
+        say "without root, this host runs in user space"
+        options=--userspace
+        by_archive "$HOME/.local"
+    elif has apt-get && has dpkg; then
+        is_package=1
+        by_apt
+    elif has dnf; then
+        is_package=1
+        by_rpm dnf /etc/yum.repos.d
+    elif has zypper; then
+        is_package=1
+        by_rpm zypper /etc/zypp/repos.d
+    else
+        by_archive /usr/local
+    fi
+
+    # Other users can read the arguments of a command, so the token goes by its input.
+    if [ -n "${MESHD_JOIN:-}" ]; then
+        say "joining the mesh"
+        if [ -f "$MESHD_JOIN" ]; then cat "$MESHD_JOIN"; else echo "$MESHD_JOIN"; fi | "$meshd" join $options -
+    elif [ -n "$is_package" ] && [ -d /run/systemd/system ] && [ "${MESHD_START:-}" != no ]; then
+        run systemctl enable --now meshd
+        say "next, run 'sudo meshd invite' here, or 'sudo meshd join TOKEN' with the invitation of another host"
+    else
+        say "installed; 'meshd help' lists the commands"
+    fi
+}
+
+main
