@@ -15,7 +15,6 @@ import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.dns.Upstreams;
 import io.meshd.trust.DomainName;
-import io.meshd.trust.policy.Party;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.DatagramSocket;
@@ -34,6 +33,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +47,7 @@ final class MeshResolver implements MeshSockets.Resolver {
 
     private final MeshSockets sockets;
     private final BooleanSupplier hasDecisions;
+    private final Supplier<List<Prefix>> leftOut;
     private final long startedNanos = System.nanoTime();
     private volatile boolean isCurrent;
     private final Upstreams upstreams = new Upstreams(new SocketsToServers());
@@ -81,8 +82,14 @@ final class MeshResolver implements MeshSockets.Resolver {
         }
     }
 
-    /** {@code hasDecisions} tells whether this host has all decisions that a peer has, and may wait for that answer. */
-    MeshResolver(MeshSockets sockets, BooleanSupplier hasDecisions) {
+    /**
+     * Creates a resolver.
+     *
+     * @param hasDecisions tells whether this host has all decisions that a peer has, and may wait for that answer
+     * @param leftOut      returns the networks of gateways that overlap those of this host
+     */
+    MeshResolver(MeshSockets sockets, BooleanSupplier hasDecisions, Supplier<List<Prefix>> leftOut) {
+        this.leftOut = leftOut;
         this.hasDecisions = hasDecisions;
         this.sockets = sockets;
     }
@@ -126,7 +133,7 @@ final class MeshResolver implements MeshSockets.Resolver {
 
     /** Where no gateway carries its network for this host, another machine has the address of a server there. */
     private List<InetSocketAddress> withoutStrangers(List<InetSocketAddress> servers, Snapshot now) throws IOException {
-        List<Prefix> networks = Stream.concat(now.parties().members().stream().map(Party::networks),
+        List<Prefix> networks = Stream.concat(Stream.of(leftOut.get()),
                 now.map().withdrawn().byHost().values().stream()).flatMap(List::stream).toList();
         List<InetSocketAddress> own = servers.stream().filter(server -> isInMesh(server.getAddress())
                 || networks.stream().noneMatch(network -> network.contains(IpAddress.of(server.getAddress()))))

@@ -7,6 +7,7 @@ import io.meshd.config.ports.PortForward;
 import io.meshd.config.ports.ProxyPassword;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Faults;
+import io.meshd.daemon.report.StatusWarnings;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.netio.netlink.SocketOwner;
 import java.io.IOException;
@@ -46,7 +47,8 @@ final class PortOpener implements AutoCloseable {
         this.log = log;
         this.faults = faults;
         this.user = Owner.ofThisProcess().uid();
-        this.resolver = new MeshResolver(sockets, hasDecisions);
+        this.resolver = new MeshResolver(sockets, hasDecisions,
+                () -> log.present().stream().flatMap(one -> StatusWarnings.ownNetworks(one).stream()).toList());
         this.dialer = new Dialer(sockets, resolver);
         sockets.resolver(resolver);
     }

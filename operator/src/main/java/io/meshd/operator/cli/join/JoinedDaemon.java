@@ -19,6 +19,7 @@ import io.meshd.operator.control.Readiness;
 import io.meshd.operator.control.ReloadReport;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.control.WhyReport;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
@@ -232,8 +233,8 @@ final class JoinedDaemon {
         for (int i = 0; i < SLOW_REQUESTS_MAX; i++) {
             try {
                 return invocation.daemon().ask(request, type);
-            } catch (SocketTimeoutException _) {
-                // The daemon was even too slow to say so.
+            } catch (SocketTimeoutException | EOFException _) {
+                // The daemon was even too slow to say so, or this command too slow to ask.
             } catch (ControlException e) {
                 if (e.code() != ControlException.Code.TIMEOUT) {
                     throw e;
