@@ -1,0 +1,33 @@
+package io.meshd.daemon.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.daemon.sockets.MeshSockets;
+import io.meshd.daemon.sockets.SharedStack;
+import io.meshd.identity.Prefix;
+import io.meshd.netio.dns.MeshZone;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+
+class MeshResolverTest {
+
+    private static MeshResolver.View with(MeshZone.Host... peers) {
+        return new MeshResolver.View(
+                new MeshZone("mesh", new MeshZone.Host("laptop", List.of(WiredHost.LAPTOP)), List.of(peers), List.of()),
+                Prefix.DEFAULT_ROUTES, List.of(), null);
+    }
+
+    @Test
+    void justAfterTheStartAnUnknownNameWaitsForTheDecisions() throws IOException {
+        AtomicReference<MeshResolver> resolver = new AtomicReference<>();
+        resolver.set(new MeshResolver(new MeshSockets(new SharedStack()), () -> {
+            resolver.get().follow(with(new MeshZone.Host("web", List.of(WiredHost.DB))));
+            return true;
+        }, List::of));
+        resolver.get().follow(with());
+
+        assertThat(resolver.get().resolve("web")).containsExactly(WiredHost.DB.toInetAddress());
+    }
+}
