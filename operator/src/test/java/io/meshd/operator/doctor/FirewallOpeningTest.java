@@ -69,8 +69,14 @@ final class FirewallOpeningTest {
 
     @Test
     void aFileForTheBootGetsNoChainThatItLacks() {
-        String rules = "*filter\n:INPUT ACCEPT [0:0]\n:PANEL-IN - [0:0]\n"
-                + "-A INPUT -j PANEL-IN\n-A PANEL-IN -j DROP\nCOMMIT\n";
+        String rules = """
+                *filter
+                :INPUT ACCEPT [0:0]
+                :PANEL-IN - [0:0]
+                -A INPUT -j PANEL-IN
+                -A PANEL-IN -j DROP
+                COMMIT
+                """;
         List<Ruleset.Stop> stops = iptables(rules).stops("input", CALL);
 
         assertThat(FirewallOpening.port(PORT).remedy(stops, _ -> rules)).contains("write `-A PANEL-IN ");
