@@ -20,11 +20,10 @@ for suite in "${suites[@]}"; do
     step "pi is an ARM64 machine without Java" on pi '[ "$(uname -m)" = aarch64 ] && ! test -e /usr/lib/jvm'
     step "alpha installs" on alpha "$install MESHD_NO_CACHE=1 sh"
     step "and invites" on alpha "sudo meshd invite"
-    # In emulation, the cache would take a quarter of an hour, and `join` may not wait long enough for the daemon.
+    # In emulation, the cache would take a quarter of an hour.
     step "pi installs and joins" on pi \
-        "$install MESHD_NO_CACHE=1 MESHD_JOIN=$(grep -o 'meshd://[^ ]*' <<<"$output" | head -n 1) sh 2>&1 | tee log;
-        grep -E '^joined|this host has joined, but the daemon does not answer' log"
-    soon "and pings" 300 on pi "sudo meshd ping -c 1 alpha"
+        "$install MESHD_NO_CACHE=1 MESHD_JOIN=$(grep -o 'meshd://[^ ]*' <<<"$output" | head -n 1) sh"
+    step "and pings" on pi "sudo meshd ping -c 1 alpha"
     soon "ssh works" 60 on alpha "ssh pi.mesh true"
 done
 echo passed
