@@ -1,8 +1,10 @@
 package io.meshd.node;
 
-import io.meshd.identity.Prefix;
 import io.meshd.discovery.MemberSnapshot;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
 import io.meshd.nat.Decision;
+import io.meshd.nat.PathState;
 import io.meshd.nat.PathView;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MemberState;
@@ -46,6 +48,14 @@ public record NeighbourView(PeerGrant grant, MemberState state, @Nullable Member
     /** The networks that it claims and this host does not grant, without default routes. */
     public List<Prefix> ungranted() {
         return record == null ? List.of() : RoutePlan.ungranted(grant, record);
+    }
+
+    /** Whether it answers at an address in this network. If that is its LAN, this host is there too. */
+    public boolean answersWithin(Prefix network) {
+        return hasSession && candidates.stream()
+                .filter(path -> path.chosen() || path.state() == PathState.ALIVE || path.state() == PathState.UNSOUND)
+                .anyMatch(path -> path.endpoint() instanceof Endpoint.Direct direct
+                        && network.contains(IpAddress.of(direct.address().getAddress())));
     }
 
     /** Returns whether its path is a TCP connection, whichever side has opened it. */

@@ -1,6 +1,7 @@
 package io.meshd.trust;
 
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
 import io.meshd.protocol.Capability;
@@ -107,6 +108,18 @@ public final class PolicyCommands {
                     .flatMap(one -> one instanceof Statement.Name name ? Stream.of(name.name()) : Stream.empty());
             default -> Stream.empty();
         };
+    }
+
+    /** See {@link TrustMap#networks}. */
+    Map<PublicKey, List<Prefix>> networks() {
+        LoggedMesh mesh = ruling();
+        return mesh == null
+                ? Map.of()
+                : mesh.roster().hosts().stream()
+                        .flatMap(host -> WithdrawnNetworks.everGranted(mesh.replay(), host.key()).stream()
+                                .map(network -> Map.entry(host.key(), network)))
+                        .collect(Collectors.groupingBy(Map.Entry::getKey,
+                                Collectors.mapping(Map.Entry::getValue, Collectors.toUnmodifiableList())));
     }
 
     public WithdrawnNetworks withdrawn() {

@@ -262,7 +262,7 @@ public final class TrustKeeper {
                         policy.present(),
                         policy.isAdministrator(),
                         meshes.home() instanceof LoggedMesh home ? DhtChoice.of(home.replay()) : DhtChoice.NONE,
-                        policy.withdrawn(), policy.names()),
+                        policy.withdrawn(), policy.names(), policy.networks()),
                 shared(local), meshes.exchanged().stream().collect(Collectors.toMap(mesh -> mesh.log().id(),
                         mesh -> Math.min(mesh.replay().entries().size(), memory.stored(mesh)), Math::min)),
                 newName, warnings, news,

@@ -9,6 +9,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
 import io.meshd.nat.AddressScope;
 import io.meshd.netio.dns.AddressQuery;
 import io.meshd.netio.dns.DnsServer;
@@ -31,9 +32,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +45,7 @@ final class MeshResolver implements MeshSockets.Resolver {
     private static final long LOOK_MILLIS = 50;
 
     private final MeshSockets sockets;
-    private final BooleanSupplier hasDecisions;
-    private final Supplier<List<Prefix>> leftOut;
+    private final NodeQueries node;
     private final long startedNanos = System.nanoTime();
     private volatile boolean isCurrent;
     private final Upstreams upstreams = new Upstreams(new SocketsToServers());
@@ -82,15 +80,8 @@ final class MeshResolver implements MeshSockets.Resolver {
         }
     }
 
-    /**
-     * Creates a resolver.
-     *
-     * @param hasDecisions tells whether this host has all decisions that a peer has, and may wait for that answer
-     * @param leftOut      returns the networks of gateways that overlap those of this host
-     */
-    MeshResolver(MeshSockets sockets, BooleanSupplier hasDecisions, Supplier<List<Prefix>> leftOut) {
-        this.leftOut = leftOut;
-        this.hasDecisions = hasDecisions;
+    MeshResolver(MeshSockets sockets, NodeQueries node) {
+        this.node = node;
         this.sockets = sockets;
     }
 
@@ -122,7 +113,7 @@ final class MeshResolver implements MeshSockets.Resolver {
             }
             List<InetSocketAddress> servers = now.zone.forwarded().serversOf(name);
             if (!servers.isEmpty()) {
-                return ask(name, now.now == null ? servers : withoutStrangers(servers, now.now));
+                return ask(name, withoutStrangers(servers));
             }
         }
         if (DomainName.contains(DomainName.DEFAULT, name) && name.contains(".")) {
@@ -132,12 +123,9 @@ final class MeshResolver implements MeshSockets.Resolver {
     }
 
     /** Where no gateway carries its network for this host, another machine has the address of a server there. */
-    private List<InetSocketAddress> withoutStrangers(List<InetSocketAddress> servers, Snapshot now) throws IOException {
-        List<Prefix> networks = Stream.concat(Stream.of(leftOut.get()),
-                now.map().withdrawn().byHost().values().stream()).flatMap(List::stream).toList();
+    private List<InetSocketAddress> withoutStrangers(List<InetSocketAddress> servers) throws IOException {
         List<InetSocketAddress> own = servers.stream().filter(server -> isInMesh(server.getAddress())
-                || networks.stream().noneMatch(network -> network.contains(IpAddress.of(server.getAddress()))))
-                .toList();
+                || lansWith(server.getAddress()).isEmpty() || isInSameLan(server.getAddress())).toList();
         if (own.isEmpty()) {
             throw new NoRouteToHostException("no gateway of the mesh leads to its name server "
                     + IpAddress.of(servers.getFirst().getAddress()) + ": see `meshd status`");
@@ -145,10 +133,25 @@ final class MeshResolver implements MeshSockets.Resolver {
         return own;
     }
 
+    private record Lan(PublicKey gateway, Prefix network) {}
+
+    /** The networks of present and former gateways that have this address. */
+    private List<Lan> lansWith(InetAddress address) {
+        IpAddress ip = IpAddress.of(address);
+        return Stream.ofNullable(view.now).flatMap(now -> now.map().networks().entrySet().stream())
+                .flatMap(gateway -> gateway.getValue().stream().filter(network -> network.contains(ip))
+                        .map(network -> new Lan(gateway.getKey(), network)))
+                .toList();
+    }
+
+    private boolean isInSameLan(InetAddress address) {
+        return lansWith(address).stream().anyMatch(lan -> node.isInLanOf(lan.gateway, lan.network));
+    }
+
     /** The mesh may have got this name, or its domain, while the host was off. */
     private void awaitNames(String name) throws InterruptedIOException {
         while (!isCurrent && !name.equals(PortForward.LOCALHOST) && isUnknown(name)) {
-            boolean hasCaughtUp = System.nanoTime() - startedNanos > Dialer.START_NANOS || hasDecisions.getAsBoolean();
+            boolean hasCaughtUp = System.nanoTime() - startedNanos > Dialer.START_NANOS || node.hasDecisions();
             try {
                 // Also lets the view follow the last decision.
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
@@ -192,7 +195,7 @@ final class MeshResolver implements MeshSockets.Resolver {
             return;
         }
         for (InetAddress address : found) {
-            if (!isInMesh(address) && AddressScope.of(address) != AddressScope.GLOBAL) {
+            if (!isInMesh(address) && AddressScope.of(address) != AddressScope.GLOBAL && !isInSameLan(address)) {
                 throw new NoRouteToHostException("no gateway of the mesh leads to its address " + IpAddress.of(address)
                         + ": see `meshd status`. For a machine in this host's own network, use the address");
             }

@@ -7,7 +7,6 @@ import io.meshd.config.ports.PortForward;
 import io.meshd.config.ports.ProxyPassword;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Faults;
-import io.meshd.daemon.report.StatusWarnings;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.netio.netlink.SocketOwner;
 import java.io.IOException;
@@ -19,7 +18,6 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the proxy, and forwarded and exposed ports, and decides who may use them. Thread-safe. */
@@ -40,15 +38,13 @@ final class PortOpener implements AutoCloseable {
     private final List<ServerSocket> proxies = new CopyOnWriteArrayList<>();
     private final int user;
 
-    PortOpener(MeshSockets sockets, Home home, EventLog log, Faults faults, BooleanSupplier hasDecisions)
-            throws IOException {
+    PortOpener(MeshSockets sockets, Home home, EventLog log, Faults faults, NodeQueries node) throws IOException {
         this.sockets = sockets;
         this.home = home;
         this.log = log;
         this.faults = faults;
         this.user = Owner.ofThisProcess().uid();
-        this.resolver = new MeshResolver(sockets, hasDecisions,
-                () -> log.present().stream().flatMap(one -> StatusWarnings.ownNetworks(one).stream()).toList());
+        this.resolver = new MeshResolver(sockets, node);
         this.dialer = new Dialer(sockets, resolver);
         sockets.resolver(resolver);
     }

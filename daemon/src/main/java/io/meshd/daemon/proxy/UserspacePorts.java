@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,11 +51,11 @@ public final class UserspacePorts implements AutoCloseable {
 
     private record Exposed(PortForward forward) implements Wanted {}
 
-    /** Also gives the sockets their names; for {@code hasDecisions} see {@link MeshResolver}. */
-    public UserspacePorts(MeshSockets sockets, Home home, EventLog log, Faults faults, BooleanSupplier hasDecisions)
+    /** Also gives the sockets their names. */
+    public UserspacePorts(MeshSockets sockets, Home home, EventLog log, Faults faults, NodeQueries node)
             throws IOException {
         this.log = log;
-        this.opener = new PortOpener(sockets, home, log, faults, hasDecisions);
+        this.opener = new PortOpener(sockets, home, log, faults, node);
         this.ofProgram = new ProgramPorts(opener);
     }
 

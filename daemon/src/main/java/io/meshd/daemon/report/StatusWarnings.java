@@ -1,8 +1,6 @@
 package io.meshd.daemon.report;
 
 import io.meshd.daemon.core.Snapshot;
-import io.meshd.identity.HostPort;
-import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
@@ -13,14 +11,11 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the warnings of a status report. Node thread. */
 public final class StatusWarnings {
-    private static final Set<String> WORKING = Set.of("chosen", "alive", "unsound");
-
     private StatusWarnings() {}
 
     /**
@@ -32,7 +27,7 @@ public final class StatusWarnings {
     public static List<Warning> of(MeshNode node, ReportBuilder reports, Collection<NeighbourView> neighbours,
             List<Warning> logged, List<String> others) {
         WhyReportBuilder why = new WhyReportBuilder(node, reports);
-        return Stream.of(logged.stream().filter(one -> !isInSameLan(one, reports, neighbours)).toList(),
+        return Stream.of(logged.stream().filter(one -> !isInSameLan(one, neighbours)).toList(),
                 others.stream().map(Warning::of).toList(), why.warnings(neighbours), why.refusals(neighbours),
                 why.foreignSources(neighbours), awaitedDecisions(node.plan().access(), neighbours))
                 .flatMap(List::stream).toList();
@@ -56,20 +51,11 @@ public final class StatusWarnings {
     }
 
     /** A host that reaches a gateway within that one's network is in the network itself, and needs no route to it. */
-    private static boolean isInSameLan(Warning warning, ReportBuilder reports, Collection<NeighbourView> neighbours) {
+    private static boolean isInSameLan(Warning warning, Collection<NeighbourView> neighbours) {
         List<Prefix> networks = ownNetworks(warning);
-        return !networks.isEmpty() && networks.stream().allMatch(network -> reports.sessions(neighbours.stream()
-                .filter(view -> view.record() != null && view.record().prefixes().contains(network))
-                .toList())
-                .sessions().stream().flatMap(session -> session.candidates().stream())
-                .anyMatch(path -> WORKING.contains(path.state())
-                        && isIn(network, path.endpoint())));
-    }
-
-    private static boolean isIn(Prefix network, String endpoint) {
-        HostPort at = HostPort.parse(endpoint).orNull();
-        IpAddress address = at == null ? null : at.address();
-        return address != null && network.contains(address);
+        return !networks.isEmpty() && networks.stream().allMatch(network -> neighbours.stream().anyMatch(
+                view -> view.record() != null && view.record().prefixes().contains(network)
+                        && view.answersWithin(network)));
     }
 
     private static List<Warning> awaitedDecisions(@Nullable AccessPlan access, Collection<NeighbourView> neighbours) {

@@ -43,18 +43,6 @@ final class ReadinessCheck {
         this.now = daemon.now();
     }
 
-    /** Whether no peer is expected to bring further decisions. */
-    static boolean hasDecisions(RunningDaemon daemon) {
-        try {
-            return daemon.snapshot().parties().members().size() < 2 || new ReadinessCheck(daemon).look().decisions();
-        } catch (ControlException _) {
-            return false;
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
-    }
-
     Readiness look() throws ControlException, InterruptedException {
         Party self = snapshot.parties().member(snapshot.identity().publicKey());
         boolean isMember = snapshot.parties().members().isEmpty() || (self != null && !self.isExpired(now));

@@ -203,8 +203,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         this.further = new FurtherNetworks(context, port, context.sources().isWithoutTun());
         this.userspace = sockets == null
                 ? null
-                : new UserspacePorts(sockets, context.home(), log, faults,
-                        () -> ReadinessCheck.hasDecisions(this));
+                : new UserspacePorts(sockets, context.home(), log, faults, new RunningNodeQueries(this));
         if (userspace != null) {
             cleanup.add(userspace::close);
         }

@@ -247,7 +247,6 @@ class UserspaceIT {
             db.meshd("name", "forward", "corp.example", "192.168.77.1").orThrow();
             await(SOON, () -> assertThat(type(job + fetch.replaceFirst("web$", "x.corp.example")))
                     .contains("no gateway of the mesh leads to its name server 192.168.77.1"));
-            db.meshd("name", "remove", "corp.example").orThrow();
             laptop.run("ip", "address", "del", "192.168.77.2/24", "dev", "eth0").orThrow();
             db.meshd("rename", "web", "www").orThrow();
             await(SOON, () -> assertThat(type(job + fetch)).contains("has another name"));
@@ -256,6 +255,8 @@ class UserspaceIT {
             db.meshd("untrust", "web").orThrow();
             await(SOON, () -> assertThat(type(job + fetch)).contains("web has left the mesh"));
             assertThat(type(job + fetch.replaceFirst("web$", "shop"))).contains("shop has left the mesh");
+            assertThat(type(job + fetch.replaceFirst("web$", "x.corp.example"))).contains("no gateway of the mesh");
+            db.meshd("name", "remove", "corp.example").orThrow();
         } finally {
             as(NOBODY, job + "meshd leave --yes");
             system.destroy();
@@ -287,6 +288,24 @@ class UserspaceIT {
 
     @Test
     @Order(7)
+    void insideTheLanOfAGatewayItsNamesLeadStraightThere() {
+        MeshdHost desk = new MeshdHost(office.host("desk"), "");
+        db.meshd("claim", printer.address().replaceFirst("[0-9]+$", "0/24")).orThrow();
+        db.meshd("name", "add", "scanner", printer.address()).orThrow();
+        db.meshd("name", "forward", "printer.example", printer.address()).orThrow();
+        desk.meshd("join", "--userspace", db.meshd("invite", "--name", "desk").orThrow().out().strip()).orThrow();
+        String proxy = desk.meshd("proxy").orThrow().out().strip();
+
+        for (String name : List.of("scanner", "scanner.mesh", "www.printer.example")) {
+            assertThat(desk.host().run("curl", "-sS", "-m", "30", "--noproxy", "", "-x", proxy, name).out())
+                    .isEqualTo("printer sees " + desk.host().address());
+        }
+        desk.meshd("down").orThrow();
+        db.meshd("name", "remove", "printer.example").orThrow();
+    }
+
+    @Test
+    @Order(8)
     void theProxyKnowsNamesGatewaysAndTheExit() {
         assertThat(type(CURL + world.address())).startsWith("world sees").doesNotEndWith(office.address());
         db.meshd("claim", printer.address().replaceFirst("[0-9]+$", "0/24"), "0.0.0.0/0").orThrow();

@@ -22,10 +22,8 @@ class MeshResolverTest {
     @Test
     void justAfterTheStartAnUnknownNameWaitsForTheDecisions() throws IOException {
         AtomicReference<MeshResolver> resolver = new AtomicReference<>();
-        resolver.set(new MeshResolver(new MeshSockets(new SharedStack()), () -> {
-            resolver.get().follow(with(new MeshZone.Host("web", List.of(WiredHost.DB))));
-            return true;
-        }, List::of));
+        resolver.set(new MeshResolver(new MeshSockets(new SharedStack()), new RemoteNode(
+                () -> resolver.get().follow(with(new MeshZone.Host("web", List.of(WiredHost.DB)))))));
         resolver.get().follow(with());
 
         assertThat(resolver.get().resolve("web")).containsExactly(WiredHost.DB.toInetAddress());

@@ -51,7 +51,7 @@ final class WiredHost implements AutoCloseable {
         stack.configure(List.of(address), 1_420);
         Home home = Home.at(folder);
         Files.createDirectories(home.state());
-        ports = new UserspacePorts(sockets, home, log, faults, () -> true);
+        ports = new UserspacePorts(sockets, home, log, faults, new RemoteNode(() -> {}));
         configure(0, "", "");
     }
 
