@@ -1,4 +1,4 @@
-# A scrape configuration: each node serves its own metrics, here read over the mesh itself or on the same host.
+# A scrape configuration: each host serves its own metrics, here read over the mesh itself or on the same host.
 global:
   scrape_interval: 15s
 rule_files:

@@ -71,7 +71,7 @@ public final class KeySpecs {
     static final KeySpec.One<String> FINGERPRINT_KEY = one("node.fingerprint",
             ValueType.text("\"\" or a fingerprint such as \"SHA256:…\"",
                     text -> text.isEmpty() || FINGERPRINT.matcher(text).matches()),
-            "", "If set, the daemon refuses an identity with another fingerprint.");
+            "", "If set, the daemon refuses a key with another fingerprint.");
     static final KeySpec.One<Integer> LISTEN_PORT = one("node.listen_port", ValueType.number(0, 65_535),
             Config.PORT_DEFAULT,
             "UDP port; 0 chooses a free one.");
@@ -164,7 +164,7 @@ public final class KeySpecs {
             ValueType.number(0, TrafficOptions.METRIC_MAX), 0,
             "If several peers own a prefix, the reachable one with the least metric is used.");
     static final KeySpec.One<List<ServiceRules>> ALLOWED_ACCEPT = varying("allowed_peers.accept",
-            optional("\"\" or rules such as \"tcp/22,icmp\"", ServiceRules::parse), "policy.accept", "\"\"",
+            optional("\"\" or port rules such as \"tcp/22,icmp\"", ServiceRules::parse), "policy.accept", "\"\"",
             "Connections that the peer may open to this host; see `meshd help service`.");
     static final KeySpec.One<Boolean> ALLOWED_RELAY = one("allowed_peers.relay_capable", ValueType.flag(), false,
             "Use the peer as a relay.");
@@ -183,15 +183,15 @@ public final class KeySpecs {
             "false: do not exchange addresses with peers for hole punching.");
 
     static final KeySpec.One<ServiceRules> ACCEPT = varying("policy.accept",
-            ValueType.parsed("rules such as \"tcp/22,icmp\", all or none", ServiceRules::parse), "all", "\"all\"",
-            "Connections that peers without rules of their own may open to this host.");
+            ValueType.parsed("port rules such as \"tcp/22,icmp\", all or none", ServiceRules::parse), "all", "\"all\"",
+            "Connections that peers without port rules of their own may open to this host.");
 
     static final KeySpec.One<Boolean> SERVE = one("relay.serve", ValueType.flag(), true,
-            "Forward encrypted packets between peers that this host trusts.");
+            "Relay encrypted packets between peers that this host trusts.");
     static final KeySpec.One<Integer> MAX_PEERS = one("relay.max_peers", ValueType.number(0, RELAYED_MAX), 32,
             "Largest number of peers at a time.");
     static final KeySpec.One<Long> MAX_RATE = one("relay.max_bytes_per_second", ValueType.size(), 0L,
-            "Limit for all forwarded packets together; 0: none.");
+            "Limit for all relayed packets together; 0: none.");
 
     static final KeySpec.One<List<HostPort>> LISTEN_TCP = varying("relay.listen_tcp",
             optional("\"\" or ADDRESS[:PORT]", KeySpecs::listenTcp), "none", "\"\"",
@@ -333,7 +333,7 @@ public final class KeySpecs {
             case SEEDS -> "Hosts to contact first, one table each.";
             case ALLOWED -> "Trusted peers, one table each. Files in authorized_keys/ do the same, and `meshd trust` "
                     + "writes them.";
-            case POLICY -> "What peers and strangers may do.";
+            case POLICY -> "What peers and strangers may do on this host. This is not the policy of the mesh.";
             case RELAY -> "This host as a relay for others.";
             case NAT -> "Ways through NATs.";
             case TUNNEL -> "How packets travel between hosts.";

@@ -271,7 +271,7 @@ public final class StoredTrust implements TrustDisk {
         try {
             untrusted = revocations.read().keySet();
         } catch (IOException e) {
-            problem = "cannot read the list of revoked keys: " + FileException.line(e);
+            problem = "cannot read the list of untrusted keys: " + FileException.line(e);
             if (untrusted == null) {
                 throw new IOException(FileException.line(e), e);
             }

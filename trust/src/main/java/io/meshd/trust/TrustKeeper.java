@@ -166,7 +166,7 @@ public final class TrustKeeper {
                 edits.again.clear();
                 edits.ended.clear();
             } catch (IOException e) {
-                unsaved = "revoked keys are known only until this daemon ends, because they cannot be saved: "
+                unsaved = "untrusted keys are known only until this daemon ends, because they cannot be saved: "
                         + e.getMessage();
             }
         }

@@ -289,7 +289,7 @@ public final class ConfigurationSources implements AutoCloseable {
         try {
             return known.ended(setup.store().entries(), trust);
         } catch (IOException e) {
-            warnings.add("cannot read the list of revoked keys, so newcomers are refused: " + FileException.line(e));
+            warnings.add("cannot read the list of untrusted keys, so newcomers are refused: " + FileException.line(e));
             return null;
         }
     }

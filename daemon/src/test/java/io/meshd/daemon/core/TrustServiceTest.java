@@ -477,7 +477,7 @@ final class TrustServiceTest {
         settle();
         hear(alpha, says(alpha, beta, "beta"));
         assertThat(file("beta")).doesNotExist();
-        assertThat(log.warnings()).singleElement().asString().contains("revoked keys are known only until");
+        assertThat(log.warnings()).singleElement().asString().contains("untrusted keys are known only until");
 
         Files.delete(state);
         Files.createDirectory(state);

@@ -91,7 +91,7 @@ final class StateChecks {
             boolean own = host.isRoot() || Owner.of(there).equals(Owner.ofThisProcess());
             if (!host.isWritable(there)) {
                 if (own) {
-                    findings.fail(Topic.STATE, there + " cannot be written, so known peers and revoked keys are "
+                    findings.fail(Topic.STATE, there + " cannot be written, so known peers and untrusted keys are "
                             + "forgotten",
                             "findmnt -T " + there
                                     + ", which shows whether the file system is read-only; if not, give the directory "

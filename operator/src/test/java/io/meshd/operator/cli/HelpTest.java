@@ -70,7 +70,7 @@ final class HelpTest {
         assertThat(flat(shell.run("help", "config", "init").out())).contains("--network ID ID of the mesh",
                 "In all other commands");
         assertThat(flat(shell.run("help", "status").out())).contains("(not its ID)");
-        assertThat(flat(shell.run("help", "up").out())).contains("--open open the mesh", "`meshd down --open`");
+        assertThat(flat(shell.run("help", "up").out())).contains("--open open this host", "`meshd down --open`");
         assertThat(flat(shell.run("help", "down").out())).contains("--open open internet access", "`meshd up --open`");
     }
 

@@ -27,7 +27,7 @@ public final class ConfigValidateCommand implements Command {
     @Override
     public CommandSpec spec() {
         return CommandSpec
-                .of("config validate", "Check the configuration, identity and trust files, as `meshd up` does.")
+                .of("config validate", "Check the configuration, key and trust files, as `meshd up` does.")
                 .saying("Without -c it checks the default file, even if the running daemon uses another one.")
                 .reporting()
                 .example("meshd config validate", "show all errors, with file, line and key")

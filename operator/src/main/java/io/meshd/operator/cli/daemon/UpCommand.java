@@ -105,7 +105,7 @@ public final class UpCommand implements Command {
         options.add(UserspaceOption.option());
         options.add(CommandSpec.flag(NO_TUN, "create no interface, and only help others: discovery and relay"));
         options.add(CommandSpec.flag(KERNEL, "let the kernel's WireGuard carry packets where possible"));
-        options.add(CommandSpec.flag(OPEN, "open the mesh: admit any host, even if its key is not trusted"));
+        options.add(CommandSpec.flag(OPEN, "open this host: admit any other, even if its key is not trusted"));
         return options.toArray(Option[]::new);
     }
 

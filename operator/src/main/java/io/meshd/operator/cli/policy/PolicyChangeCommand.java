@@ -80,7 +80,7 @@ public final class PolicyChangeCommand implements Command {
                         .example("sudo meshd group remove staff anna", "anna stays in the mesh")
                         .example("sudo meshd group remove interns", "a group that no rule uses")),
                 new PolicyChangeCommand(PolicyRequest.Action.NAME_ADD, CommandSpec
-                        .of("name add", "Give a host or an address a further name, on all hosts and devices.")
+                        .of("name add", "Give a host or an address a service name, on all hosts and devices.")
                         .taking("WORD TARGET…", 2, Integer.MAX_VALUE)
                         .saying("TARGET is a host, a device or an address; for rules alone also a network. A name that",
                                 "exists moves, with its rules.")

@@ -35,7 +35,7 @@ public final class PolicyListCommand implements Command {
                 new PolicyListCommand(CommandSpec.of("group list", "List the hosts and devices with their groups.")
                         .aliased("group").example("meshd group list", "with addresses and expiry"),
                         PolicyListCommand::members),
-                new PolicyListCommand(CommandSpec.of("name list", "List the further names and the forwarded domains.")
+                new PolicyListCommand(CommandSpec.of("name list", "List the service names and the forwarded domains.")
                         .aliased("name")
                         .example("meshd name list", "what `meshd name add` and `name forward` have made"),
                         PolicyListCommand::names));

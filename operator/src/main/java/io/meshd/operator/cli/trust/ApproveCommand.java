@@ -44,9 +44,9 @@ public final class ApproveCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return CommandSpec.of("approve", "Give access to the networks that a host offers.")
+        return CommandSpec.of("approve", "Give access to the networks that a host claims.")
                 .taking("NAME", 1, 1)
-                .saying("These are the networks behind the host that it claims with `meshd claim`. `meshd status` shows",
+                .saying("A network from `meshd claim` is an offer until you approve it. `meshd status` shows",
                         "which offers wait. On an administrator of the mesh, the approval applies to all hosts. To use",
                         "an exit node, run `meshd exit NAME` instead.",
                         "",

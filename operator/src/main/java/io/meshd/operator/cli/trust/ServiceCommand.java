@@ -42,7 +42,7 @@ public final class ServiceCommand implements Command {
     private static final List<Integer> WELL_KNOWN = List.of(22, 80, 443, 3306, 5432, 6379, 8080, 8443, 27017);
     private static final String[] RULES = {
             "RULES are, for example, tcp/22, udp/5000-5010, tcp, icmp or all. The last rule for a port counts. A",
-            "peer's own rules replace those for all peers. Replies to connections of this host always pass. The",
+            "peer's own port rules replace those for all peers. Replies to connections of this host always pass. The",
             "daemon applies a change within a second, and existing connections continue."};
 
     private final Action action;
@@ -69,31 +69,31 @@ public final class ServiceCommand implements Command {
         return switch (action) {
             case LIST -> CommandSpec.of("service list", "Show which connections peers may open to this host.")
                     .reporting()
-                    .example("meshd service list", "the rules for all peers, and those of each peer")
+                    .example("meshd service list", "the port rules for all peers, and those of each peer")
                     .example("meshd service list --json", "the same as JSON");
             case SHOW -> CommandSpec.of("service show", "Show which well-known TCP ports a peer can reach.")
                     .taking("[PEER]", 0, 1)
                     .reporting()
                     .example("meshd service show beta", "for beta, one line for each port")
-                    .example("meshd service show", "for peers without rules of their own");
+                    .example("meshd service show", "for peers without port rules of their own");
             case ALLOW -> changing("service allow", "Allow connections from peers.")
                     .example("sudo meshd service allow --peer beta tcp 22", "allow ssh from beta")
                     .example("sudo meshd service allow icmp", "allow ping from all peers");
             case DENY -> changing("service deny", "Refuse connections from peers.")
                     .example("sudo meshd service deny tcp 8000-8999",
-                            "refuse these ports to all peers without rules of their own")
+                            "refuse these to all peers without port rules of their own")
                     .example("sudo meshd service deny --peer beta all", "beta can only reply");
             case DEFAULT ->
-                CommandSpec.of("service default", "Replace the rules for all peers: allow or deny everything.")
+                CommandSpec.of("service default", "Replace the port rules for all peers: allow or deny everything.")
                         .taking("allow|deny", 1, 1)
-                        .saying("Peers with rules of their own keep them.")
+                        .saying("Peers with port rules of their own keep them.")
                         .example("sudo meshd service default deny", "then allow some ports with `meshd service allow`")
                         .example("sudo meshd service default allow", "as after the installation");
             case RESET -> CommandSpec.of("service reset", "Remove port rules.")
-                    .saying("Without --peer it removes all rules, also those of single peers.")
-                    .with(CommandSpec.value(PEER, "NAME", "only the rules of this peer"))
-                    .example("sudo meshd service reset", "allow all connections")
-                    .example("sudo meshd service reset --peer beta", "apply the rules for all peers to beta");
+                    .saying("Without --peer it removes all port rules, also those of single peers.")
+                    .with(CommandSpec.value(PEER, "NAME", "only the port rules of this peer"))
+                    .example("sudo meshd service reset", "allow all that the policy of the mesh allows")
+                    .example("sudo meshd service reset --peer beta", "apply the port rules for all peers to beta");
         };
     }
 
@@ -179,7 +179,8 @@ public final class ServiceCommand implements Command {
         WELL_KNOWN.forEach(port -> table.row("tcp/" + port,
                 rules.allows(ServiceRules.Protocol.TCP, port) ? ALLOW : DENY));
         invocation
-                .line((entry == null ? "peers without rules of their own" : entry.key().name()) + " may connect to: "
+                .line((entry == null ? "peers without port rules of their own" : entry.key().name())
+                        + " may connect to: "
                         + rules
                         + " (" + (own == null || entry == null ? POLICY : entry.source()) + ")");
         invocation.text(table.text());
@@ -202,7 +203,7 @@ public final class ServiceCommand implements Command {
         ServiceRules changed = changed(present == null ? forAll : present, given);
         if (present == null && changed.equals(forAll)) {
             invocation.line(
-                    entry.key().name() + " has no rules of its own, and the rules for all peers already say that: "
+                    entry.key().name() + " has no port rules of its own, and those for all peers already say that: "
                             + forAll);
             return;
         }
@@ -236,7 +237,7 @@ public final class ServiceCommand implements Command {
             }
             ServiceRules.Rule rule = ServiceRules.rule((allows ? "" : "!") + word);
             if (rule == null) {
-                throw invocation.usage("expected rules such as tcp/22, udp/5000-5010, icmp or all, found \"" + word
+                throw invocation.usage("expected port rules such as tcp/22, udp/5000-5010, icmp or all, found \"" + word
                         + "\"");
             }
             rules.add(rule);
@@ -274,10 +275,10 @@ public final class ServiceCommand implements Command {
             policy(invocation, ServiceRules.ALL);
         }
         if (!hasRules) {
-            invocation.line("there were no rules: all connections are allowed");
+            invocation.line("there were no port rules: only the policy of the mesh limits connections");
         }
         if (!configured.isEmpty()) {
-            throw CommandException.failed("the configuration has rules of " + String.join(", ", configured)
+            throw CommandException.failed("the configuration has port rules of " + String.join(", ", configured)
                     + ": remove accept there, and run `meshd reload`");
         }
     }
@@ -295,13 +296,13 @@ public final class ServiceCommand implements Command {
             case AuthorizedKey.Stock stock -> stock.withTraffic(traffic);
         });
         invocation.line(entry.key().name() + " may connect to: "
-                + (rules == null ? "what the rules for all peers allow" : rules) + "\nwritten to " + file);
+                + (rules == null ? "what the port rules for all peers allow" : rules) + "\nwritten to " + file);
     }
 
     private static void policy(Invocation invocation, ServiceRules rules)
             throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
         configure(invocation, new ConfigEdit().set("policy", "accept", '"' + rules.toString() + '"'),
-                "peers without rules of their own may connect to: " + rules);
+                "peers without port rules of their own may connect to: " + rules);
     }
 
     /**

@@ -223,7 +223,7 @@ public final class UntrustCommand implements Command {
         }
         if (forgotten != null) {
             invocation.warn("the trust in " + names.getFirst()
-                    + " ended, but its key could not be put on the list of revoked keys: "
+                    + " ended, but its key could not be put on the list of untrusted keys: "
                     + FileException.line(forgotten)
                     + ". A daemon that trusted the peer adds it later. Otherwise an administrator or an older "
                     + "invitation can admit it again");

@@ -58,7 +58,7 @@ public final class PortCommand implements Command {
                     .example("meshd expose 8080", "offer localhost:8080, also after a restart")
                     .example("meshd expose 80 localhost:3000", "peers use port 80");
         }
-        return CommandSpec.of("forward", "Lead a local port into the mesh, in user space.")
+        return CommandSpec.of("forward", "Forward a local port into the mesh, in user space.")
                 .taking("[PORT] [HOST:PORT]", 0, 2)
                 .saying(usage, "The daemon listens at 127.0.0.1, also after a restart, and refuses other users.")
                 .with(remove, CommandSpec.flag(ALL_USERS, "let all users of this host use the port"))

@@ -71,7 +71,7 @@ final class ServiceCommandTest {
     @Test
     void peerIsNotTakenFromTheCommonRulesForWhatTheyAllowAlready() {
         assertThat(shell.run("service", "allow", "--peer", "beta", "tcp/22").done().out())
-                .contains("the rules for all peers already say that: all");
+                .contains("those for all peers already say that: all");
 
         assertThat(beta).content().doesNotContain("accept");
     }
@@ -110,7 +110,7 @@ final class ServiceCommandTest {
         Shell.Outcome outcome = shell.run("service", "reset");
 
         assertThat(outcome.status()).isEqualTo(1);
-        assertThat(outcome.err()).contains("the configuration has rules of alpha at " + config);
+        assertThat(outcome.err()).contains("the configuration has port rules of alpha at " + config);
         assertThat(beta).content().doesNotContain("accept");
         assertThat(config).content().contains("accept = \"all\"", "accept = \"tcp/22\"");
     }
