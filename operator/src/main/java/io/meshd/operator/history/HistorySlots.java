@@ -11,8 +11,27 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes an {@link Interval} as slots of 256 bytes, each with the whole header and up to nine series. A slot never spans
- * two sectors, and has its own checksum, so a torn write or a bad block costs no other one. The format is in
- * {@code docs/history.md}.
+ * two sectors, and has its own checksum, so a torn write or a bad block costs no other one.
+ *
+ * <p>The file has a ring of 20,480 slots for minutes, then one of 12,288 for hours. The place of a slot is its number
+ * modulo the size of its ring. Readers skip slots with a wrong checksum or another version. Numbers are big-endian.
+ *
+ * <pre>
+ * bytes  content
+ * 4      CRC-32C of the other 252 bytes
+ * 1, 1   version 1; flags: 1 the daemon started, 2 it stopped, 4 it stood still before
+ * 1, 1   place among the slots of this minute or hour; number of series
+ * 8      number of the slot
+ * 8, 8   start of the host, and beginning of the figures, in seconds since 1970 by the clock of that time
+ * 4, 4   hash of the kernel's boot id; length in seconds
+ * 24     for each series
+ * </pre>
+ *
+ * <p>A series begins with the first 4 bytes of the SHA-256 of the peer's tunnel key and of its name, each with the last
+ * bit set; both are 0 for the line. Mean and longest round trip in ms, loss, received and sent bytes follow, each as
+ * the upper half of a 32-bit float, NaN if unknown. Five bytes give the time in each state in 255ths, in the order of
+ * the JSON fields. The last byte counts path changes up to 63; 128 is added if the peer had said goodbye, and 64 if it
+ * was away from the local network while others there answered.
  */
 final class HistorySlots {
     static final int BYTES = 256;
