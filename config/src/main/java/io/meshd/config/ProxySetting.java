@@ -45,7 +45,7 @@ public final class ProxySetting {
                 String name = rest.substring(0, scheme).toLowerCase(Locale.ROOT);
                 return expected(name.startsWith("socks")
                         ? "SOCKS proxies are not supported"
-                        : "TLS to the proxy is not supported");
+                        : name.equals("https") ? "TLS to the proxy is not supported" : "its scheme is unknown");
             }
             rest = rest.substring(SCHEME.length());
         }

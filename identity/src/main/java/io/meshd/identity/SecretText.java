@@ -23,9 +23,10 @@ public final class SecretText {
     // Words in file names seldom mix all three kinds of characters over such a length.
     private static final Pattern RANDOM = Pattern.compile(
             "(?=[^/]*[a-z])(?=[^/]*[A-Z])(?=[^/]*[0-9])[^/]{20,}");
-    /** A user and a password in an address, as in {@code http://user:password@proxy:3128}. */
+    /** A user and a password in an address, as in {@code http://user:password@proxy:3128}, but not in its syntax. */
     private static final Pattern PASSWORD = Pattern.compile(
-            "(?<=://)[^\\s/\"'@:,]+:[^\\s\"',]*@|(?<![^\\s/\"'=])[^\\s/\"'@:=]+:[^\\s/\"'@]*@");
+            "(?!\\[USER:PASSWORD@])"
+                    + "(?:(?<=://)[^\\s/\"'@:,]+:[^\\s\"',]*@|(?<![^\\s/\"'=])[^\\s/\"'@:=]+:[^\\s/\"'@]*@)");
     /** The same for a text that contains only an address: the password may contain any character. */
     private static final Pattern WHOLE = Pattern.compile("(?s)^([a-zA-Z]+://)?[^@:]*:.*@");
     /** The beginning of every OpenSSH public key, which encodes the algorithm. */

@@ -55,6 +55,7 @@ class SecretTextTest {
             "peer=vz3yfmyzpkt7wfxoz7qvoyk2nowyb2m5ql3h2t5yhvmmg6qnbyvq",
             "name=beta-in-the-second-data-centre-of-berlin",
             "key=AAAAC3NzaC1lZDI1NTE5AAAAIHOeMsRvpmK81b513BMMeHZgReqC0rQQ48Q//HyUdMU1",
+            "expected http://[USER:PASSWORD@]HOST[:PORT]",
             "expected a token meshd://…, a file with one, or -", "unknown option --persistent-keepalive-in-seconds"})
     void whatIsNoSecretStays(String text) {
         assertThat(SecretText.hide(text)).isEqualTo(text);
