@@ -334,12 +334,14 @@ class PackageIT {
         assertThat(service().tree.file("/usr/lib/meshd")).doesNotExist();
 
         service().shell("cd /var/lib/meshd; mkdir -p networks/office; cp identity networks/office"
-                + "; touch known_peers.json networks/office/known_peers.json revoked").orThrow();
+                + "; touch known_peers.json networks/office/known_peers.json revoked"
+                + " identity.next decisions.unsaved timestamp").orThrow();
         SystemCommands.Result purged = service().run("dpkg", "-P", "meshd").orThrow();
         assertThat(purged.out()).contains("rm -r /etc/meshd /var/lib/meshd");
         assertKept(identity);
         assertThat(service().shell("cd /var/lib/meshd; find . -type f").out().lines())
-                .contains("./identity", "./networks/office/identity", "./revoked")
+                .contains("./identity", "./networks/office/identity", "./revoked", "./identity.next",
+                        "./decisions.unsaved", "./timestamp")
                 .noneMatch(file -> file.endsWith(".log") || file.endsWith("known_peers.json"));
     }
 
