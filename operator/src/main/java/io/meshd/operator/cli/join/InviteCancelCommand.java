@@ -85,7 +85,7 @@ public final class InviteCancelCommand implements Command {
                     .usage("this text contains several different invitations: give only the one to cancel");
             case InvitationToken.Altered _,InvitationToken.OfLaterVersion _ ->
                 throw CommandException
-                        .failed("the token is damaged or incomplete: use the ID that `meshd invite list` shows");
+                        .failed("the invitation is damaged or incomplete: use the ID that `meshd invite list` shows");
         };
     }
 }

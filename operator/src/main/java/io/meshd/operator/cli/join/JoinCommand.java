@@ -67,7 +67,7 @@ public final class JoinCommand implements Command {
     public CommandSpec spec() {
         return CommandSpec.of("join", "Join a mesh with an invitation.")
                 .taking("TOKEN|FILE|-", 1, 1)
-                .saying("TOKEN is the line that `meshd invite` printed. With - the command reads it from standard",
+                .saying("TOKEN is the invitation from `meshd invite`. With - the command reads it from standard",
                         "input, so that other users of this host cannot see it. The text can be a whole mail: the",
                         "command finds the line, also if it is wrapped, quoted, or in quoted-printable.",
                         "",
@@ -88,8 +88,8 @@ public final class JoinCommand implements Command {
                         CommandSpec.flag(FORCE, "leave the configured network, or give up the configured address"),
                         CommandSpec.flag(MERGE, "merge the present mesh of this host with that of the inviter"),
                         CommandSpec.flag(NO_INTRODUCER, "trust only the inviter, and follow no administrator"))
-                .example("sudo meshd join meshd://AZ…", "with the token")
-                .example("sudo meshd join - < beta.token", "with the token from a file");
+                .example("sudo meshd join meshd://AZ…", "with the invitation")
+                .example("sudo meshd join - < beta.token", "with the invitation from a file");
     }
 
     @Override

@@ -82,8 +82,8 @@ final class JoinInput {
         }
         Path file = invocation.path(given);
         if (!ArgumentFile.isOpened(file) && (!Files.exists(file) || Files.isDirectory(file))) {
-            throw invocation.usage("expected a token meshd://…, a file with one, or -, found \"" + given
-                    + "\": `meshd invite` on an administrator prints the token");
+            throw invocation.usage("expected an invitation meshd://…, a file with one, or -, found \"" + given
+                    + "\": `meshd invite` on an administrator prints it");
         }
         return new JoinInput(invocation, given, decoded(ArgumentFile.read(file, InvitationToken.TEXT_MAX)));
     }
@@ -118,7 +118,7 @@ final class JoinInput {
     InvitationToken token() throws CommandException {
         return switch (InvitationToken.read(text)) {
             case InvitationToken.Genuine(InvitationToken token) -> token;
-            case InvitationToken.NoToken _ -> throw invocation.usage(source + " contains no token meshd://…");
+            case InvitationToken.NoToken _ -> throw invocation.usage(source + " contains no invitation meshd://…");
             case InvitationToken.Several _ -> throw CommandException.usage(
                     source + " contains several different invitations: give only the one that is meant for this host");
             case InvitationToken.Altered _ -> throw CommandException.failed(

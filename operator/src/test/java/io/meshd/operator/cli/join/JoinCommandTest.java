@@ -235,9 +235,9 @@ final class JoinCommandTest {
         Files.writeString(directory.resolve("beta.token"), token + "\n");
         shell.run("join", "beta.token").done();
         shell.typing(token + "\n").run("join", "-").done();
-        assertThat(shell.run("join", "gamma.token").failed(2)).contains("expected a token meshd://…");
+        assertThat(shell.run("join", "gamma.token").failed(2)).contains("expected an invitation meshd://…");
         Files.writeString(directory.resolve("gamma.token"), "no token");
-        assertThat(shell.run("join", "gamma.token").failed(2)).contains("contains no token");
+        assertThat(shell.run("join", "gamma.token").failed(2)).contains("contains no invitation");
         assertThat(shell.run("join").failed(2)).contains("needs TOKEN|FILE|-");
     }
 
