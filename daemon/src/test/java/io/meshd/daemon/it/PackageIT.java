@@ -361,11 +361,11 @@ class PackageIT {
     @Test
     @Order(8)
     void installingGivesTheDaemonsUserNoFileOfOthers() throws IOException {
-        service().shell("mkdir -p /srv /var/lib/meshd/log; touch /srv/secret /var/lib/meshd/epoch"
+        service().shell("mkdir -p /srv /var/lib/meshd/log; touch /srv/secret /var/lib/meshd/routes"
                 + "; ln /srv/secret /var/lib/meshd/log/linked; chown root /var/lib/meshd").orThrow();
         Path script = ROOT.resolve("packaging/make-directories");
         service().shell(Files.readString(script)).orThrow();
-        assertThat(service().shell("stat -c '%U' /srv/secret /var/lib/meshd/log /var/lib/meshd/epoch /var/lib/meshd")
+        assertThat(service().shell("stat -c '%U' /srv/secret /var/lib/meshd/log /var/lib/meshd/routes /var/lib/meshd")
                 .orThrow().out().lines()).containsExactly("root", "meshd", "meshd", "meshd");
     }
 
