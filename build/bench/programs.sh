@@ -5,7 +5,7 @@ maven_log() {
     maven -Punchecked -am "$@" >"$work/maven.log" 2>&1 || fail "Maven failed:"$'\n'"$(tail -n 40 "$work/maven.log")"
 }
 
-# program MODULE CLASS ARGUMENT...: runs a main class of the tests, and prints its output as a block of code.
+# program MODULE CLASS ARGUMENT...: runs a main class of the tests, and prints the rows of a table in its output.
 program() {
     local built=$1/target/unchecked
     if [[ ! -e $top/compiled ]]; then
@@ -15,7 +15,7 @@ program() {
     "$(find_java bin/java)/bin/java" -XX:+UseSerialGC --add-opens=java.base/java.{util,lang}=ALL-UNNAMED \
         -Djava.util.logging.config.file=/dev/null -Dslf4j.internal.verbosity=ERROR \
         -cp "$built/test-classes:$built/classes:$(<"$1/target/classpath")" "io.meshd.$2" "${@:3}" \
-        | sed '/^wall time/d; s/^/    /'
+        | sed -n '/^| /p'
 }
 
 # test_rows CLASS: runs a test class with real daemons, and prints the rows of a table in its output.
@@ -31,25 +31,33 @@ section_keys() {
 
 section_events() {
     heading 'Many peers'
+    columns event peers 'median, µs' 'least to most'
     program node node.EventCost 10 4000
 }
 
 section_membership() {
     heading Membership
+    columns news members 'median, s' '90 %' '99 %' most runs
     program discovery discovery.Measurements few 5
     program discovery discovery.Measurements crash 100
+    echo
+    columns 'for each member and second' frames 'their bytes' handshakes 'bytes in all'
     program discovery discovery.Measurements steady 100
 }
 
 section_crowd() {
     heading 'A crowd returns'
+    columns after s
     program daemon node.sim.Crowd OFFICE 200 0.1
 }
 
 section_decisions() {
     heading Decisions
+    columns decision 'mean, bytes' most administrator 'hosts that have it after 5 s'
     program trust trust.log.LogCost hosts 2000
     program trust trust.log.LogCost write 20000 "$work/decisions"
+    echo
+    columns hosts decisions 'time to open, ms'
     program trust trust.log.LogCost open "$work/decisions"
 }
 

@@ -73,8 +73,8 @@ public final class Measurements {
             back.add(comeBack(mesh, victim));
             mesh.run(5 * SECOND + mesh.random.nextLong(SECOND));
         }
-        print("crash to removed at all", last);
-        print("back at all", back);
+        print("a crash", size, last);
+        print("a return", size, back);
     }
 
     private static void printRemovals(MembershipSimulation mesh, long sinceNanos) {
@@ -100,7 +100,7 @@ public final class Measurements {
             victim.crash();
             last.add(mesh.await(60 * SECOND, () -> mesh.isForgotten(victim)) / 1e9);
         }
-        print("crash to removed at all, N=" + size, last);
+        print("a crash", size, last);
     }
 
     private static double comeBack(MembershipSimulation mesh, Node victim) {
@@ -109,9 +109,9 @@ public final class Measurements {
         return mesh.await(30 * SECOND, mesh::isWhole) / 1e9;
     }
 
-    private static void print(String what, List<Double> seconds) {
+    private static void print(String what, int size, List<Double> seconds) {
         List<Double> sorted = seconds.stream().sorted().toList();
-        System.out.printf(Locale.ROOT, "%s: p50 %.2f p90 %.2f p99 %.2f max %.2f s, %d times%n", what,
+        System.out.printf(Locale.ROOT, "| %s | %d | %.2f | %.2f | %.2f | %.2f | %d |%n", what, size,
                 sorted.get(sorted.size() / 2), sorted.get(sorted.size() * 9 / 10), sorted.get(sorted.size() * 99 / 100),
                 sorted.getLast(), sorted.size());
     }
@@ -145,7 +145,7 @@ public final class Measurements {
         double all = mesh.bytes - bytes + (mesh.frames - frames) * (double) HEADER_BYTES
                 + (mesh.handshakes - handshakes) * (double) HANDSHAKE_BYTES;
         System.out.printf(Locale.ROOT,
-                "steady: %.3f frames, %.1f bytes, %.3f handshakes a node and second; in all %.0f bytes%n",
+                "| %d idle members | %.3f | %.1f | %.3f | %.0f |%n", size,
                 (double) (mesh.frames - frames) / size / seconds, (double) (mesh.bytes - bytes) / size / seconds,
                 (double) (mesh.handshakes - handshakes) / size / seconds, all / size / seconds);
     }
@@ -169,8 +169,8 @@ public final class Measurements {
                     last.getLast(), back.getLast(),
                     (double) (mesh.frames - frames) / size - (back.getLast() + 5) * 2.1);
         }
-        print("crash to removed at all", last);
-        print("back at all", back);
+        print("a crash", size, last);
+        print("a return", size, back);
         List<Node> dying = new ArrayList<>();
         for (int i = 0; i < size / 10; i++) {
             dying.add(mesh.nodes.get(1 + 9 * i));

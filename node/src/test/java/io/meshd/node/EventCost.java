@@ -47,7 +47,7 @@ final class EventCost {
         }
         costs.forEach((size, all) -> {
             Arrays.sort(all);
-            System.out.printf("%-18s %5d peers  %9.2f µs (%.2f - %.2f)%n", what, size, all[ROUNDS / 2], all[0],
+            System.out.printf("| %s | %d | %.2f | %.2f to %.2f |%n", what, size, all[ROUNDS / 2], all[0],
                     all[ROUNDS - 1]);
         });
     }

@@ -62,12 +62,12 @@ final class Crowd {
         Crowd crowd = new Crowd(new SimulatedNetwork(Long.getLong("meshd.seed", 1)), Layout.valueOf(arguments[0]),
                 Integer.parseInt(arguments[1]));
         crowd.startAll();
-        IO.println("first start, at full speed: " + crowd.secondsUntilWhole(PRINTED_SECONDS_MAX) + " s");
+        IO.println("| first start, at full speed | " + crowd.secondsUntilWhole(PRINTED_SECONDS_MAX) + " |");
         crowd.seedProcessor.speed(Double.parseDouble(arguments[2]));
         crowd.restartSeed();
-        IO.println("restart of the seed: " + crowd.secondsUntilWhole(PRINTED_SECONDS_MAX) + " s");
+        IO.println("| restart of the seed | " + crowd.secondsUntilWhole(PRINTED_SECONDS_MAX) + " |");
         crowd.startAll();
-        IO.println("power cut: " + crowd.secondsUntilWhole(PRINTED_SECONDS_MAX) + " s");
+        IO.println("| power cut | " + crowd.secondsUntilWhole(PRINTED_SECONDS_MAX) + " |");
     }
 
     /** Starts all hosts at once. Those that run lose their power first. */

@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -63,10 +64,9 @@ final class LogCost {
      * @param share     the share of hosts that had it after five seconds
      */
     record Cost(long meanBytes, long mostBytes, long administratorBytes, double share) {
-        @Override
-        public String toString() {
-            return "mean %d, most %d, administrator %d bytes; %.0f %% know it after 5 s".formatted(meanBytes, mostBytes,
-                    administratorBytes, 100 * share);
+        String row(String what) {
+            return "| %s | %d | %d | %d | %.0f %% |".formatted(what, meanBytes, mostBytes, administratorBytes,
+                    100 * share);
         }
     }
 
@@ -249,7 +249,11 @@ final class LogCost {
         SplittableRandom random = new SplittableRandom(1);
         Signer founder = new Signer(random);
         switch (arguments[0]) {
-            case "hosts" -> new LogCost(Integer.parseInt(arguments[1])).measureEach().forEach(System.out::println);
+            case "hosts" -> {
+                Iterator<String> kinds = List.of("admission", "rename", "removal").iterator();
+                new LogCost(Integer.parseInt(arguments[1])).measureEach()
+                        .forEach(cost -> System.out.println(cost.row(kinds.next())));
+            }
             case "write" -> {
                 // Four of five hosts are removed again.
                 for (int i = 0; founder.log.size() < Integer.parseInt(arguments[1]); i++) {
@@ -263,8 +267,8 @@ final class LogCost {
                 long begun = System.nanoTime();
                 LoggedMesh mesh = new TrustMemory(founder.identity, Files.readString(Path.of(arguments[1])), "")
                         .log(founder.log.founders());
-                System.out.println(mesh.roster().hosts().size() + " hosts of " + mesh.log().size() + " decisions in "
-                        + (System.nanoTime() - begun) / 1_000_000 + " ms");
+                System.out.printf("| %d | %d | %d |%n", mesh.roster().hosts().size(), mesh.log().size(),
+                        (System.nanoTime() - begun) / 1_000_000);
             }
         }
     }
