@@ -1,5 +1,7 @@
 package io.meshd.nat;
 
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
@@ -30,6 +32,8 @@ public final class PeerPaths extends DeadlineHeap.Member {
     public static final int LAST_GOOD_MAX = 4;
     /** Most relays that are kept ready for a peer: one in use and one for when it fails. */
     public static final int RELAYS_WANTED_MAX = 2;
+    /** Least time between the probes of {@link #confirmWithin}, however many callers ask. */
+    public static final long CONFIRM_NANOS = 100_000_000L;
 
     private final PublicKey peer;
     private final PathCounts tally;
@@ -340,6 +344,28 @@ public final class PeerPaths extends DeadlineHeap.Member {
             chosen.startTrain(1, nowNanos);
             conclude(nowNanos, out);
         }
+    }
+
+    /**
+     * Whether the peer has answered at an address in this network since that time. If not, probes it there. The state
+     * of a path does not tell this: it outlasts a move to another network with the same addresses.
+     */
+    public boolean confirmWithin(long nowNanos, long sinceNanos, Prefix network, Outbox out) {
+        List<Path> there = candidates.paths().stream()
+                .filter(path -> hasSession && path.endpoint() instanceof Endpoint.Direct direct
+                        && network.contains(IpAddress.of(direct.address().getAddress())))
+                .toList();
+        if (there.stream()
+                .anyMatch(path -> PathTimings.since(path.answeredNanos(), nowNanos) <= nowNanos - sinceNanos)) {
+            return true;
+        }
+        for (Path path : there) {
+            if (!path.isInTrain() && PathTimings.since(path.probedNanos(), nowNanos) >= CONFIRM_NANOS) {
+                path.probeAt(nowNanos);
+            }
+        }
+        conclude(nowNanos, out);
+        return false;
     }
 
     /**

@@ -2,6 +2,7 @@ package io.meshd.nat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
@@ -578,5 +579,26 @@ final class PeerPathsTest {
         now += 6 * MILLIS;
         paths.handle(now, new Frame.PathProbeReply(token, null), arrivedNanos, FIRST, out);
         assertThat(paths.rttNanos()).isEqualTo(6 * MILLIS);
+    }
+
+    @Test
+    void onlyANewAnswerWithinANetworkConfirmsThePeerThere() {
+        Prefix network = Prefix.parse("192.0.2.0/31").orThrow();
+        establish(FIRST);
+        candidate(SECOND, CandidateKind.CONFIGURED);
+        pass(10 * SECONDS, _ -> true);
+
+        long asked = now;
+        assertThat(paths.confirmWithin(now, asked, network, out)).isFalse();
+        pass(30 * MILLIS, _ -> true);
+        assertThat(paths.confirmWithin(now, asked, network, out)).isTrue();
+
+        asked = now;
+        out.sent.clear();
+        for (int i = 0; i < 1_000; i++) {
+            assertThat(paths.confirmWithin(now, asked, network, out)).isFalse();
+            pass(MILLIS, SECOND::equals);
+        }
+        assertThat(tokensTo(FIRST)).hasSizeBetween(3, 20);
     }
 }

@@ -11,6 +11,7 @@ import io.meshd.identity.TunnelKey;
 import io.meshd.identity.TunnelPrivateKey;
 import io.meshd.nat.CandidateKind;
 import io.meshd.nat.Paths;
+import io.meshd.nat.PeerPaths;
 import io.meshd.nat.mapping.MappedPort;
 import io.meshd.nat.rendezvous.InvitationSlots;
 import io.meshd.node.decisions.DecisionExchange;
@@ -673,6 +674,14 @@ public final class MeshNode {
         }
         act(nowNanos, () -> sessions.send(now, peer, null, new Frame.EchoRequest(id, sequence, payload), outbox));
         return true;
+    }
+
+    /** See {@link PeerPaths#confirmWithin}. */
+    public boolean confirmWithin(long nowNanos, long sinceNanos, PublicKey peer, Prefix network) {
+        PeerPaths toPeer = paths.find(peer);
+        boolean[] hasAnswered = {false};
+        act(nowNanos, () -> hasAnswered[0] = toPeer != null && toPeer.confirmWithin(now, sinceNanos, network, outbox));
+        return hasAnswered[0];
     }
 
     /**

@@ -53,7 +53,7 @@ public record NeighbourView(PeerGrant grant, MemberState state, @Nullable Member
     /** Whether it answers at an address in this network. If that is its LAN, this host is there too. */
     public boolean answersWithin(Prefix network) {
         return hasSession && candidates.stream()
-                .filter(path -> path.chosen() || path.state() == PathState.ALIVE || path.state() == PathState.UNSOUND)
+                .filter(path -> path.state() == PathState.ALIVE || path.state() == PathState.UNSOUND)
                 .anyMatch(path -> path.endpoint() instanceof Endpoint.Direct direct
                         && network.contains(IpAddress.of(direct.address().getAddress())));
     }

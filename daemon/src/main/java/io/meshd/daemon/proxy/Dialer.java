@@ -49,6 +49,8 @@ final class Dialer {
     /** Where a target may be. */
     enum Scope {
         MESH,
+        /** Also in a gateway's LAN while this host is there. Not for datagrams, whose flow would outlast the stay. */
+        MESH_OR_LAN,
         /** Outside the mesh, loopback included. */
         HOST,
         /** In the mesh, or else outside. Not on loopback, whose services would take the client for the daemon's user. */
@@ -168,9 +170,13 @@ final class Dialer {
         IOException first = null;
         InetAddress silent = null;
         for (InetAddress address : addresses) {
-            Socket socket = scope == Scope.MESH || (scope == Scope.PROXY && resolver.isInMesh(address))
-                    ? sockets.socket()
-                    : new Socket(Proxy.NO_PROXY);
+            boolean isDirect = switch (scope) {
+                case MESH -> false;
+                case MESH_OR_LAN -> !resolver.isInMesh(address) && resolver.isInSameLan(address);
+                case PROXY -> !resolver.isInMesh(address);
+                case HOST -> true;
+            };
+            Socket socket = isDirect ? new Socket(Proxy.NO_PROXY) : sockets.socket();
             try {
                 beforeConnect.prepare(socket, address);
                 socket.connect(new InetSocketAddress(address, port),
@@ -207,10 +213,11 @@ final class Dialer {
         }
         List<InetAddress> found = sockets.resolve(target.host()).stream()
                 .filter(address -> !address.isLoopbackAddress() && !address.isAnyLocalAddress()
-                        && (scope == Scope.PROXY || resolver.isInMesh(address)))
+                        && (scope == Scope.PROXY || resolver.isInMesh(address)
+                                || (scope == Scope.MESH_OR_LAN && resolver.isInSameLan(address))))
                 .toList();
         if (found.isEmpty()) {
-            throw scope == Scope.MESH
+            throw scope != Scope.PROXY
                     ? new NoRouteToHostException("it is not in the mesh")
                     : new SocketException("the proxy does not lead to loopback: add it to no_proxy");
         }

@@ -144,7 +144,8 @@ final class MeshResolver implements MeshSockets.Resolver {
                 .toList();
     }
 
-    private boolean isInSameLan(InetAddress address) {
+    /** Whether the address is behind a gateway, and this host is in that very LAN. */
+    boolean isInSameLan(InetAddress address) {
         return lansWith(address).stream().anyMatch(lan -> node.isInLanOf(lan.gateway, lan.network));
     }
 

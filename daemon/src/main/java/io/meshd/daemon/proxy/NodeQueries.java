@@ -9,6 +9,6 @@ public interface NodeQueries {
     /** Whether this host has all decisions that a peer has. */
     boolean hasDecisions();
 
-    /** Whether this host is in the gateway's network itself, and not in another one with the same addresses. */
+    /** Whether this host is in the gateway's network right now, and not in another one with the same addresses. */
     boolean isInLanOf(PublicKey gateway, Prefix network);
 }

@@ -76,7 +76,7 @@ final class PortOpener implements AutoCloseable {
                 "refused a request that came from a foreign web page, or was not for localhost");
         return OpenPort.tcp(new ServerSocket(port, BACKLOG, UserspaceConfig.LOOPBACK), OpenPort.Delivered.REQUESTS,
                 client -> isShared || admits(forward, owner(client))
-                        ? new Splicer.Target(connect(forward, Dialer.Scope.MESH, Dialer.Preparation.none()),
+                        ? new Splicer.Target(connect(forward, Dialer.Scope.MESH_OR_LAN, Dialer.Preparation.none()),
                                 new BrowserCheck(client, resolver.spellings(forward.target().host()), onRefusal),
                                 Splicer.Opening.none())
                         : null,

@@ -300,6 +300,14 @@ class UserspaceIT {
             assertThat(desk.host().run("curl", "-sS", "-m", "30", "--noproxy", "", "-x", proxy, name).out())
                     .isEqualTo("printer sees " + desk.host().address());
         }
+        desk.meshd("forward", "8081", "scanner:80").orThrow();
+        assertThat(desk.host().run("curl", "-sS", "-m", "30", "127.0.0.1:8081").out()).startsWith("printer sees");
+
+        // As in another network with the same addresses, while the session lasts.
+        desk.host().run("ip", "neighbour", "replace", db.host().address(), "lladdr", "02:00:00:00:00:99", "dev", "eth0")
+                .orThrow();
+        assertThat(desk.host().run("sh", "-c", "sleep 0.3; curl -sS -m 60 --noproxy '' -x " + proxy + " scanner").out())
+                .contains("no gateway of the mesh");
         desk.meshd("down").orThrow();
         db.meshd("name", "remove", "printer.example").orThrow();
     }
