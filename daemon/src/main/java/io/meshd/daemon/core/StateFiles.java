@@ -12,6 +12,7 @@ import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.DiskReserve;
 import io.meshd.config.files.FileException;
+import io.meshd.config.files.Home;
 import io.meshd.config.files.StateFileReader;
 import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Bytes;
@@ -27,7 +28,9 @@ import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.NodeRecordCodec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -62,6 +65,7 @@ public final class StateFiles {
      */
     private static final String QUERIES = "exit_dns";
     public static final String FORWARDING = "forwarding";
+    private static final String ROUTES = "routes";
     private static final String DHT = "dht.json";
     private static final String TIMESTAMP = "timestamp";
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -298,7 +302,19 @@ public final class StateFiles {
 
     /** The prefixes that had routes when this was last saved. A daemon that was killed may have left these routes. */
     public List<Prefix> routes() {
-        String text = read("routes");
+        return prefixes(read(ROUTES));
+    }
+
+    /** The same without a daemon; none for a user who may not read them. */
+    public static List<Prefix> routesOf(Home home) throws IOException {
+        try {
+            return prefixes(new String(StateFileReader.read(home.state().resolve(ROUTES), FILE_BYTES_MAX), UTF_8));
+        } catch (NoSuchFileException | AccessDeniedException _) {
+            return List.of();
+        }
+    }
+
+    private static List<Prefix> prefixes(@Nullable String text) {
         return text == null
                 ? List.of()
                 : text.lines().map(line -> Prefix.parse(line.strip()).orNull()).filter(Objects::nonNull).toList();
@@ -306,7 +322,7 @@ public final class StateFiles {
 
     public void writeRoutes(Collection<Prefix> prefixes) {
         String text = prefixes.stream().sorted().map(prefix -> prefix + "\n").collect(Collectors.joining());
-        keep("routes", text);
+        keep(ROUTES, text);
     }
 
     /** Whether default routes were granted when this was last saved. */

@@ -33,8 +33,12 @@ final class DevicePort {
 
     DevicePort(String device, Firewall firewall) {
         this.device = device;
-        this.table = "meshd_devices_" + device.replaceAll("[^A-Za-z0-9]", "_");
+        this.table = table(device);
         this.firewall = firewall;
+    }
+
+    static String table(String device) {
+        return "meshd_devices_" + device.replaceAll("[^A-Za-z0-9]", "_");
     }
 
     /**

@@ -2,18 +2,27 @@ package io.meshd.daemon.host;
 
 import io.meshd.config.files.Home;
 import io.meshd.config.files.PidFile;
+import io.meshd.daemon.core.StateFiles;
+import io.meshd.identity.Prefix;
 import io.meshd.netio.NativeAccess;
+import io.meshd.netio.host.Firewall;
 import io.meshd.netio.netlink.KernelWireGuard;
+import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RouteFilter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Removes what a killed daemon has left in the kernel, without its configuration, which may be broken: the kernel's
- * WireGuard interface, and the forwarding to claimed networks.
+ * WireGuard interface, the forwarding to claimed networks, routes and the rules for names.
  */
 public final class KernelRemains {
     private KernelRemains() {}
@@ -41,6 +50,41 @@ public final class KernelRemains {
             }
         }
         return names;
+    }
+
+    /**
+     * Removes the routes and the rules for names, as a daemon does when it stops. Not for a start: until then, these
+     * routes keep packets for the mesh from leaving by another way.
+     *
+     * @param home the first network
+     * @return whether there were any
+     */
+    public static boolean removeRoutesAndNames(Home home) throws IOException {
+        if (!NativeAccess.isAvailable() || PidFile.runningPid(home).isPresent()) {
+            return false;
+        }
+        Set<Prefix> prefixes = new HashSet<>(StateFiles.routesOf(home));
+        for (String network : home.networks()) {
+            prefixes.addAll(StateFiles.routesOf(home.network(network)));
+        }
+        Set<String> tables = new HashSet<>(Firewall.tables());
+        tables.removeIf(table -> !table.startsWith(NamePort.table("")) && !table.startsWith(DevicePort.table("")));
+        if (prefixes.isEmpty() && tables.isEmpty()) {
+            return false;
+        }
+        try (Netlink netlink = Netlink.open()) {
+            List<Route> routes = netlink.routes(RouteFilter.table(Route.MAIN_TABLE).by(Route.OWN_PROTOCOL)
+                    .where(route -> route.hasNoInterface() && prefixes.contains(RouteKeeper.prefix(route))));
+            for (Route route : routes) {
+                netlink.deleteRoute(route);
+            }
+            // An interface that exists may belong to the daemon of another home.
+            for (Link link : netlink.links()) {
+                tables.removeAll(Set.of(NamePort.table(link.name()), DevicePort.table(link.name())));
+            }
+            tables.forEach(table -> new Firewall().remove("netdev " + table, "inet " + table));
+            return !routes.isEmpty() || !tables.isEmpty();
+        }
     }
 
     private static void removeOwn(Home home, List<String> names) throws IOException {

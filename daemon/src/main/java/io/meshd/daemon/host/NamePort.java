@@ -22,8 +22,12 @@ final class NamePort {
     private boolean isLoaded;
 
     NamePort(String device, Firewall firewall) {
-        this.table = "meshd_names_" + device.replaceAll("[^A-Za-z0-9]", "_");
+        this.table = table(device);
         this.firewall = firewall;
+    }
+
+    static String table(String device) {
+        return "meshd_names_" + device.replaceAll("[^A-Za-z0-9]", "_");
     }
 
     /** Redirects queries to these addresses of this host. Returns whether that works. */

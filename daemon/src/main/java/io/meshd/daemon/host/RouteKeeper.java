@@ -455,7 +455,7 @@ final class RouteKeeper implements Part {
         return route.interfaceIndex() == interfaceIndex || route.hasNoInterface();
     }
 
-    private static Prefix prefix(Route route) {
+    static Prefix prefix(Route route) {
         return Prefix.around(IpAddress.of(route.destination()), route.length());
     }
 

@@ -98,6 +98,11 @@ public final class DaemonRunner implements NodeRunner {
     }
 
     @Override
+    public boolean removeRoutesAndNames(Home home) throws IOException {
+        return KernelRemains.removeRoutesAndNames(home);
+    }
+
+    @Override
     public List<Prefix> hostNetworks(Collection<IpAddress> own) {
         return networksBeside(own);
     }

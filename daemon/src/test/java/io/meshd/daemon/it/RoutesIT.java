@@ -236,6 +236,22 @@ class RoutesIT {
         awaitWay(ADDRESS, "eth0");
     }
 
+    @Test
+    void downRemovesWhatAKilledDaemonLeft() {
+        a.host().run("ip", "route", "add", "default", "via", lab.host("router").address()).orThrow();
+        trust(PREFIX);
+        a.up();
+        awaitWay(ADDRESS, "No route to host");
+        a.kill9();
+        a.host().run("nft", "table netdev meshd_names_mesh0; table inet meshd_devices_mesh0; "
+                + "table netdev meshd_names_eth0").orThrow();
+
+        assertThat(a.meshd("down").orThrow().out()).contains("which a killed daemon had left");
+
+        assertThat(way(ADDRESS)).contains("eth0");
+        assertThat(a.host().run("nft", "list", "tables").out()).isEqualTo("table netdev meshd_names_eth0\n");
+    }
+
     /** Routes and rules in the form that earlier versions left behind when they were killed. */
     @Test
     void routesAndRulesOfAnOlderVersionAreRemoved() throws IOException {

@@ -54,6 +54,11 @@ public interface NodeRunner {
         return List.of();
     }
 
+    /** Removes the routes and names that a killed daemon has left, for good. Returns whether there were any. */
+    default boolean removeRoutesAndNames(Home home) throws IOException {
+        return false;
+    }
+
     /**
      * Returns the networks that this host itself needs, as far as they are known: those of its interfaces, routers and
      * name servers.

@@ -16,6 +16,7 @@ import io.meshd.operator.control.NotRunningException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +64,8 @@ public final class DownCommand implements Command {
         }
         if (opens) {
             open(invocation);
+            // With an exit node, the interface has lasted until now.
+            boolean _ = runner.removeRoutesAndNames(invocation.home().first());
         } else if (InternetAccess.isClosed()) {
             invocation.line(InternetAccess.CLOSED);
         }
@@ -85,7 +88,10 @@ public final class DownCommand implements Command {
 
     /** Returns whether a killed daemon had left anything. */
     private boolean removeRemains(Invocation invocation) throws CommandException, IOException {
-        List<String> removed = runner.removeRemains(invocation.home().first());
+        List<String> removed = new ArrayList<>(runner.removeRemains(invocation.home().first()));
+        if (runner.removeRoutesAndNames(invocation.home().first())) {
+            removed.add("the routes and the rules for names");
+        }
         if (!removed.isEmpty()) {
             invocation.line("meshd is not running; removed " + String.join(", ", removed)
                     + ", which a killed daemon had left");

@@ -197,6 +197,7 @@ final class Leaving {
             DownCommand.stop(invocation, pid);
         } else {
             List<String> _ = runner.removeRemains(home.first());
+            boolean _ = runner.removeRoutesAndNames(home.first());
         }
         removeState(keys);
         if (home.network() != null) {
