@@ -40,8 +40,8 @@ final class FairQueue<K, T> {
      */
     record Limits(int tasksMax, int bytesMax, long allBytesMax, int timeDivisor, long burstNanos) {}
 
-    /** A task and its source. */
-    record Turn<K, T>(K source, T task) {}
+    /** A task, its source and its size. */
+    record Turn<K, T>(K source, T task, int size) {}
 
     private final class Source {
         final K key;
@@ -126,7 +126,7 @@ final class FairQueue<K, T> {
                 if (!source.tasks.isEmpty()) {
                     turns.add(source);
                 }
-                return new Turn<>(source.key, task);
+                return new Turn<>(source.key, task, size);
             }
         }
         return null;

@@ -42,6 +42,13 @@ public final class Inbox {
      * than any member needs.
      */
     private static final FairQueue.Limits MEMBER = new FairQueue.Limits(512, 1 << 20, 32L << 20, 5, 500_000_000L);
+    /**
+     * The most that a packet of frames is charged, and more for each byte: several times what signatures cost. If it
+     * takes longer, this host is slow or has stood still. To charge that would hold the peer's probes back until they
+     * count as lost, so that the peer sends ever more of them.
+     */
+    private static final long PACKET_NANOS_MAX = 2_000_000;
+    private static final long BYTE_NANOS_MAX = 10_000;
 
     private final LongSupplier clock;
     private final ReentrantLock lock = new ReentrantLock();
@@ -58,7 +65,11 @@ public final class Inbox {
     private int turn;
 
     /** A task, and the peer to which its time is charged; null if it is charged to nobody. */
-    record Work(NodeTask task, @Nullable TunnelKey from) {}
+    record Work(NodeTask task, @Nullable TunnelKey from, int bytes) {
+        Work(NodeTask task) {
+            this(task, null, 0);
+        }
+    }
 
     public Inbox() {
         this(System::nanoTime);
@@ -192,7 +203,7 @@ public final class Inbox {
     private @Nullable Work next() {
         NodeTask first = trust.isEmpty() ? own.poll() : trust.poll();
         if (first != null) {
-            return new Work(first, null);
+            return new Work(first);
         }
         long now = clock.getAsLong();
         for (int i = 0; i < TURNS; i++) {
@@ -202,7 +213,7 @@ public final class Inbox {
                 case 2 -> of(packets.poll());
                 case 3 -> of(stun.poll());
                 case 4 -> of(lan.poll());
-                case 5 -> collecting ? new Work(this::collect, null) : null;
+                case 5 -> collecting ? new Work(this::collect) : null;
                 default -> of(frames.poll(now));
             };
             if (work != null) {
@@ -214,11 +225,11 @@ public final class Inbox {
     }
 
     private static @Nullable Work of(@Nullable NodeTask task) {
-        return task == null ? null : new Work(task, null);
+        return task == null ? null : new Work(task);
     }
 
     private static @Nullable Work of(FairQueue.@Nullable Turn<TunnelKey, NodeTask> turn) {
-        return turn == null ? null : new Work(turn.task(), turn.source());
+        return turn == null ? null : new Work(turn.task(), turn.source(), turn.size());
     }
 
     private void collect(io.meshd.node.MeshNode node, long nowNanos) {
@@ -232,7 +243,8 @@ public final class Inbox {
         if (from != null) {
             lock.lock();
             try {
-                frames.spent(clock.getAsLong(), from, tookNanos);
+                frames.spent(clock.getAsLong(), from,
+                        Math.min(tookNanos, PACKET_NANOS_MAX + work.bytes() * BYTE_NANOS_MAX));
             } finally {
                 lock.unlock();
             }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class InboxTest {
@@ -131,5 +132,39 @@ class InboxTest {
         inbox.collect();
 
         assertThat(came.get(20, TimeUnit.SECONDS)).isTrue();
+    }
+
+    /** Returns how many of these packets of one peer run in ten seconds. */
+    private static int handled(int bytes, long tookNanos) throws InterruptedException {
+        AtomicLong now = new AtomicLong();
+        Inbox timed = new Inbox(now::get);
+        int count = 0;
+        while (now.get() < TimeUnit.SECONDS.toNanos(10)) {
+            timed.offerFrames(member(1), bytes, NOTHING);
+            Inbox.Work work = timed.poll(0);
+            now.addAndGet(tookNanos);
+            if (work != null) {
+                timed.done(work, tookNanos);
+                count++;
+            }
+        }
+        return count;
+    }
+
+    @Test
+    void aSlowHostAnswersProbesAtItsFullSpeedAndAFloodGetsItsShare() throws InterruptedException {
+        assertThat(handled(32, TimeUnit.MILLISECONDS.toNanos(25))).isEqualTo(400);
+        // A fifth, and half a second at first.
+        assertThat(handled(32, TimeUnit.MILLISECONDS.toNanos(1))).isBetween(2_490, 2_510);
+        assertThat(handled(1_400, TimeUnit.MILLISECONDS.toNanos(10))).isBetween(245, 255);
+    }
+
+    @Test
+    void aSuspendDuringAPacketDoesNotShutItsPeerOut() throws InterruptedException {
+        inbox.offerFrames(member(1), 32, NOTHING);
+        inbox.done(Objects.requireNonNull(inbox.poll(0)), TimeUnit.HOURS.toNanos(8));
+        inbox.offerFrames(member(1), 32, NOTHING);
+
+        assertThat(inbox.poll(0)).isNotNull();
     }
 }
