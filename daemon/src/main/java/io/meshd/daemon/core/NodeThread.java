@@ -126,6 +126,8 @@ public final class NodeThread {
         }
         for (int i = 1; work != null; i++) {
             work(work);
+            // On a slow host, a whole row lasts longer than the watchdog waits.
+            doHousekeepingIfDue();
             // Tasks that still wait when a node fails are for the next one.
             work = i < TASKS_IN_A_ROW && !node.hasFailed() ? inbox.poll(0) : null;
         }
@@ -133,11 +135,14 @@ public final class NodeThread {
         if (!node.hasFailed() && Deadlines.isDue(node.nextDeadlineNanos(), now)) {
             node.handleTimeout(now);
         }
+        doHousekeepingIfDue();
+    }
+
+    private void doHousekeepingIfDue() throws InterruptedException {
+        long now = clock.bootNanos();
         if (!node.hasFailed() && Deadlines.isDue(housekeepingNanos, now)) {
-            // Read again, because much may have been due.
-            long begun = clock.bootNanos();
-            housekeepingNanos = begun + HOUSEKEEPING_NANOS;
-            boolean _ = attempt(() -> housekeeping.run(node, begun));
+            housekeepingNanos = now + HOUSEKEEPING_NANOS;
+            boolean _ = attempt(() -> housekeeping.run(node, now));
         }
     }
 

@@ -124,10 +124,9 @@ public final class JoinCommand implements Command {
                         : welcome(token, call(invocation, token, joining, null));
                 joining = writeGrants(token, joining, welcome);
                 JoinedDaemon daemon = new JoinedDaemon(invocation);
-                long begunNanos = System.nanoTime();
                 String started = daemon.bringUp();
                 long readyNanos = System.nanoTime();
-                endNanos += Math.max(0, readyNanos + ANSWER_MIN.toNanos() + (readyNanos - begunNanos) - endNanos);
+                endNanos += Math.max(0, readyNanos + ANSWER_MIN.plus(daemon.startTime()).toNanos() - endNanos);
                 if (welcome.at() == null) {
                     invocation.note(joining.inviterName() + " has admitted this host; connecting");
                     endNanos = readyNanos + DhtJoining.MEETING_MAX.toNanos();

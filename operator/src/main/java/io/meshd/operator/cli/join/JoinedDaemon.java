@@ -45,6 +45,8 @@ final class JoinedDaemon {
     private final String done;
     /** What to do after a restart of the container. */
     private final String next;
+    /** How long the daemon took to start. A host that was slow in that is slow in its first answers too. */
+    private Duration startTime = Duration.ZERO;
 
     JoinedDaemon(Invocation invocation) {
         this(invocation, new Supervisor());
@@ -68,6 +70,18 @@ final class JoinedDaemon {
      * @return a line for the operator that says what was done
      */
     String bringUp() throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
+        long begunNanos = System.nanoTime();
+        String line = reloadOrStart();
+        startTime = Duration.ofNanos(System.nanoTime() - begunNanos);
+        return line;
+    }
+
+    Duration startTime() {
+        return startTime;
+    }
+
+    private String reloadOrStart()
+            throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
         OptionalLong pid = PidFile.runningPid(invocation.home());
         List<String> options = List.of();
         if (pid.isPresent()) {
@@ -143,7 +157,7 @@ final class JoinedDaemon {
 
     private boolean isListening() throws CommandException, ControlException, IOException {
         try {
-            StatusReport _ = ask(ControlRequest.Simple.STATUS, StatusReport.class, done);
+            StatusReport _ = askOnce(ControlRequest.Simple.STATUS, StatusReport.class);
             return true;
         } catch (NotRunningException _) {
             return false;
@@ -185,7 +199,8 @@ final class JoinedDaemon {
             throws CommandException, ControlException, IOException, InterruptedException {
         Readiness found;
         try {
-            found = Readiness.await(() -> ask(ControlRequest.Simple.READINESS, Readiness.class, done), patience);
+            found = Readiness.await(() -> ask(ControlRequest.Simple.READINESS, Readiness.class, done),
+                    patience.plus(startTime));
         } catch (ControlException e) {
             if (e.code() == ControlException.Code.UNKNOWN_COMMAND) {
                 // A daemon of an earlier version still runs.
@@ -230,18 +245,30 @@ final class JoinedDaemon {
     /** Asks the daemon, and repeats a request that took too long. */
     private <T> T ask(ControlRequest request, Class<T> type, String done)
             throws CommandException, ControlException, IOException {
-        for (int i = 0; i < SLOW_REQUESTS_MAX; i++) {
-            try {
-                return invocation.daemon().ask(request, type);
-            } catch (SocketTimeoutException | EOFException _) {
-                // The daemon was even too slow to say so, or this command too slow to ask.
-            } catch (ControlException e) {
-                if (e.code() != ControlException.Code.TIMEOUT) {
-                    throw e;
-                }
+        long endNanos = System.nanoTime() + startTime.toNanos();
+        for (int i = 0; i < SLOW_REQUESTS_MAX || System.nanoTime() - endNanos < 0; i++) {
+            T answer = askOnce(request, type);
+            if (answer != null) {
+                return answer;
             }
         }
         throw CommandException.failed(
                 done + ", but the daemon does not answer: see the load of this host, and later `meshd status`");
+    }
+
+    /** Null if the daemon runs, but has not answered in time. */
+    private <T> @Nullable T askOnce(ControlRequest request, Class<T> type)
+            throws CommandException, ControlException, IOException {
+        try {
+            return invocation.daemon().ask(request, type);
+        } catch (SocketTimeoutException | EOFException _) {
+            // The daemon was even too slow to say so, or this command too slow to ask.
+            return null;
+        } catch (ControlException e) {
+            if (e.code() != ControlException.Code.TIMEOUT) {
+                throw e;
+            }
+            return null;
+        }
     }
 }
