@@ -207,7 +207,7 @@ final class MeshNames implements Part, AutoCloseable {
                 served.addresses().stream().allMatch(address -> servers.containsKey(at(address, port))));
         if (unserved == null && !served.devices().isEmpty() && forwarder.failsDevices()) {
             unserved = DevicePort.LOST + "the name server at 127.0.0.1 refuses their queries, or answers late or not at"
-                    + " all: let it look up names for this host, or give the devices another by `meshd peer add --dns`";
+                    + " all: let it look up names for this host, or let it listen at another address";
         }
         log.replace(deviceProblem, unserved);
         deviceProblem = unserved;

@@ -274,7 +274,7 @@ final class MeshResolver implements MeshSockets.Resolver {
             List<InetAddress> found = new AddressQuery(name, isV6).ask(upstreams, servers);
             if (found == null) {
                 throw new NoRouteToHostException("the exit node or name server for " + name
-                        + " does not answer: see `meshd status` and `meshd exit`");
+                        + " does not answer: see `meshd status`" + (carriesAll() ? " and `meshd exit`" : ""));
             }
             return found;
         } catch (InterruptedException _) {

@@ -173,16 +173,27 @@ public final class QueryForwarder {
                 : answer;
     }
 
-    /** Gives others the filter and the encryption of systemd-resolved, but not what it makes up for this host. */
+    /** Gives others the filter, validation and encryption of systemd-resolved, but not what it makes up for this host. */
     private byte @Nullable [] askResolved(RawQuery query, boolean overTcp, List<InetSocketAddress> servers,
             @Nullable MeshZone zone) throws IOException, InterruptedException {
-        // Its stub strips signatures. The second one, since version 250, keeps them.
-        byte[] answer = query.wantsDnssec() ? upstreams.ask(query, List.of(NameServers.RESOLVED_PROXY), overTcp) : null;
-        answer = answer == null ? upstreams.ask(query, servers, overTcp) : answer;
-        // Such as 127.0.1.1 from /etc/hosts, for the public name of this host.
-        return answer != null && (RawAnswer.isAuthoritative(answer) || LocalNames.namesMesh(answer))
-                ? upstreams.ask(query, behindResolver.apply(zone), overTcp)
+        byte[] answer = upstreams.ask(query, servers, overTcp);
+        if (answer == null
+                || (query.codeOf(answer) != RawAnswer.NO_ERROR && query.codeOf(answer) != RawAnswer.NXDOMAIN)) {
+            return answer;
+        }
+        // It marks its own answers as authoritative, such as 127.0.1.1 from /etc/hosts for the public name of this
+        // host. But if a query wants signatures, the mark can be that of its server.
+        byte[] plain = query.wantsDnssec() && RawAnswer.isAuthoritative(answer)
+                ? upstreams.ask(query.withoutOptions(), servers, overTcp)
                 : answer;
+        if (plain != null && (RawAnswer.isAuthoritative(plain) || LocalNames.namesMesh(plain))) {
+            return upstreams.ask(query, behindResolver.apply(zone), overTcp);
+        }
+        // Unless it validates, it strips signatures. Its second stub, since version 250, does neither.
+        byte[] signed = query.wantsDnssec() && !RawAnswer.isValidated(answer)
+                ? upstreams.ask(query, List.of(NameServers.RESOLVED_PROXY), overTcp)
+                : null;
+        return signed == null ? answer : signed;
     }
 
     /** Null if this host has no name server. */

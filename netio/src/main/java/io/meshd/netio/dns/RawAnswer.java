@@ -21,6 +21,8 @@ final class RawAnswer {
     private static final byte[] ASKED_NAME = {(byte) 0xc0, RawQuery.HEADER_BYTES};
     private static final int OPTIONS_BYTES = 11;
     private static final int AUTHORITATIVE = 0x0400;
+    /** RFC 4035 section 3.2.3. */
+    private static final int AUTHENTIC_DATA = 0x0020;
     private static final int TRUNCATED = 0x0200;
     /** Otherwise {@code host} and {@code nslookup} do not believe an answer, and ask the next server. */
     private static final int RECURSION_AVAILABLE = 0x0080;
@@ -43,6 +45,10 @@ final class RawAnswer {
     static byte[] bare(byte[] message, int code) {
         return ByteBuffer.allocate(RawQuery.HEADER_BYTES).put(message, 0, Short.BYTES).putShort(flags(message, code))
                 .array();
+    }
+
+    static boolean isValidated(byte[] answer) {
+        return (ByteBuffer.wrap(answer).getShort(2) & AUTHENTIC_DATA) != 0;
     }
 
     static boolean isAuthoritative(byte[] answer) {

@@ -4,6 +4,7 @@ import io.meshd.identity.Bytes;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -124,6 +125,12 @@ record RawQuery(Bytes message, String name, int questionEnd, @Nullable Options o
                     .append(new String(label, StandardCharsets.ISO_8859_1).replace('.', '\0'));
         }
         return name.toString().toLowerCase(Locale.ROOT);
+    }
+
+    /** The same question, as the C library asks it. */
+    RawQuery withoutOptions() {
+        return new RawQuery(Bytes.copyOf(ByteBuffer.wrap(Arrays.copyOf(message.toArray(), questionEnd))
+                .putShort(2, (short) RECURSION_DESIRED).putShort(10, (short) 0).array()), name, questionEnd, null);
     }
 
     boolean wantsDnssec() {
