@@ -156,8 +156,7 @@ make_image() {
         mkdir -p "$root/usr/lib/meshd"
         tar -xzf "$out/archives/meshd-$plain_version-linux-${pair#*:}.tar.gz" --strip-components 1 -C "$root/usr/lib/meshd"
         ln -s ../lib/meshd/bin/meshd "$root/usr/bin/meshd"
-        # For a container without any right. A new volume takes over the owner.
-        install -d -m 700 -o 65534 -g 65534 "$root/var/lib/meshd-userspace"
+        mkdir -p "$root/var/empty"
         "${buildah[@]}" build --quiet --platform "linux/${pair%:*}" --timestamp "$SOURCE_DATE_EPOCH" --identity-label=false \
             --label "org.opencontainers.image.version=$version" --label "org.opencontainers.image.url=$url" \
             --manifest meshd --file "$PWD/packaging/release/Containerfile" "$root" >/dev/null

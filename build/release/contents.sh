@@ -54,6 +54,8 @@ in_container() {
 run_container() {
     local bundle=$work/$1
     umoci unpack --image "$work/image:meshd" "$bundle"
+    # As an engine fills a new volume.
+    cp -a "$bundle/rootfs/var/lib/meshd-userspace" "$bundle/volume"
     step "beta invites the container $1" on beta "meshd invite --name $1"
     grep -o 'meshd://[^ ]*' <<<"$output" | head -n 1 >"$bundle/invitation"
     ip -n "$lan-$1" link add eth0 type veth peer name "$1" netns "$lan"
@@ -112,7 +114,7 @@ by_registry
 run_container wiki 11 '.process.capabilities |= map_values(["CAP_NET_ADMIN", "CAP_NET_BIND_SERVICE"])
     | .linux.devices += [{path: "/dev/net/tun", type: "c", major: 10, minor: 200, fileMode: 438}]'
 run_container notes 12 '.process.capabilities = {} | .process.user = {uid: 65534, gid: 65534} | .root.readonly = true
-    | .mounts += [{destination: "/var/lib/meshd-userspace", type: "tmpfs", source: "tmpfs", options: ["mode=700", "uid=65534"]}]
+    | .mounts += [{destination: "/var/lib/meshd-userspace", type: "bind", source: "volume", options: ["bind"]}]
     | .process.env += ["MESHD_HOME=/var/lib/meshd-userspace"] | .process.args += ["--userspace"]' meshd expose 80
 by_maven
 echo passed

@@ -5,6 +5,7 @@ x-meshd: &meshd
   restart: unless-stopped
   cap_drop: [ALL]
   secrets: [invitation]
+  # The daemon answers. That says nothing about its peers, whose absence is no reason for a restart.
   healthcheck:
     test: [CMD, meshd, daemon, status]
     interval: 1m

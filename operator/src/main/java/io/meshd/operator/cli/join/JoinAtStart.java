@@ -5,6 +5,7 @@ import io.meshd.config.PresentMesh;
 import io.meshd.config.Setup;
 import io.meshd.config.StoredTrust;
 import io.meshd.config.files.DhtHintFile;
+import io.meshd.config.files.FileException;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.JoinAnswer;
@@ -55,7 +56,8 @@ public final class JoinAtStart implements UpCommand.Joiner {
             if (standing == OwnStanding.OUT) {
                 throw e;
             }
-            invocation.warn("starting in the mesh with " + mesh.text() + ", without the invitation: " + e.getMessage());
+            invocation.warn("starting in the mesh with " + mesh.text() + ", without the invitation: "
+                    + (e instanceof IOException failure ? FileException.line(failure) : e.getMessage()));
             return;
         }
         if (refusal != null) {
