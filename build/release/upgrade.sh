@@ -90,6 +90,10 @@ on beta "touch /etc/meshd/meshd.toml; cp /etc/meshd/meshd.toml good.toml; echo n
 step "apt upgrade ends in its session" on alpha "ssh -tt beta.mesh '$upgrade' </dev/null"
 step "and says what is wrong" grep -qz 'meshd.toml.*the earlier version runs on' <<<"$output"
 step "the old daemon runs on" test "$(pid)" = "$before"
+on beta "grep -v '^listen_port' good.toml | sed 's/^\[node\]/&\nlisten_port = 51820/' >/etc/meshd/meshd.toml"
+step "with a valid setting that was never applied" on beta "$quick dpkg-reconfigure meshd"
+step "the package names it" grep -qz 'node.listen_port.*the earlier version runs on' <<<"$output"
+step "and the old daemon still runs" test "$(pid)" = "$before"
 step "and lets the owner mend it" on alpha "ssh -n beta.mesh 'cp good.toml /etc/meshd/meshd.toml && systemctl restart meshd'"
 soon "beta runs the release" 60 runs_new
 end_transfers
