@@ -19,6 +19,10 @@ from_nothing_to_a_ping() {
     step "names of files keep their umlauts" on beta "meshd identity init --home /root/küche && test -d /root/küche"
     soon "the start-up cache follows" 600 on beta "ls /usr/lib/meshd/cache/*/{meshd,command}.aot"
     step "a second run changes nothing" on beta "$install sh && meshd ping -c 1 alpha"
+    rm -r "$work/served/apt"
+    refused "nor does one without the repository" 'nothing has changed' on beta "$install sh"
+    step "which keeps the source" on beta "test -s /etc/apt/sources.list.d/meshd.list"
+    restore
 }
 
 changed_files() {
@@ -35,6 +39,10 @@ changed_files() {
     refused "and a changed archive" 'not the one that was signed' as_user "curl -fsSL $url/install.sh | sh"
     (cd "$work/served/archives" && sha256sum meshd-* >SHA256SUMS)
     refused "also with its checksum" 'not the one that was signed' as_user "curl -fsSL $url/install.sh | sh"
+    refused "a missing invitation is named" /run/missing on alpha "$install MESHD_JOIN=/run/missing sh"
+    on alpha "ln -s /bin/true /usr/local/bin/meshd"
+    refused "so is the command of an archive" 'would hide the package' on alpha "$install sh"
+    on alpha "rm /usr/local/bin/meshd"
     step "nothing was installed" on alpha "! test -e /usr/lib/meshd && ! test -e ~user/.local/lib/meshd"
     restore
 }
@@ -59,6 +67,12 @@ for suite in "${suites[@]}"; do
         "curl -fsSL $url/install.sh | MESHD_NO_CACHE=1 MESHD_JOIN=$(grep -o 'meshd://[^ ]*' <<<"$output" | head -n 1) sh"
     step "and pings" as_user ".local/bin/meshd ping -c 1 beta"
 
+    on alpha "cd ~user/.local && mv lib old && mkdir lib && mount -t tmpfs -o size=\$((\$(du -sm old | cut -f1) + 60))m none lib &&
+        cp -a old/. lib"
+    refused "a full disk ends the user's upgrade" 'nothing has changed' as_user "curl -fsSL $url/install.sh | sh"
+    step "and the program still works" as_user ".local/bin/meshd version"
+
+    step "beta's daemon is killed" on beta 'kill -KILL $(systemctl show -P MainPID meshd); systemctl stop meshd'
     step "beta removes meshd" on beta "apt-get remove -y meshd"
     step "which leaves no rule, route or name" diff <(echo "$before") <(on beta "$network")
     step "no table and no process" on beta "! nft list tables | grep meshd && ! pgrep -f 'io[.]meshd'"

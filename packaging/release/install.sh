@@ -36,25 +36,34 @@ apt_get() {
 }
 
 by_apt() {
-    list=/etc/apt/sources.list.d/meshd.list
-    say "adding the repository in $list, and its key in /etc/apt/keyrings/meshd.asc"
+    check_no_archive
+    list=/etc/apt/sources.list.d/meshd.list keyring=/etc/apt/keyrings/meshd.asc
+    say "adding the repository in $list, and its key in $keyring"
     mkdir -p /etc/apt/keyrings /etc/apt/sources.list.d
-    key >/etc/apt/keyrings/meshd.asc
-    echo "deb [arch=$(dpkg --print-architecture) signed-by=/etc/apt/keyrings/meshd.asc] $url/apt stable main" >$list
+    for file in $list $keyring; do
+        [ ! -e "$file" ] || cp -p "$file" "$work"
+    done
+    key >$keyring
+    echo "deb [arch=$(dpkg --print-architecture) signed-by=$keyring] $url/apt stable main" >$list
     if ! apt_get update -o APT::Update::Error-Mode=any -o Dir::Etc::SourceList=$list -o Dir::Etc::SourceParts=- \
         --no-list-cleanup; then
         # Otherwise each later update of this host would fail.
-        rm $list
-        fail "apt cannot read the repository, or refuses its signature; meshd is not installed"
+        for file in $list $keyring; do
+            cp -p "$work/${file##*/}" "$file" 2>/dev/null || rm "$file"
+        done
+        fail "apt cannot read the repository, or refuses its signature; nothing has changed"
     fi
+    # Apt takes a package whose unpacking was interrupted for the newest version.
+    again=$(dpkg-query -W -f '${Status}' meshd 2>/dev/null | sed -n 's/.*reinstreq.*/--reinstall/p')
     # A new machine does not know the dependencies yet, and an old one names versions that are gone.
-    apt_get install --no-remove meshd && return
+    apt_get install --no-remove $again meshd && return
     apt_get update || true
-    apt_get install --no-remove meshd || fail "apt cannot install meshd"
+    apt_get install --no-remove $again meshd || fail "apt cannot install meshd"
 }
 
 # by_rpm PROGRAM FOLDER
 by_rpm() {
+    check_no_archive
     say "adding the repository in $2/meshd.repo, and its key in /etc/pki/rpm-gpg/meshd.asc"
     mkdir -p /etc/pki/rpm-gpg "$2"
     key >/etc/pki/rpm-gpg/meshd.asc
@@ -76,22 +85,44 @@ fetch() {
 by_archive() {
     name=meshd-$version-linux-$machine
     has gpgv || fail "the signature needs gpgv: install GnuPG"
+    # On the disk of the program, so that the old one stays until the new one is whole.
+    mkdir -p "$1/lib" "$1/bin"
+    rmdir "$work"
+    work=$(mktemp -d "$1/lib/meshd.XXXXXX")
     for file in SHA256SUMS SHA256SUMS.asc "$name.tar.gz"; do
         fetch "$file"
     done
     key | grep -v '^[-=]' | base64 -d >"$work/key.gpg"
     if ! run gpgv --homedir "$work" --keyring "$work/key.gpg" "$work/SHA256SUMS.asc" "$work/SHA256SUMS" \
         || ! (cd "$work" && grep " $name.tar.gz\$" SHA256SUMS | sha256sum -c); then
-        fail "the archive is not the one that was signed; meshd is not installed"
+        fail "the archive is not the one that was signed; nothing has changed"
     fi
-    mkdir -p "$1/lib" "$1/bin"
-    run tar -xzf "$work/$name.tar.gz" --no-same-owner -C "$work"
+    run tar -xzf "$work/$name.tar.gz" --no-same-owner -C "$work" || fail "cannot unpack into $1/lib; nothing has changed"
     # A daemon that runs keeps the files that it has open.
-    rm -rf "$1/lib/meshd"
+    [ ! -e "$1/lib/meshd" ] || mv "$1/lib/meshd" "$work/old"
     mv "$work/$name" "$1/lib/meshd"
     run ln -sf "$1/lib/meshd/bin/meshd" "$1/bin/meshd"
     meshd=$1/bin/meshd
     say "installed $meshd without a service; see $url/operations.html#other-distributions"
+}
+
+check_invitation() {
+    [ -n "${MESHD_JOIN+set}" ] || return 0
+    [ "${MESHD_START:-}" != no ] || fail "MESHD_JOIN starts meshd, which MESHD_START=no forbids"
+    case $MESHD_JOIN in
+        *://*) ;;
+        '') fail "MESHD_JOIN is empty" ;;
+        /*) [ -f "$MESHD_JOIN" ] && [ -r "$MESHD_JOIN" ] || fail "cannot read the file $MESHD_JOIN, which MESHD_JOIN names" ;;
+        # It may be a part of the secret, so it is not shown.
+        *) [ -f "$MESHD_JOIN" ] || fail "MESHD_JOIN is neither an invitation meshd://... nor a file" ;;
+    esac
+}
+
+# What an archive has installed comes before the files of a package, whose upgrades would never take effect.
+check_no_archive() {
+    [ -e /usr/local/bin/meshd ] && [ "$(readlink -f /usr/local/bin/meshd)" != /usr/lib/meshd/bin/meshd ] || return 0
+    fail "/usr/local/bin/meshd would hide the package. Delete it and the files /etc/systemd/system/meshd*.service and" \
+        "*.path, run this again, and then 'systemctl reenable meshd && systemctl restart meshd'. Key and trust stay"
 }
 
 # The shell runs nothing until the download of this script is complete.
@@ -102,12 +133,14 @@ main() {
         'Linux x86_64 64' | 'Linux aarch64 64') ;;
         *) fail "the packages need a Linux of 64 bits on x86-64 or ARM64; see $url/userspace.html#systems" ;;
     esac
+    check_invitation
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
     meshd=meshd options='' is_package=''
     if [ "$(id -u)" != 0 ]; then
         say "without root, this host runs in user space"
         options=--userspace
+        export HOME="${HOME:-$(getent passwd "$(id -u)" | cut -d: -f6)}"
         by_archive "$HOME/.local"
     elif has apt-get && has dpkg; then
         is_package=1
