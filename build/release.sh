@@ -182,6 +182,6 @@ sed -e "s|@URL@|$url|; s|@VERSION@|$plain_version|" -e "/^@KEY@$/{r $out/key.asc
     >"$out/install.sh"
 sign --detach-sign "$out/install.sh"
 cp -r target/site/. packaging/release/compose.yaml "$out"
-find "$out" -name '*.html' -exec sed -i "s|RELEASE_URL|$url|g" {} +
+find "$out" -name '*.html' -exec sed -i -e "s|RELEASE_URL|$url|g" -e 's|There is no public release yet\.||' {} +
 mv "$out" "$result"
 echo "meshd $version is in $result; serve it at $url"
