@@ -43,15 +43,29 @@ end_hosts() {
         umount -l "$folder/run/$host/system" 2>/dev/null || true
         ip netns pids "$lan-$host" 2>/dev/null | xargs -r kill -KILL || true
         ip netns delete "$lan-$host" 2>/dev/null || true
+        remove_cgroup /sys/fs/cgroup{,/unified,/systemd}/"$lan-$host"
     done
     ip netns pids "$lan" 2>/dev/null | xargs -r kill || true
     ip netns delete "$lan" 2>/dev/null || true
 }
 
+# in_own_cgroup NAME COMMAND...: otherwise the units of all hosts would share their groups, and be stopped together.
+in_own_cgroup() {
+    local tree
+    for tree in /sys/fs/cgroup{,/unified,/systemd}; do
+        [[ -e $tree/cgroup.procs ]] || continue
+        remove_cgroup "$tree/$1"
+        mkdir -p "$tree/$1" && echo $BASHPID >"$tree/$1/cgroup.procs"
+    done
+    exec "${@:2}"
+}
+
+remove_cgroup() { find "$@" -depth -type d -delete 2>/dev/null || true; }
+
 boot() {
-    setsid systemd-nspawn --quiet --directory="$folder/run/$1/system" --boot --register=no --keep-unit \
-        --network-namespace-path="/run/netns/$lan-$1" --capability=CAP_NET_ADMIN --bind=/dev/net/tun --hostname="$1" \
-        --resolv-conf=off --timezone=off </dev/null >>"$folder/run/$1/log" 2>&1 &
+    in_own_cgroup "$lan-$1" setsid systemd-nspawn --quiet --directory="$folder/run/$1/system" --boot \
+        --register=no --keep-unit --network-namespace-path="/run/netns/$lan-$1" --capability=CAP_NET_ADMIN \
+        --bind=/dev/net/tun --hostname="$1" --resolv-conf=off --timezone=off </dev/null >>"$folder/run/$1/log" 2>&1 &
     containers[$1]=$!
 }
 
