@@ -56,7 +56,8 @@ class SecretTextTest {
             "name=beta-in-the-second-data-centre-of-berlin",
             "key=AAAAC3NzaC1lZDI1NTE5AAAAIHOeMsRvpmK81b513BMMeHZgReqC0rQQ48Q//HyUdMU1",
             "expected http://[USER:PASSWORD@]HOST[:PORT]",
-            "expected an invitation meshd://…, a file with one, or -", "unknown option --persistent-keepalive-in-seconds"})
+            "expected an invitation meshd://…, a file with one, or -",
+            "unknown option --persistent-keepalive-in-seconds"})
     void whatIsNoSecretStays(String text) {
         assertThat(SecretText.hide(text)).isEqualTo(text);
     }

@@ -240,9 +240,16 @@ class MeshNamesIT {
         assertThat(beta.host().run("sh", "-c", dig + " +dnssec").out()).contains(OTHER_ADDRESS);
         assertThat(run("resolvectl", "statistics").out()).containsPattern("Total Transactions: [1-9]");
 
+        // The server has no signatures, so validation fails.
+        run("resolvectl", "dnssec", "eth0", "yes").orThrow();
+        run("resolvectl", "flush-caches").orThrow();
+        await(EFFECT, () -> assertThat(beta.host().run("sh", "-c", dig + " +dnssec +noshort +comments").out())
+                .contains("SERVFAIL"));
+
         run("sh", "-c", "echo 127.0.1.1 " + OTHER + " >>/etc/hosts").orThrow();
         await(EFFECT, () -> assertThat(run("dig", "+short", OTHER).out()).contains("127.0.1.1"));
         assertThat(beta.host().run("sh", "-c", dig).out()).contains(OTHER_ADDRESS);
+        assertThat(beta.host().run("sh", "-c", dig + " +dnssec").out()).contains(OTHER_ADDRESS);
     }
 
     /**

@@ -238,7 +238,7 @@ class RoutesIT {
 
     @Test
     void downRemovesWhatAKilledDaemonLeft() {
-        a.host().run("ip", "route", "add", "default", "via", lab.host("router").address()).orThrow();
+        a.host().run("ip", "route", "add", "default", "via", lab.host("gateway").address()).orThrow();
         trust(PREFIX);
         a.up();
         awaitWay(ADDRESS, "No route to host");
