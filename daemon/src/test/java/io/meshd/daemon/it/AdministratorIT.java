@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One command on an administrator changes the mesh for all hosts. */
 @NeedsLab
+@Tag("nightly")
 class AdministratorIT {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 

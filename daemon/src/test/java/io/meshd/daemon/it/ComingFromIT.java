@@ -37,12 +37,14 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Runs every command that {@code docs/coming-from.md} names, on a running mesh if it needs one. */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("nightly")
 class ComingFromIT {
     private static final Duration FORMATION = Duration.ofSeconds(20);
     private static final int DAEMONS_AT_A_TIME = 4;

@@ -17,12 +17,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that {@code meshd demo} prints what it promises and leaves nothing behind. */
 @NeedsLab
 @Needs({"iperf3", "miniupnpd"})
+@Tag("nightly")
 class DemoIT {
     private static final Path LAUNCHER = Path.of(System.getProperty("meshd.launcher",
             Path.of(System.getProperty("meshd.root", "..")).resolve("meshd").toString()));

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Homes behind routers that map no port, with no other host than the nodes of libtorrent. */
 @NeedsLab
 @Needs({"conntrack", "python3-libtorrent"})
+@Tag("nightly")
 class DhtIT {
     private static final System.Logger LOG = System.getLogger(DhtIT.class.getName());
     private static final Duration JOINING = Duration.ofMinutes(3);

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @NeedsLab
 @Isolated("compares throughput")
 @Needs("iperf3")
+@Tag("nightly")
 class FloodIT {
     private static final System.Logger LOG = System.getLogger(FloodIT.class.getName());
 

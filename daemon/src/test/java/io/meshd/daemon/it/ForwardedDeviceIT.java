@@ -17,11 +17,13 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A phone and all hosts of a mesh reach each other after one {@code peer add}, and the host forwards nothing else. */
 @NeedsLab
 @Needs({"wg", "wg-quick", "wireguard-go"})
+@Tag("nightly")
 class ForwardedDeviceIT {
     private static final Duration LIMIT = Duration.ofSeconds(5);
     private static final Duration SOON = Duration.ofSeconds(15);

@@ -13,10 +13,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A host behind a router that uses another port for each destination must still be reached directly. */
 @NeedsLab
+@Tag("nightly")
 class HardNatIT {
     private static final Duration FORMATION = Duration.ofSeconds(20);
     /** First come rounds of signals, then a search that takes at most ten seconds. */

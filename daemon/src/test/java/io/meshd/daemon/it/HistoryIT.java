@@ -30,11 +30,13 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The history of real daemons stays readable, and names what happened to them. HistoryTest has the longer times. */
 @NeedsLab
 @Needs("faketime")
+@Tag("nightly")
 class HistoryIT {
     /** Some samples, and the end of a minute. */
     private static final Duration SOON = Duration.ofSeconds(90);

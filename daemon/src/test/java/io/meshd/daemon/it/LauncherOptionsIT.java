@@ -18,12 +18,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Daemons with the options of Java that users get. Most other tests turn the optimising compiler off. */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("nightly")
 class LauncherOptionsIT {
     /** Enough packets for the compiler to replace the code while it runs. */
     private static final int TRANSFER_BYTES = 50_000_000;

@@ -7,10 +7,12 @@ import io.meshd.daemon.lab.MeshdHost;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A mesh outlives the loss of a host's decisions and an interrupted command, but not the leaving of its founder. */
 @NeedsLab
+@Tag("nightly")
 class LostStateIT {
 
     @AutoClose

@@ -12,10 +12,12 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An accident, or a command on the wrong host, does not cost the owners their mesh. */
 @NeedsLab
+@Tag("nightly")
 class MistakesIT {
     /** Longer than an administrator waits before it takes one deleted file for a removal. */
     private static final Duration FILES_AWAY = Duration.ofSeconds(7);

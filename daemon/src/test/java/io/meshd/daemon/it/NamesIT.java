@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
  */
 @NeedsLab
 @Order(2)
+@Tag("nightly")
 class NamesIT {
     private static final String EXIT = """
             prefixes = ["10.42.0.2/32", "0.0.0.0/0"]

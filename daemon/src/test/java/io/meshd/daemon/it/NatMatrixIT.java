@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * that both sides send.
  */
 @NeedsLab
+@Tag("nightly")
 class NatMatrixIT {
     private static final Duration FORMATION = Duration.ofSeconds(60);
     private static final Duration IMPROVEMENT = Duration.ofSeconds(60);

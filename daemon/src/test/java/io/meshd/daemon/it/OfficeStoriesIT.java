@@ -4,6 +4,7 @@ import io.meshd.daemon.office.OfficeStory;
 import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @NeedsLab
 @Needs({"wg", "wireguard-go"})
+@Tag("nightly")
 class OfficeStoriesIT {
     private static final int STEPS = 14;
 

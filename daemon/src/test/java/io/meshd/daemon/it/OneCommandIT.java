@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.TestReporter;
  */
 @NeedsLab
 @Needs({"wg", "wg-quick", "wireguard-go"})
+@Tag("nightly")
 class OneCommandIT {
     private static final Duration LIMIT = Duration.ofSeconds(5);
     private static final String PRINTER = "192.168.50.30";

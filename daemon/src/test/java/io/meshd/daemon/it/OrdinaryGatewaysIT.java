@@ -15,11 +15,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A gateway beside the programs and habits of ordinary hosts works, or says what stops it. */
 @NeedsLab
 @Needs({"dbus-daemon", "dig", "dnsmasq", "firewalld", "iperf3"})
+@Tag("nightly")
 class OrdinaryGatewaysIT extends GatewayLab {
     private static final int CANNOT_RUN = 77;
     private static final Duration WARNING_ENDS = Duration.ofSeconds(10);

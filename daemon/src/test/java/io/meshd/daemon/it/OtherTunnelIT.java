@@ -15,11 +15,13 @@ import io.meshd.testing.Needs;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** When another VPN connects the same hosts, meshd must use the path outside of it. */
 @NeedsLab
 @Needs({"wg", "wireguard-go"})
+@Tag("nightly")
 class OtherTunnelIT {
     private static final String INSIDE = "10.77.0.";
 

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Needs("tcpdump")
+@Tag("nightly")
 class RouterIT {
     private static final String INDEPENDENT = "endpoint-independent";
     private static final String BY_ADDRESS = "address-dependent";

@@ -9,10 +9,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A host that is short of processor time while it joins, as at its first boot, still learns all members. */
 @NeedsLab
+@Tag("nightly")
 class SlowJoinIT {
     /** Which messages come too late is a matter of chance, so several hosts try. */
     private static final int NEWCOMERS = 3;

@@ -14,11 +14,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node asks coturn for its external address, through the kernel's NAT, and reports the result correctly. */
 @NeedsLab
 @Needs("turnserver")
+@Tag("nightly")
 class StunIT {
     /** The test of the filtering behaviour takes 3.5 s, then the mapping is tested. */
     private static final Duration PATIENCE = Duration.ofSeconds(15);

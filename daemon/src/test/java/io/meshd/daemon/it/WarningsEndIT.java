@@ -14,11 +14,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each fault of the laboratory ends, and with it all that {@code status} and {@code doctor} say about it. */
 @NeedsLab
+@Tag("nightly")
 class WarningsEndIT {
     private static final Duration NOTICED = Duration.ofSeconds(40);
     private static final Duration GONE = Duration.ofSeconds(10);

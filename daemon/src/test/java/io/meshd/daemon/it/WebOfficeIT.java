@@ -23,12 +23,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Manages an office on the page of its administrator, in Chromium. Leaves pictures, as {@link WebIT} does. */
 @NeedsLab
 @InSteps
 @Needs("chromium")
+@Tag("nightly")
 class WebOfficeIT {
     private static final Duration SOON = Duration.ofSeconds(30);
 

@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Builds the manual's Maven projects outside the checkout, against the built artifacts, and runs them as hosts. */
 @NeedsLab
 @Needs({"curl", "initdb", "pg_isready", "postgres", "python3"})
+@Tag("nightly")
 class ExampleProjectsIT {
 
     private static final String JAVA_HOME = System.getProperty("java.home");
