@@ -14,7 +14,7 @@ build_old() (
     mkdir -p "$work/old" "$folder"
     git archive 3826871c | tar -x -C "$work/old" --exclude='*/src/test'
     cd "$work/old"
-    maven -DskipTests -Dspotless.check.skip=true -Denforcer.skip=true package
+    maven -Punchecked,run -DskipTests package
     cp daemon/target/dist/meshd_0.2.0_amd64.deb "$old"
 )
 
