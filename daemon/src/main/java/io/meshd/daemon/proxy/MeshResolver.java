@@ -138,7 +138,11 @@ final class MeshResolver implements MeshSockets.Resolver {
     /** The networks of present and former gateways that have this address. */
     private List<Lan> lansWith(InetAddress address) {
         IpAddress ip = IpAddress.of(address);
-        return Stream.ofNullable(view.now).flatMap(now -> now.map().networks().entrySet().stream())
+        Snapshot now = view.now;
+        if (now == null) {
+            return List.of();
+        }
+        return now.map().networks().entrySet().stream()
                 .flatMap(gateway -> gateway.getValue().stream().filter(network -> network.contains(ip))
                         .map(network -> new Lan(gateway.getKey(), network)))
                 .toList();
