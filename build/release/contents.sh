@@ -85,7 +85,10 @@ by_maven() {
     cp -r docs/examples/embed/client "$work/client"
     sed -i "s|</project>|<repositories><repository><id>meshd</id><url>$url/maven</url>\\
         <releases><checksumPolicy>fail</checksumPolicy></releases></repository></repositories></project>|" "$work/client/pom.xml"
-    # Plugins and JNA come from the downloads of the build, because the network has no way out.
+    # Plugins and JNA come from this machine's downloads, because the network has no way out.
+    mkdir "$work/plugins"
+    sed '/<dependencies>/,/<\/dependencies>/d' docs/examples/embed/client/pom.xml >"$work/plugins/pom.xml"
+    step "this machine has Maven's plugins" env "JAVA_HOME=$(find_java bin/javac)" mvn -B -f "$work/plugins" package
     mkdir -p "$work/m2/io"
     find ~/.m2/repository -mindepth 1 -maxdepth 1 ! -name io -exec ln -st "$work/m2" {} +
     find ~/.m2/repository/io -mindepth 1 -maxdepth 1 ! -name meshd -exec ln -st "$work/m2/io" {} +
