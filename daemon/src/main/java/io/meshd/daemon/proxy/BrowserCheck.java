@@ -2,6 +2,7 @@ package io.meshd.daemon.proxy;
 
 import io.meshd.netio.HttpHead;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -22,6 +23,7 @@ import java.util.regex.Pattern;
 record BrowserCheck(Socket client, Set<String> names, Runnable onRefusal) implements Splicer.Opening {
 
     private static final int FIRST_BYTES = 32;
+    private static final int WAITING_BYTES_MAX = 4_096;
     private static final Pattern REQUEST = Pattern.compile("[A-Za-z-]{3,} /[!-~]*( .*)?", Pattern.DOTALL);
     private static final Pattern LOCAL = Pattern.compile("(.*\\.)?localhost|127\\.0\\.0\\.1|\\[::1]");
 
@@ -30,14 +32,20 @@ record BrowserCheck(Socket client, Set<String> names, Runnable onRefusal) implem
         byte[] first = new byte[FIRST_BYTES];
         int count = Math.max(0, in.read(first));
         InputStream read = new ByteArrayInputStream(first, 0, count);
+        ByteArrayOutputStream start = new ByteArrayOutputStream();
         if (REQUEST.matcher(new String(first, 0, count, StandardCharsets.ISO_8859_1)).matches()) {
             InputStream all = new SequenceInputStream(read, in);
             String line = HttpHead.line(all);
-            out.write(line.endsWith(" HTTP/1.1\r\n")
+            start.write(line.endsWith(" HTTP/1.1\r\n")
                     ? checked(HttpHead.read(line.strip(), all))
                     : line.getBytes(StandardCharsets.ISO_8859_1));
         }
-        read.transferTo(out);
+        read.transferTo(start);
+        // Simple servers take their first read for the whole request, so what came in one piece stays so.
+        start.write(in.readNBytes(Math.min(in.available(), WAITING_BYTES_MAX)));
+        if (start.size() > 0) {
+            start.writeTo(out);
+        }
     }
 
     private byte[] checked(HttpHead head) throws IOException {
