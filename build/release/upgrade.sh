@@ -55,6 +55,13 @@ end_transfers() {
     done
 }
 
+# holds_back WHAT PATTERN ACCIDENT
+holds_back() {
+    step "with $1" on beta "$3 && MESHD_NO_CACHE=1 dpkg-reconfigure meshd"
+    grep -qz "$2.*the earlier version runs on" <<<"$output" || fails "the package does not say why: $output"
+    step "the old daemon still runs" test "$(pid)" = "$before"
+}
+
 [[ -e $old ]] || with_progress "building 0.2.0" build_old
 if [[ -n $is_machine ]]; then
     hosts=alpha
@@ -90,11 +97,16 @@ on beta "touch /etc/meshd/meshd.toml; cp /etc/meshd/meshd.toml good.toml; echo n
 step "apt upgrade ends in its session" on alpha "ssh -tt beta.mesh '$upgrade' </dev/null"
 step "and says what is wrong" grep -qz 'meshd.toml.*the earlier version runs on' <<<"$output"
 step "the old daemon runs on" test "$(pid)" = "$before"
-on beta "grep -v '^listen_port' good.toml | sed 's/^\[node\]/&\nlisten_port = 51820/' >/etc/meshd/meshd.toml"
-step "with a valid setting that was never applied" on beta "$quick dpkg-reconfigure meshd"
-step "the package names it" grep -qz 'node.listen_port.*the earlier version runs on' <<<"$output"
-step "and the old daemon still runs" test "$(pid)" = "$before"
-step "and lets the owner mend it" on alpha "ssh -n beta.mesh 'cp good.toml /etc/meshd/meshd.toml && systemctl restart meshd'"
+holds_back "a valid setting that was never applied" node.listen_port \
+    "grep -v '^listen_port' good.toml | sed 's/^\[node\]/&\nlisten_port = 51820/' >/etc/meshd/meshd.toml"
+holds_back "a setting that only the new version knows" 'unknown key' \
+    "sed '/^\[nat\]/d' good.toml | cat - <(printf '[nat]\ndht = \"never\"\n') >/etc/meshd/meshd.toml"
+on beta "cp good.toml /etc/meshd/meshd.toml"
+holds_back "a broken further network" office/meshd.toml \
+    "mkdir -p /etc/meshd/networks/office && echo nonsense >/etc/meshd/networks/office/meshd.toml"
+holds_back "a missing key" 'key of this host is gone' "rm -r /etc/meshd/networks && mv /var/lib/meshd/identity ."
+on beta "mv identity /var/lib/meshd"
+step "it lets the owner mend that" on alpha "ssh -n beta.mesh 'cp good.toml /etc/meshd/meshd.toml && systemctl restart meshd'"
 soon "beta runs the release" 60 runs_new
 end_transfers
 

@@ -116,7 +116,10 @@ final class TrustChecks {
             findings.unseen(Topic.IDENTITY, e.getFile());
             return running == null ? null : PublicKey.ofPeerId(running.node().peerId());
         } catch (IOException e) {
-            if (Files.notExists(path)) {
+            if (Files.notExists(path) && running != null) {
+                findings.fail(Topic.IDENTITY, path + " is gone, so the next start makes a key that no peer knows",
+                        "restore the file from a backup, or join by a new invitation after that start");
+            } else if (Files.notExists(path)) {
                 findings.warn(Topic.IDENTITY, path + " does not exist yet: the first `meshd up` creates it",
                         "meshd identity init");
             } else {
