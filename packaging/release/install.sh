@@ -90,7 +90,7 @@ by_archive() {
     rmdir "$work"
     work=$(mktemp -d "$1/lib/meshd.XXXXXX")
     for file in SHA256SUMS SHA256SUMS.asc "$name.tar.gz"; do
-        fetch "$file"
+        fetch "$file" || fail "cannot download into $1/lib; nothing has changed"
     done
     key | grep -v '^[-=]' | base64 -d >"$work/key.gpg"
     if ! run gpgv --homedir "$work" --keyring "$work/key.gpg" "$work/SHA256SUMS.asc" "$work/SHA256SUMS" \
@@ -104,9 +104,14 @@ by_archive() {
     run ln -sf "$1/lib/meshd/bin/meshd" "$1/bin/meshd"
     meshd=$1/bin/meshd
     say "installed $meshd without a service; see $url/operations.html#other-distributions"
+    [ ! -e "$work/old" ] || say "a daemon that runs keeps the earlier version until you restart it"
 }
 
-check_invitation() {
+check_variables() {
+    case ${MESHD_START:-yes} in
+        yes | no) ;;
+        *) fail "MESHD_START must be yes or no" ;;
+    esac
     [ -n "${MESHD_JOIN+set}" ] || return 0
     [ "${MESHD_START:-}" != no ] || fail "MESHD_JOIN starts meshd, which MESHD_START=no forbids"
     case $MESHD_JOIN in
@@ -133,9 +138,11 @@ main() {
         'Linux x86_64 64' | 'Linux aarch64 64') ;;
         *) fail "the packages need a Linux of 64 bits on x86-64 or ARM64; see $url/userspace.html#systems" ;;
     esac
-    check_invitation
+    check_variables
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
+    # Dash ends at a signal without that.
+    trap 'exit 1' HUP INT TERM
     meshd=meshd options='' is_package=''
     if [ "$(id -u)" != 0 ]; then
         say "without root, this host runs in user space"
@@ -161,7 +168,7 @@ main() {
         if [ -f "$MESHD_JOIN" ]; then cat "$MESHD_JOIN"; else echo "$MESHD_JOIN"; fi | "$meshd" join $options -
     elif [ -n "$is_package" ] && [ -d /run/systemd/system ] && [ "${MESHD_START:-}" != no ]; then
         run systemctl enable --now meshd
-        say "next, run 'sudo meshd invite' here, or 'sudo meshd join TOKEN' with the invitation of another host"
+        say "unless this host is in a mesh already, run 'sudo meshd invite' here, or 'sudo meshd join TOKEN'"
     else
         say "installed; 'meshd help' lists the commands"
     fi
