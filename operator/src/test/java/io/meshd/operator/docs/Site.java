@@ -72,6 +72,14 @@ final class Site {
         try (InputStream css = Objects.requireNonNull(Site.class.getResourceAsStream("/site/site.css"))) {
             put(folder.resolve("site.css"), new String(css.readAllBytes(), StandardCharsets.UTF_8));
         }
+        // Schemas and examples refer to files that no page links to.
+        for (String whole : List.of("docs/schema", "docs/examples")) {
+            try (Stream<Path> files = Files.walk(Page.ROOT.resolve(whole))) {
+                files.filter(Files::isRegularFile)
+                        .filter(file -> !Page.ROOT.relativize(file).toString().matches(".*(/target/.*|\\.md)"))
+                        .forEach(companions::add);
+            }
+        }
         for (Path companion : companions) {
             Path copy = folder.resolve(fileTarget(companion));
             if (Files.isDirectory(companion)) {

@@ -50,6 +50,12 @@ final class SiteTest {
     }
 
     @Test
+    void schemasAndExamplesAreWhole() {
+        assertThat(FOLDER.resolve("files/docs/schema/common.json")).exists();
+        assertThat(FOLDER.resolve("files/docs/examples/embed/client/pom.xml")).exists();
+    }
+
+    @Test
     void everyLinkOfTheSiteLeadsToAFileAndAnAnchor() throws IOException {
         List<String> broken = new ArrayList<>();
         for (Path file : files(".html")) {
