@@ -89,7 +89,7 @@ final class ReceivedRecords {
         if (!ungranted.isEmpty()) {
             counters.claimsWrongPrefix.add(ungranted.size());
             outbox.emit(new Event.ClaimRefused(record.node(), Event.ClaimFault.WRONG_PREFIX,
-                    ungranted.stream().map(Prefix::toString).collect(Collectors.joining(", "))));
+                    ungranted.stream().map(Prefix::toString).collect(Collectors.joining(","))));
         }
         neighbour.record(record);
         sessions.learnEndpoints(nowNanos, neighbour, record, outbox);
