@@ -83,7 +83,8 @@ public final class MinimalDebian {
                 .orThrow()
                 .out().lines().toList()) {
             String[] columns = line.split("\t", -1);
-            if (columns[0].startsWith("ii")) {
+            // Also packages on hold, and those whose triggers wait while apt runs.
+            if (columns[0].matches(".[iFWt].*")) {
                 installed.put(columns[1], new Installed(columns[2].equals("yes"), alternatives(columns[4])));
                 alternatives(columns[3]).forEach(provided -> providers.putIfAbsent(provided.getFirst(), columns[1]));
             }
