@@ -114,6 +114,7 @@ class RenewIT {
 
     /** The administrator that invited the host is gone. */
     @Test
+    @Tag("nightly")
     void secondAdministratorIntroducesTheNewKey() {
         MeshdHost alpha = host("alpha");
         alpha.up();

@@ -63,6 +63,7 @@ class OfficeStoriesTest {
 
     @Test
     @Tag("long")
+    @Tag("nightly")
     void theyAgreeInFurtherStories() {
         play(LongStream.range(STORIES, 8 * STORIES).parallel(), SimulatedOfficeHosts.Fault.NONE);
     }
@@ -71,6 +72,7 @@ class OfficeStoriesTest {
     @CsvSource({"REOPENS, open again", "OVERWRITES, the mesh is closed|against a decision|without a reason",
             "IGNORES_EXPIRY, why", "FORGETS_INTENT, the policy on hq|without a reason"})
     @Tag("long")
+    @Tag("nightly")
     void hostsThatBreakARuleFailAStory(SimulatedOfficeHosts.Fault fault, String complaint) {
         assertThatThrownBy(() -> play(LongStream.range(0, 8 * STORIES), fault))
                 .hasMessageFindingMatch("=> .*\\[.*(" + complaint + ")");

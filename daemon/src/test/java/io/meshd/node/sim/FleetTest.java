@@ -246,6 +246,7 @@ class FleetTest {
     /** {@code -Dmeshd.ephemeral.hosts=5000} takes some minutes. */
     @Test
     @Tag("long")
+    @Tag("nightly")
     void ephemeralHostsLeaveMemoryAndDiskAsBefore() throws ControlException {
         long few = memoryAfter(mesh, 20);
         try (SimulatedFleet other = new SimulatedFleet(new SimulatedNetwork(2))) {

@@ -73,6 +73,7 @@ class MeshDhtTest {
 
     @Test
     @Tag("long")
+    @Tag("nightly")
     void ninetyNineOfAHundredMeetingsAreInTime() {
         List<Boolean> inTime = new ArrayList<>();
         for (DhtMeetings meeting : DhtMeetings.values()) {
@@ -113,6 +114,7 @@ class MeshDhtTest {
     @ParameterizedTest
     @ValueSource(ints = {6, 7})
     @Tag("long")
+    @Tag("nightly")
     void dayWithFiveMembersOffStaysWithinItsBytes(int size) {
         run("idle", homes -> {
             SimulatedHost[] hosts = homes(homes, size);
@@ -270,6 +272,7 @@ class MeshDhtTest {
 
     @Test
     @Tag("long")
+    @Tag("nightly")
     void twentyHostsBehindOneNatAreGoodGuests() {
         run("office", homes -> {
             NatBox office = homes.router(Gate.EASY);

@@ -104,6 +104,7 @@ class MeshSearchTest {
 
     @Test
     @Tag("long")
+    @Tag("nightly")
     void randomPortsAreFoundWithinTheBudget() {
         int[] found = new int[1];
         Simulation.run("search", SEARCHES, network -> {

@@ -191,6 +191,7 @@ final class HistoryTest {
 
     @Test
     @Tag("long")
+    @Tag("nightly")
     void aMonthOfTheMostPeersFitsAndOlderHoursGo() throws IOException {
         Map<SeriesId, Figures> sample = new LinkedHashMap<>(
                 Map.of(SeriesId.LINE, new Figures().state(LineState.UP, 60)));

@@ -32,6 +32,7 @@ class RandomStoriesTest {
 
     @Test
     @Tag("long")
+    @Tag("nightly")
     void hostsAgreeInFurtherStories() {
         agree(LongStream.range(STORIES, 3 * STORIES));
     }
@@ -46,6 +47,7 @@ class RandomStoriesTest {
     @ParameterizedTest
     @EnumSource
     @Tag("long")
+    @Tag("nightly")
     void hostsThatBreakARuleFailAShortStory(FaultyHosts.Rule rule) {
         Function<Story, StoryHosts> faulty = story -> new FaultyHosts(story, rule);
         Story.Failure failure = LongStream.range(0, SEARCHED_MAX)
@@ -62,6 +64,7 @@ class RandomStoriesTest {
     @ParameterizedTest
     @EnumSource
     @Tag("long")
+    @Tag("nightly")
     void hostsThatBreakARuleAlsoFailWithoutTheModel(FaultyHosts.Rule rule) {
         assertThat(LongStream.range(-SEARCHED_MAX, 0)
                 .mapToObj(seed -> StoryGenerator.story(seed, 6, Set.of(Step.Kind.OPEN_END)))
