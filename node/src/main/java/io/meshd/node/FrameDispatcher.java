@@ -158,6 +158,8 @@ final class FrameDispatcher {
             case Frame.CallBack call -> paths.handle(nowNanos, call, via, outbox);
             case Frame.Signal signal -> traversal.handle(nowNanos, signal, key, via, outbox);
             case Frame.DhtInbox inbox -> dht.handle(nowNanos, key, inbox);
+            case Frame.ForHost _ when !neighbour.hostLimit.take(nowNanos) -> counters.dropped(DropReason.RATE_LIMITED);
+            case Frame.ForHost forHost -> environment.received(key, forHost);
             case Frame.Knock knock -> traversal.handle(nowNanos, knock, neighbour);
             case Frame.Fragment _ -> throw new AssertionError("FrameTransport puts fragments together");
             case Frame.RelayedMessage data ->

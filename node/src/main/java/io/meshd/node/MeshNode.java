@@ -25,6 +25,7 @@ import io.meshd.node.forwarding.DataPlane;
 import io.meshd.node.forwarding.Destinations;
 import io.meshd.node.forwarding.HostRoutes;
 import io.meshd.node.forwarding.OffloadPolicy;
+import io.meshd.node.forwarding.WaitingConnections;
 import io.meshd.node.guests.Contacts;
 import io.meshd.node.guests.FleetGuests;
 import io.meshd.node.guests.Guests;
@@ -39,6 +40,7 @@ import io.meshd.protocol.IntroductionSet;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.MemberDecision;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.services.Advertisement;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.trust.earlier.DecisionStore;
 import io.meshd.trust.earlier.EarlierVersions;
@@ -93,6 +95,7 @@ public final class MeshNode {
     // Packets.
     private final DataPlane dataPlane;
     private final SlowPath slowPath;
+    private final WaitingConnections waiting;
     private final TrafficCollector traffic;
     private final DelayProbes delays;
     private final RouteTable routes;
@@ -136,6 +139,7 @@ public final class MeshNode {
                 random);
         this.sessions = new Sessions(tunnel, neighbours, frameTransport, discovery, counters);
         this.dataPlane = new DataPlane(tunnel, counters, random);
+        this.waiting = new WaitingConnections(dataPlane, environment);
         this.slowPath = new SlowPath(dataPlane.newForwarder(), outbox, environment, () -> now);
         this.delays = new DelayProbes(now, origin.epochOffsetNanos(), own, frameTransport);
         this.traffic = new TrafficCollector(dataPlane, discovery, delays, environment);
@@ -294,7 +298,7 @@ public final class MeshNode {
 
     private void stage(Peer to, byte[] packet) {
         Neighbour neighbour = neighbours.of(to.key());
-        if (neighbour != null) {
+        if (neighbour != null && !waiting.hold(now, packet)) {
             sessions.stage(now, neighbour, packet, outbox);
         }
     }
@@ -676,6 +680,21 @@ public final class MeshNode {
         return true;
     }
 
+    /** Sends a frame to the host of a peer. It may get lost. */
+    public void tell(long nowNanos, PublicKey peer, Frame.ForHost frame) {
+        act(nowNanos, () -> outbox.send(peer, frame));
+    }
+
+    /** Sets what the node's record says about the services of its host. */
+    public void advertise(long nowNanos, Advertisement services) {
+        act(nowNanos, () -> announceIf(own.advertise(services)));
+    }
+
+    /** Ends a connection of {@link NodeEnvironment#called}. */
+    public void notWoken(long nowNanos, Frame.WakeAsked connection) {
+        act(nowNanos, () -> waiting.refuse(now, connection));
+    }
+
     /** See {@link PeerPaths#confirmWithin}. */
     public boolean confirmWithin(long nowNanos, long sinceNanos, PublicKey peer, Prefix network) {
         PeerPaths toPeer = paths.find(peer);
@@ -734,6 +753,7 @@ public final class MeshNode {
             relaying.handleTimeout(now, outbox);
             routes.handleTimeout(now);
             dht.handleTimeout(now);
+            waiting.handleTimeout(now).forEach(slowPath::outbound);
             announceIf(traversal.handleTimeout(now, outbox));
         });
     }
@@ -745,7 +765,8 @@ public final class MeshNode {
                 renewals.nextDeadlineNanos(), records.nextDeadlineNanos(), discovery.nextDeadlineNanos(),
                 relaying.nextDeadlineNanos(), traversal.nextDeadlineNanos(), traffic.nextDeadlineNanos(),
                 routes.nextDeadlineNanos(), sessions.nextDeadlineNanos(), contacts.nextDeadlineNanos(),
-                tickets.nextDeadlineNanos(), slowPath.nextDeadlineNanos(), dht.nextDeadlineNanos());
+                tickets.nextDeadlineNanos(), slowPath.nextDeadlineNanos(), dht.nextDeadlineNanos(),
+                waiting.nextDeadlineNanos());
     }
 
     // Communication between the parts.

@@ -19,6 +19,8 @@ import io.meshd.protocol.RecordExtension;
 import io.meshd.protocol.fragment.Fragmenter;
 import io.meshd.protocol.fragment.Reassembler;
 import io.meshd.protocol.ip.AddressMapping;
+import io.meshd.protocol.services.Advertisement;
+import io.meshd.protocol.services.WakeTarget;
 import io.meshd.protocol.time.AmplificationLimit;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.protocol.time.TokenBucket;
@@ -84,6 +86,10 @@ public final class Neighbour {
     /** Limits its frames for {@code Contacts}, which cost signatures. Each guest causes two a second. */
     public final TokenBucket contactLimit = new TokenBucket(32, 16);
 
+    /** Limits its frames for the host, which cost signatures or broadcasts. A host asks for all its names at once. */
+    final TokenBucket hostLimit = TokenBucket.oneEach(500_000_000L, 4 * Advertisement.SITES_MAX);
+    /** Whether connections to it wait while it is off. Read by the reader threads. */
+    public volatile boolean isWokenByConnection;
     /** Whether packets to it are lost. */
     public final PathLoss loss = new PathLoss();
     /** Whether packets to it fill the line. */
@@ -272,6 +278,8 @@ public final class Neighbour {
 
     void record(@Nullable NodeRecord newer) {
         record = newer;
+        WakeTarget target = WakeTarget.of(newer);
+        isWokenByConnection = target != null && target.isByConnection();
         completesChecksums = hasCapability(Capability.COMPLETES_CHECKSUMS);
         opensPartial = hasCapability(Capability.PARTIAL_ENCRYPTION);
         tunnel.setChainsKeys(hasCapability(Capability.CHAINS_KEYS));

@@ -128,6 +128,12 @@ public interface NodeEnvironment {
      */
     void failed(InputFault fault);
 
+    /** Gives the host a frame of a peer; see {@link MeshNode#tell}. */
+    default void received(PublicKey peer, Frame.ForHost frame) {}
+
+    /** Reports a connection that waits for a peer that is off. The host wakes it, or calls {@link MeshNode#notWoken}. */
+    default void called(Frame.WakeAsked connection) {}
+
     /** Reports an event that may interest an operator. */
     void happened(Event event);
 }

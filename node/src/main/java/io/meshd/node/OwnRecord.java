@@ -5,6 +5,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.RecordExtension;
+import io.meshd.protocol.services.Advertisement;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
@@ -20,6 +21,7 @@ public final class OwnRecord {
     private Set<Prefix> lost = Set.of();
     private int kernelPort;
     private @Nullable InetSocketAddress kernelMapped;
+    private Advertisement advertised = Advertisement.NONE;
     private NodeRecord current;
 
     OwnRecord(Identity identity, long epoch, NodeSettings settings) {
@@ -68,6 +70,13 @@ public final class OwnRecord {
         return isNews;
     }
 
+    /** Returns whether the record has changed. */
+    boolean advertise(Advertisement now) {
+        boolean isNews = !now.equals(advertised);
+        advertised = now;
+        return isNews;
+    }
+
     /** Signs a new record with the present values. It replaces the current one. */
     NodeRecord renew() {
         current = sign(current.sequence() + 1);
@@ -77,9 +86,9 @@ public final class OwnRecord {
     private NodeRecord sign(long sequence) {
         return NodeRecord.sign(identity, epoch, sequence, settings.name(), settings.networkId(),
                 settings.capabilities() | Capability.CHAINS_KEYS, settings.mtu(), claims(), endpoints,
-                RecordExtension.with(
+                advertised.after(RecordExtension.with(
                         RecordExtension.of(settings.relay().streamPlace(endpoints), kernelPort, kernelMapped),
-                        settings.release()));
+                        settings.release())));
     }
 
     /** Returns whether a record is of this mesh and of this node's major version. */

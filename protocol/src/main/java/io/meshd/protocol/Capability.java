@@ -38,5 +38,8 @@ public final class Capability {
     /** The node meets peers through the DHT, and wants their {@link Frame.DhtInbox}. */
     public static final long DHT = 1 << 12;
 
+    /** The node's host answers {@link Frame.ForHost}: it wakes others, and as administrator issues certificates. */
+    public static final long SERVICES = 1 << 13;
+
     private Capability() {}
 }

@@ -1,6 +1,7 @@
 package io.meshd.protocol;
 
 import io.meshd.identity.Bytes;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
@@ -504,4 +505,39 @@ public sealed interface Frame {
 
     /** A frame of a type that this version does not know, or that is reserved. It is ignored and counted. */
     record Unknown(int type) implements Frame {}
+
+    /** What the node only carries: its host sends and handles it. */
+    sealed interface ForHost extends Frame {}
+
+    /**
+     * Asks an administrator for a certificate.
+     *
+     * @param name    without the domain
+     * @param key     a point of P-256
+     * @param root    the ID of the root that the sender knows; 0 if it knows none
+     * @param seconds the sender's time since 1970
+     */
+    record CertificateAsked(String name, Bytes key, long root, long seconds) implements ForHost {}
+
+    /** The answer. The receiver makes the certificate of its own request, this time, and this signature. */
+    record CertificateTold(String name, CertificateTold.Outcome outcome, long seconds,
+            Bytes signature) implements ForHost {
+
+        /** Its number is sent. */
+        public enum Outcome {
+            REFUSED, ISSUED, OTHER_OWNER, OTHER_ROOT, OTHER_TIME, NO_KEY
+        }
+    }
+
+    /** Asks a member to send the magic packet for a connection to this TCP port; 0 for a command. */
+    record WakeAsked(PublicKey sleeper, IpAddress source, IpAddress destination, int port) implements ForHost {}
+
+    /** The answer. */
+    record WakeTold(PublicKey sleeper, WakeTold.Outcome outcome) implements ForHost {
+
+        /** Its number is sent. */
+        public enum Outcome {
+            REFUSED, SENT, SENT_BESIDE_OTHER_ROUTER, NOT_SENT
+        }
+    }
 }

@@ -4,6 +4,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
+import io.meshd.protocol.services.HostFrameCodec;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,6 +79,10 @@ public final class FrameCodec {
     private static final int DELAY_PROBE = 45;
     private static final int DELAY_REPORT = 46;
     private static final int DHT_INBOX = 47;
+    private static final int CERTIFICATE_ASKED = 48;
+    private static final int CERTIFICATE_TOLD = 49;
+    private static final int WAKE_ASKED = 50;
+    private static final int WAKE_TOLD = 51;
     private static final int HAS_FORMER = 0x80;
 
     private static final int PADDING = 0;
@@ -161,6 +166,10 @@ public final class FrameCodec {
             case Frame.TicketState _ -> TICKET_STATE;
             case Frame.TicketsHeld _ -> TICKETS_HELD;
             case Frame.TicketTold _ -> TICKET_TOLD;
+            case Frame.CertificateAsked _ -> CERTIFICATE_ASKED;
+            case Frame.CertificateTold _ -> CERTIFICATE_TOLD;
+            case Frame.WakeAsked _ -> WAKE_ASKED;
+            case Frame.WakeTold _ -> WAKE_TOLD;
             case Frame.Unknown unknown ->
                 throw new IllegalArgumentException("frames of type " + unknown.type() + " have no known content");
         };
@@ -285,6 +294,7 @@ public final class FrameCodec {
                 counters.forEach(writer::i64);
             }
             case Frame.DhtInbox inbox -> SignalCodec.write(inbox, writer);
+            case Frame.ForHost forHost -> HostFrameCodec.write(forHost, writer);
             case Frame.ForContacts forContacts -> ContactCodec.write(forContacts, writer);
             case Frame.Unknown _ -> throw new AssertionError("has no type to write");
         }
@@ -384,6 +394,10 @@ public final class FrameCodec {
             case DELAY_PROBE -> new Frame.DelayProbe(body.i32());
             case DELAY_REPORT -> new Frame.DelayReport(body.i32(), body.i64(), body.i32(), body.i64());
             case DHT_INBOX -> SignalCodec.readInbox(body);
+            case CERTIFICATE_ASKED -> HostFrameCodec.readCertificateAsked(body);
+            case CERTIFICATE_TOLD -> HostFrameCodec.readCertificateTold(body);
+            case WAKE_ASKED -> HostFrameCodec.readWakeAsked(body);
+            case WAKE_TOLD -> HostFrameCodec.readWakeTold(body);
             case GUESTS_EXPECTED -> ContactCodec.readExpected(body);
             case GUESTS_KNOWN -> new Frame.GuestsKnown(body.i32());
             case FORWARDED_JOIN -> ContactCodec.readJoin(body);

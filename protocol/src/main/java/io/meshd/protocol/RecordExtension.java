@@ -3,6 +3,8 @@ package io.meshd.protocol;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
+import io.meshd.protocol.services.Advertisement;
+import io.meshd.protocol.services.WakeTarget;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -29,6 +31,10 @@ public final class RecordExtension {
     /** Three numbers of two bytes, and a time of four. */
     private static final int RELEASE = 4;
     private static final int RELEASE_BYTES = 10;
+    /** See {@link WakeTarget}. */
+    public static final int WAKE = 5;
+    /** See {@link Advertisement}. */
+    public static final int SITES = 6;
     private static final int FIELD_BYTES_MAX = 255;
 
     private RecordExtension() {}
@@ -71,13 +77,18 @@ public final class RecordExtension {
         }
     }
 
-    /** These fields, and then the version. That comes last, so it never displaces a field that connections need. */
+    /** These fields, and then the version. That comes later, so it never displaces a field that connections need. */
     public static Bytes with(Bytes fields, Release release) {
-        return fields.length() > FIELD_BYTES_MAX - RELEASE_BYTES - 2
+        return with(fields, RELEASE, new WireWriter(RELEASE_BYTES).u16(release.major).u16(release.minor)
+                .u16(release.patch).i32((int) release.commitSeconds).toArray());
+    }
+
+    /** These fields, and a further one if it fits. */
+    public static Bytes with(Bytes fields, int type, byte[] value) {
+        return fields.length() > FIELD_BYTES_MAX - value.length - 2
                 ? fields
-                : Bytes.copyOf(new WireWriter(FIELD_BYTES_MAX).array(fields.toArray()).u8(RELEASE).u8(RELEASE_BYTES)
-                        .u16(release.major).u16(release.minor).u16(release.patch).i32((int) release.commitSeconds)
-                        .toArray());
+                : Bytes.copyOf(
+                        new WireWriter(FIELD_BYTES_MAX).bytes(fields).u8(type).u8(value.length).array(value).toArray());
     }
 
     /** Null for the versions up to 0.2.0, which have no such field. */
@@ -149,7 +160,8 @@ public final class RecordExtension {
         return WireFormat.isSendable(endpoint) ? endpoint : null;
     }
 
-    private static byte @Nullable [] field(NodeRecord record, int wanted) {
+    /** The value of the first field of this type, or null. */
+    public static byte @Nullable [] field(NodeRecord record, int wanted) {
         byte[] fields = record.extension().toArray();
         WireReader reader = new WireReader(fields, 0, fields.length);
         while (reader.remaining() > 0) {

@@ -102,8 +102,7 @@ public final class WireReader {
      * Family (4 or 6) and the bytes of the address; null after a fault. An IPv4-mapped IPv6 address is a fault, because
      * each address must have only one form.
      */
-    @Nullable
-    IpAddress address() {
+    public @Nullable IpAddress address() {
         int family = u8();
         return address(family);
     }

@@ -67,7 +67,7 @@ public final class WireWriter {
         return u8(characters.length).array(characters);
     }
 
-    WireWriter address(IpAddress address) {
+    public WireWriter address(IpAddress address) {
         return u8(address.isV6() ? WireFormat.FAMILY_V6 : WireFormat.FAMILY_V4).array(address.bytes());
     }
 

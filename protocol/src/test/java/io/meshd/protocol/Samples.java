@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 
 /** Random messages for tests. */
 public final class Samples {
-    private static final int KINDS = 43;
+    private static final int KINDS = 47;
 
     private Samples() {}
 
@@ -150,6 +150,13 @@ public final class Samples {
             case 36 -> new Frame.TicketState(random.nextLong());
             case 37 -> new Frame.TicketsHeld(random.longs(random.nextInt(100)).boxed().toList(), random.nextBoolean());
             case 38 -> new Frame.TicketTold(random.nextInt(256), bytes(random, 0, 400));
+            case 43 ->
+                new Frame.CertificateAsked("wiki", bytes(random, 0, 100), random.nextLong(), random.nextLong(1L << 32));
+            case 44 -> new Frame.CertificateTold("wiki", Frame.CertificateTold.Outcome.values()[random.nextInt(6)],
+                    random.nextLong(1L << 32), bytes(random, 0, 100));
+            case 45 -> new Frame.WakeAsked(key(random), new IpAddress(false, 0, random.nextLong(1L << 32)),
+                    new IpAddress(true, random.nextLong(), random.nextLong()), random.nextInt(65_536));
+            case 46 -> new Frame.WakeTold(key(random), Frame.WakeTold.Outcome.values()[random.nextInt(4)]);
             case 39 -> new Frame.DelayProbe(random.nextInt());
             case 40 -> new Frame.DelayReport(random.nextInt(), random.nextLong(), random.nextInt(), random.nextLong());
             case 41 -> new Frame.DhtInbox(random.nextBoolean(), random.nextBoolean(),

@@ -2,6 +2,7 @@ package io.meshd.node.forwarding;
 
 import io.meshd.node.Neighbour;
 import io.meshd.protocol.ip.AddressMapping;
+import io.meshd.protocol.ip.PacketFlow;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.Routes;
 import java.util.List;
@@ -24,6 +25,14 @@ public record Forwarding(Routes<Neighbour> owners, Routes<Neighbour> reachable,
     /** The value before anything is published: nobody owns any address. */
     static final Forwarding NOTHING = new Forwarding(Routes.of(List.of()), Routes.of(List.of()), null, Map.of(),
             Destinations.NONE, null);
+
+    /** Returns the peer that a packet wakes, because it begins a TCP connection to it while it is off; else null. */
+    @Nullable
+    Neighbour sleeper(byte[] packet, int offset, int length) {
+        Neighbour owner = owners.destinationOwner(packet, offset);
+        return owner != null && owner.isWokenByConnection && reachable.destinationOwner(packet, offset) == null
+                && new PacketFlow().read(packet, offset, length) == PacketFlow.Kind.TCP_OPENING ? owner : null;
+    }
 
     /** Returns the policy that applies to a peer, or null. */
     @Nullable

@@ -77,6 +77,11 @@ public final class PacketForwarder {
             return;
         }
         Neighbour owner = plane.forwarding().reachable().destinationOwner(buffer, offset);
+        Neighbour sleeper = owner == null ? plane.forwarding().sleeper(buffer, offset, exact) : null;
+        if (sleeper != null) {
+            sink.stage(sleeper.tunnel, Arrays.copyOfRange(buffer, offset, offset + exact));
+            return;
+        }
         // A stock device without an endpoint must contact this host first. A node without one is searched for.
         if (owner == null || (owner.tunnel.isStock() && owner.tunnel.endpoint() == null)) {
             counters.routeMisses.increment();

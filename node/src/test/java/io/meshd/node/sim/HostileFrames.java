@@ -2,6 +2,7 @@ package io.meshd.node.sim;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
@@ -56,7 +57,7 @@ final class HostileFrames {
     private static final int HEARD_MAX = 8;
     private static final int MESSAGE_BYTES_MAX = 1_300;
     private static final int STRANGERS = 3;
-    private static final int TYPE_UNKNOWN_FIRST = 48;
+    private static final int TYPE_UNKNOWN_FIRST = 52;
 
     private final SplittableRandom random;
     private final BoundaryValues any;
@@ -141,6 +142,13 @@ final class HostileFrames {
         makers.put(Frame.TicketTold.class, () -> new Frame.TicketTold(any.between(0, 255), any.flag()
                 ? any.bytes(any.between(0, Ticket.BYTES_MAX))
                 : Ticket.sign(signer(), key(), any.number(), Facts.unknown(key())).bytes()));
+        makers.put(Frame.CertificateAsked.class,
+                () -> new Frame.CertificateAsked("wiki", any.bytes(any.between(0, 255)), any.number(), 0));
+        makers.put(Frame.CertificateTold.class, () -> new Frame.CertificateTold("wiki",
+                Frame.CertificateTold.Outcome.ISSUED, 0, any.bytes(any.between(0, 255))));
+        makers.put(Frame.WakeAsked.class, () -> new Frame.WakeAsked(key(), new IpAddress(false, 0, 1),
+                new IpAddress(true, any.number(), any.number()), any.between(0, 65_535)));
+        makers.put(Frame.WakeTold.class, () -> new Frame.WakeTold(key(), Frame.WakeTold.Outcome.SENT));
         makers.put(Frame.Unknown.class, () -> new Frame.Unknown(any.between(TYPE_UNKNOWN_FIRST, 255)));
     }
 

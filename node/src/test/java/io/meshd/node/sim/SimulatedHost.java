@@ -80,6 +80,8 @@ final class SimulatedHost implements NodeEnvironment, Station {
     private static final int ICMP_FIRST_BYTES_MIN = 28;
 
     final String name;
+    /** The connections that wait for a sleeper. */
+    final List<Frame.WakeAsked> calls = new ArrayList<>();
     final Identity identity;
     final PublicKey key;
     final SimulatedDisk disk = new SimulatedDisk();
@@ -1224,5 +1226,10 @@ final class SimulatedHost implements NodeEnvironment, Station {
     @Override
     public String toString() {
         return name;
+    }
+
+    @Override
+    public void called(Frame.WakeAsked connection) {
+        calls.add(connection);
     }
 }
