@@ -13,6 +13,10 @@
   <description>Who is in the mesh: the signed log of decisions, its exchange, and the trust that follows from it.</description>
   <dependencies>
     <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.meshd</groupId>
       <artifactId>meshd-protocol</artifactId>
     </dependency>

@@ -230,6 +230,7 @@ public final class AdministratorCommands {
         }
         keeper.earlier.renewing(next);
         if (mesh instanceof LoggedMesh log) {
+            new CertificateCommands(keeper, local).share(log, List.of(next.publicKey()));
             log.decide(new Change.Renew(statement), local.now());
             keeper.memory.anchors.add(new Anchor(next.publicKey(), log.log().founders()));
         }

@@ -146,6 +146,7 @@ public final class TrustKeeper {
             new Renewals(memory, meshes, local).passOn();
             new DeviceCommands(this, local).addOwn();
             restate(now);
+            shareIssuerKeys(local);
         } catch (DecisionRefused e) {
             news.add(String.valueOf(e.getMessage()));
         }
@@ -189,6 +190,14 @@ public final class TrustKeeper {
         for (Mesh mesh : meshes.deciding()) {
             if (mesh instanceof LoggedMesh logged && logged.mayRestate()) {
                 logged.restate(now);
+            }
+        }
+    }
+
+    private void shareIssuerKeys(LocalTrust local) throws DecisionRefused {
+        for (Mesh mesh : meshes.deciding()) {
+            if (mesh instanceof LoggedMesh logged && logged.roster().isComplete()) {
+                new CertificateCommands(this, local).share(logged, logged.roster().administrators());
             }
         }
     }
@@ -262,7 +271,8 @@ public final class TrustKeeper {
                         policy.present(),
                         policy.isAdministrator(),
                         meshes.home() instanceof LoggedMesh home ? DhtChoice.of(home.replay()) : DhtChoice.NONE,
-                        policy.withdrawn(), policy.names(), policy.networks()),
+                        policy.withdrawn(), policy.names(), policy.networks(),
+                        new CertificateCommands(this, local).choice()),
                 shared(local), meshes.exchanged().stream().collect(Collectors.toMap(mesh -> mesh.log().id(),
                         mesh -> Math.min(mesh.replay().entries().size(), memory.stored(mesh)), Math::min)),
                 newName, warnings, news,

@@ -6,6 +6,7 @@ import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TunnelKey;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.replay.DhtChoice;
+import io.meshd.trust.replay.RootChoice;
 import io.meshd.trust.replay.WithdrawnNetworks;
 import java.time.Instant;
 import java.util.List;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record TrustMap(@Nullable List<TrustEntry> admitted, List<TrustEntry> ephemeral, List<Facts> held,
         Map<PublicKey, List<Prefix>> deviceBlocks, MeshPolicy policy, boolean isAdministrator, DhtChoice dht,
-        WithdrawnNetworks withdrawn, Set<String> names, Map<PublicKey, List<Prefix>> networks) {
+        WithdrawnNetworks withdrawn, Set<String> names, Map<PublicKey, List<Prefix>> networks,
+        RootChoice certificates) {
 
     /** Stands in place of the name of a trust file that could not be written. */
     public static final String UNWRITTEN = "the decision of an administrator";
@@ -35,13 +37,13 @@ public record TrustMap(@Nullable List<TrustEntry> admitted, List<TrustEntry> eph
     /** That of a host that has not read its decisions. */
     public static TrustMap unknown(MeshPolicy policy) {
         return new TrustMap(null, List.of(), List.of(), Map.of(), policy, false, DhtChoice.NONE,
-                WithdrawnNetworks.NONE, Set.of(), Map.of());
+                WithdrawnNetworks.NONE, Set.of(), Map.of(), RootChoice.NONE);
     }
 
     /** The same for a host whose trust files alone say whom administrators admit. */
     public TrustMap withoutAdmitted() {
         return new TrustMap(null, ephemeral, held, deviceBlocks, policy, isAdministrator, dht, withdrawn, names,
-                networks);
+                networks, certificates);
     }
 
     /** Whether something has expired, so that a new map is due. */

@@ -13,6 +13,7 @@ import io.meshd.trust.Facts;
 import io.meshd.trust.TrustMap;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.replay.DhtChoice;
+import io.meshd.trust.replay.RootChoice;
 import io.meshd.trust.replay.WithdrawnNetworks;
 import java.time.Instant;
 import java.util.List;
@@ -45,7 +46,8 @@ final class MapGrantsTest {
         TrustMap map = new TrustMap(null, List.of(),
                 List.of(new Facts(alpha.publicKey(), "alpha", List.of(), false, null),
                         new Facts(beta.publicKey(), "beta", prefixes("10.42.1.0/24"), true, null)),
-                Map.of(), MeshPolicy.NONE, false, DhtChoice.NONE, WithdrawnNetworks.NONE, Set.of(), Map.of());
+                Map.of(), MeshPolicy.NONE, false, DhtChoice.NONE, WithdrawnNetworks.NONE, Set.of(), Map.of(),
+                RootChoice.NONE);
 
         assertThat(MapGrants.held(map, trust)).singleElement().satisfies(grant -> {
             assertThat(grant.key()).isEqualTo(beta.publicKey());

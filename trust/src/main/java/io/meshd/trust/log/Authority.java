@@ -287,6 +287,11 @@ public final class Authority {
         return ended.contains(key);
     }
 
+    /** Whether the author of a decision knew of each administrator that was removed as stolen. */
+    public boolean knowsAllThefts(LogEntry entry) {
+        return steps.stream().allMatch(step -> !step.proposal.isTheft() || step.isKnownTo(entry));
+    }
+
     /** Whether the founders are all who ever were administrators. */
     public boolean isUnchanged() {
         return steps.isEmpty();

@@ -5,6 +5,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.trust.Facts;
+import io.meshd.trust.certificates.MeshRoot;
 import io.meshd.trust.policy.Statement;
 import java.time.Instant;
 import java.util.List;
@@ -168,6 +169,12 @@ public sealed interface Change {
 
     /** Says whether the hosts of the mesh find each other through the DHT. */
     record UseDht(boolean isOn) implements Change {}
+
+    /** Gives the mesh a root certificate, in place of those that the author knew. */
+    record NewRoot(MeshRoot root) implements Change {}
+
+    /** Gives an administrator the key of a root's issuer, so that the two need never be on at the same time. */
+    record IssuerKey(long root, PublicKey administrator, Bytes wrapped) implements Change {}
 
     /**
      * A kind of a later version. It is stored and passed on.

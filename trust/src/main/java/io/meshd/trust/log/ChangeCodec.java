@@ -8,6 +8,8 @@ import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.WireReader;
 import io.meshd.protocol.WireWriter;
 import io.meshd.trust.Facts;
+import io.meshd.trust.certificates.CertificateKey;
+import io.meshd.trust.certificates.MeshRoot;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.policy.StatementCodec;
 import java.time.Instant;
@@ -35,6 +37,8 @@ final class ChangeCodec {
     private static final int CANCEL_MANY = 14;
     private static final int SUCCEED = 15;
     private static final int USE_DHT = 16;
+    private static final int NEW_ROOT = 17;
+    private static final int ISSUER_KEY = 18;
 
     /** The only flag that all kinds have. */
     private static final int CRITICAL = 1;
@@ -97,6 +101,9 @@ final class ChangeCodec {
             case Change.CancelMany(PublicKey guest, boolean removesHosts) ->
                 writer.u8(CANCEL_MANY).u8(flag(removesHosts, REMOVES_HOSTS)).key(guest);
             case Change.UseDht(boolean isOn) -> writer.u8(USE_DHT).u8(flag(isOn, ON));
+            case Change.NewRoot(MeshRoot root) -> root.write(writer.u8(NEW_ROOT).u8(0));
+            case Change.IssuerKey(long root, PublicKey administrator, Bytes wrapped) ->
+                writer.u8(ISSUER_KEY).u8(0).i64(root).key(administrator).bytes(wrapped);
             case Change.Withdraw _ -> writer.u8(WITHDRAW).u8(0);
             case Change.Amend amend -> write(amend, writer.u8(AMEND));
             case Change.Succeed(PublicKey former, PublicKey next) -> writer.u8(SUCCEED).u8(0).key(former).key(next);
@@ -140,7 +147,8 @@ final class ChangeCodec {
                 List<Bytes> kept = hashes(reader);
                 yield new Change.Vote(proposal, (flags & ASKED) == 0 ? null : kept, reader.bytes(reader.u8()));
             }
-            case INVITE_MANY, CANCEL_MANY, SUCCEED -> ofLaterKind(kind, flags, reader.array(reader.remaining()));
+            case INVITE_MANY, CANCEL_MANY, SUCCEED, NEW_ROOT, ISSUER_KEY ->
+                ofLaterKind(kind, flags, reader.array(reader.remaining()));
             case USE_DHT -> new Change.UseDht((flags & ON) != 0);
             case WITHDRAW -> new Change.Withdraw();
             case AMEND -> amend(flags, reader);
@@ -162,6 +170,8 @@ final class ChangeCodec {
     private static Change ofLaterKind(int kind, int flags, byte[] body) {
         WireReader reader = new WireReader(body, 0, body.length);
         Change change = switch (kind) {
+            case NEW_ROOT -> new Change.NewRoot(MeshRoot.read(reader));
+            case ISSUER_KEY -> new Change.IssuerKey(reader.i64(), reader.key(), reader.bytes(CertificateKey.BYTES));
             case SUCCEED -> new Change.Succeed(reader.key(), reader.key());
             case CANCEL_MANY -> new Change.CancelMany(reader.key(), (flags & REMOVES_HOSTS) != 0);
             default -> new Change.InviteMany(reader.key(), Objects.requireNonNullElse(time(reader), Instant.EPOCH),

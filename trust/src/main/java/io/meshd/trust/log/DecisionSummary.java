@@ -6,6 +6,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.trust.Facts;
 import io.meshd.trust.TrustText;
+import io.meshd.trust.certificates.MeshRoot;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.PolicyWords;
 import io.meshd.trust.policy.Statement;
@@ -63,6 +64,11 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
                     "cancelled " + invitation(guest) + (removesHosts ? ", and removed its hosts" : ""));
             case Change.UseDht(boolean isOn) ->
                 new DecisionSummary("dht", null, "turned the DHT " + (isOn ? "on" : "off"));
+            case Change.NewRoot(MeshRoot root) ->
+                new DecisionSummary("root", null,
+                        "made the root certificate " + root.idText() + " for " + root.domain());
+            case Change.IssuerKey key ->
+                new DecisionSummary("issuer", null, "let " + names.apply(key.administrator()) + " issue certificates");
             case Change.Withdraw _ -> new DecisionSummary("withdraw", null, "withdrew its votes");
             case Change.Amend amend -> of(amend, names);
             case Change.Succeed(PublicKey former, PublicKey next) -> new DecisionSummary("succeed", null,

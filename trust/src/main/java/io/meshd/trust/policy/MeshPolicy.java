@@ -2,13 +2,16 @@ package io.meshd.trust.policy;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
+import io.meshd.trust.DomainName;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -62,5 +65,16 @@ public record MeshPolicy(Policy policy, List<Party> members, Set<PublicKey> remo
     /** Whether a device or an invitation in it has expired since it was made. */
     public boolean isOutdated(Instant now) {
         return members.stream().anyMatch(member -> member.kind() != Party.Kind.HOST && member.isExpired(now));
+    }
+
+    /** The names that lead to a host: its service names, and its own unless a service has that or one above it. */
+    public Set<String> namesOf(PublicKey host) {
+        List<Statement.Name> services = policy.all(Statement.Name.class);
+        Stream<String> own = members.stream()
+                .filter(member -> member.kind() == Party.Kind.HOST && host.equals(member.key()))
+                .map(Party::name)
+                .filter(name -> services.stream().noneMatch(service -> DomainName.contains(service.name(), name)));
+        return Stream.concat(own, services.stream().filter(service -> service.target().equals(new Subject.Host(host)))
+                .map(Statement.Name::name)).collect(Collectors.toCollection(TreeSet::new));
     }
 }

@@ -36,6 +36,7 @@ final class StoryMachine {
     EarlierDaemon earlier;
     boolean runs;
     int yearsAhead;
+    int hoursAhead;
     private final StoryNetwork network;
 
     /** What a daemon does, and during which it may be killed. */
@@ -59,7 +60,7 @@ final class StoryMachine {
     }
 
     Instant now() {
-        return BEGINNING.plusNanos(network.nanos).plus(years(yearsAhead));
+        return BEGINNING.plusNanos(network.nanos).plus(years(yearsAhead)).plus(Duration.ofHours(hoursAhead));
     }
 
     void stop() {

@@ -1,0 +1,46 @@
+package io.meshd.trust.replay;
+
+import io.meshd.identity.PublicKey;
+import io.meshd.trust.certificates.MeshRoot;
+import io.meshd.trust.log.Authority;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.LogEntry;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the administrators have decided about certificates.
+ *
+ * @param root   null until a host needs one, also after a theft
+ * @param former all others that the log has
+ */
+public record RootChoice(@Nullable MeshRoot root, List<MeshRoot> former, Set<PublicKey> administrators) {
+
+    public static final RootChoice NONE = new RootChoice(null, List.of(), Set.of());
+
+    /**
+     * A root replaces those that its author knew, and a theft ends all from before it. Of concurrent ones the oldest
+     * stays, because machines most likely trust that one already.
+     */
+    public static RootChoice of(Replay replay) {
+        List<LogEntry> all = replay.ordered().stream().filter(entry -> entry.change() instanceof Change.NewRoot)
+                .toList();
+        List<LogEntry> latest = new ArrayList<>();
+        for (LogEntry entry : all) {
+            if (replay.standing(entry) == Authority.Standing.COUNTS && replay.authority().knowsAllThefts(entry)) {
+                latest.removeIf(entry::knows);
+                latest.add(entry);
+            }
+        }
+        MeshRoot root = latest.stream().map(RootChoice::rootOf).min(Comparator.comparing(MeshRoot::made)).orElse(null);
+        return new RootChoice(root, all.stream().map(RootChoice::rootOf).filter(one -> !one.equals(root)).toList(),
+                replay.roster().administrators());
+    }
+
+    private static MeshRoot rootOf(LogEntry entry) {
+        return ((Change.NewRoot) entry.change()).root();
+    }
+}
