@@ -56,11 +56,11 @@ unpack_servers() (
     done
 )
 
-# provide_programs short|long: for root.
+# provide_programs short|long|nightly: for root.
 provide_programs() {
     local program tests package file installed=() servers=()
     while read -r program tests package file; do
-        if [[ $tests != short && $tests != "$1" ]]; then
+        if [[ $tests != short && $tests != "$1" && $1 != nightly ]]; then
             continue
         elif [[ -z $file ]]; then
             installed+=("$program=$package")

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param gateway        what it forwards for peers, and its exit node
  * @param tun            the interface
  * @param userspace      how programs use the mesh without an interface
+ * @param services       HTTPS, certificates and waking
  * @param bootstrapPeers the seeds, those of the command line first
  * @param allowedPeers   the trusted peers that the configuration itself lists
  * @param policy         what peers and strangers may do
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param warnings       valid settings that the operator should check
  */
 public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun tun, UserspaceConfig userspace,
+        ServicesConfig services,
         List<BootstrapPeer> bootstrapPeers,
         List<TrustEntry> allowedPeers, Policy policy, Relay relay, Nat nat, Tunnel tunnel, Names names, Log log,
         Metrics metrics, List<Setting> settings, List<Problem> warnings) {

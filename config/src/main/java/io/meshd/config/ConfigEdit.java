@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,12 @@ public final class ConfigEdit {
     public ConfigEdit set(String table, String key, String value) {
         changes.add(new Change(table, key, value));
         return this;
+    }
+
+    /** Sets a key to a list of values whose texts need no escapes. */
+    public ConfigEdit setList(String table, String key, List<?> values) {
+        return set(table, key,
+                values.stream().map(value -> "\"" + value + "\"").collect(Collectors.joining(", ", "[", "]")));
     }
 
     /** Removes a key if it exists. */

@@ -10,6 +10,7 @@ import io.meshd.config.files.FileException;
 import io.meshd.config.files.FileMode;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.StrictModes;
+import io.meshd.config.files.SystemName;
 import io.meshd.identity.FileText;
 import io.meshd.identity.Parsed;
 import java.io.IOException;

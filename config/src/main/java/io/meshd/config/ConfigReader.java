@@ -45,6 +45,7 @@ final class ConfigReader {
         if (tun.userspace() && !gateway.forward().isEmpty()) {
             draft.warning("gateway.forward", "a host in user space forwards no packets: run `meshd claim --remove`");
         }
+        ServicesConfig services = ServicesConfig.read(root.section(KeySpecs.SERVICES), userspace.expose());
         List<BootstrapPeer> seeds = seeds(root.sections(KeySpecs.SEEDS));
         List<TrustEntry> allowed = AllowedPeers.read(root.sections(KeySpecs.ALLOWED), file);
         Config.Policy policy = Config.Policy.read(root.section(KeySpecs.POLICY), overrides, draft);
@@ -59,7 +60,8 @@ final class ConfigReader {
         if (home.network() != null) {
             warnOfWhatIsShared();
         }
-        Config config = new Config(file, node, gateway, tun, userspace, seeds, allowed, policy, relay, nat, tunnel,
+        Config config = new Config(file, node, gateway, tun, userspace, services, seeds, allowed, policy, relay, nat,
+                tunnel,
                 names, log,
                 metrics,
                 draft.settings(), draft.warnings());

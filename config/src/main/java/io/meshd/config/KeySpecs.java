@@ -1,5 +1,6 @@
 package io.meshd.config;
 
+import io.meshd.config.ports.HttpsSite;
 import io.meshd.config.ports.PortForward;
 import io.meshd.identity.Expiry;
 import io.meshd.identity.HostPort;
@@ -30,6 +31,7 @@ public final class KeySpecs {
     static final String GATEWAY = "gateway";
     static final String TUN = "tun";
     static final String USERSPACE = "userspace";
+    static final String SERVICES = "services";
     static final String SEEDS = "bootstrap_peers";
     static final String ALLOWED = "allowed_peers";
     static final String POLICY = "policy";
@@ -132,10 +134,27 @@ public final class KeySpecs {
     static final KeySpec.Many<PortForward> EXPOSED = many("userspace.expose",
             ValueType.parsed("a port with its target, such as \"tcp/80=localhost:8080\"", PortForward::parse),
             List.of(), "",
-            "Ports in the mesh that lead to local services. `meshd expose` changes this list.");
+            "Ports in the mesh that lead to local services, on any host. `meshd expose` changes this list.");
     static final KeySpec.Many<PortForward.Port> ALL_USERS = many("userspace.all_users",
             ValueType.parsed("a port such as \"tcp/1080\"", PortForward.Port::parse), List.of(), "",
             "Forwarded ports, or that of the proxy, which all users of this host may use.");
+
+    static final KeySpec.Many<HttpsSite> HTTPS = many("services.https",
+            ValueType.parsed("a name with its target, such as \"wiki=localhost:3000\"", HttpsSite::parse), List.of(),
+            "",
+            "Names that this host serves by HTTPS. `meshd expose --https` changes this list.");
+    static final KeySpec.Many<String> CERTIFICATES = many("services.certificates",
+            ValueType.parsed("a name such as \"wiki\"", HttpsSite::parseName), List.of(), "",
+            "Names whose certificate files other programs use. `meshd cert` changes this list.");
+    static final KeySpec.One<List<Path>> OWN_CERTIFICATE = varying("services.tls_certificate",
+            optional("\"\" or an absolute path", KeySpecs::absolutePath), "none", "\"\"",
+            "File with a chain of your own, PEM, for those names in https that it covers.");
+    static final KeySpec.One<List<Path>> OWN_KEY = varying("services.tls_key",
+            optional("\"\" or an absolute path", KeySpecs::absolutePath), "none", "\"\"",
+            "File with the secret key of that certificate, PEM.");
+    static final KeySpec.One<String> WAKE = one("services.wake",
+            ValueType.oneOf(List.of("command", "connection", "never")), "command",
+            "What wakes this host: `meshd wake`, also a TCP connection to it, or nothing.");
 
     static final KeySpec.One<String> SEED_PEER = varying("bootstrap_peers.peer_id",
             ValueType.name("a peer_id or the name of a peer", BootstrapPeer::isPeer), "all trusted keys are tried",
@@ -299,6 +318,7 @@ public final class KeySpecs {
             PREFIXES, FORWARD, MASQUERADE, EXIT,
             INTERFACE, ADDRESS, PREFIX_LEN, ADDRESSES, DERIVE_FROM, MTU, IN_USERSPACE, ENABLED,
             PROXY_PORT, PROXY_ADDRESS, FORWARDED, EXPOSED, ALL_USERS,
+            HTTPS, CERTIFICATES, OWN_CERTIFICATE, OWN_KEY, WAKE,
             SEED_PEER, SEED_ADDRESS, ALLOWED_NAME,
             ALLOWED_PEER_ID, ALLOWED_PREFIX, ALLOWED_PREFIXES, ALLOWED_AS, ALLOWED_METRIC,
             ALLOWED_ACCEPT, ALLOWED_RELAY, ALLOWED_EXPIRES, ALLOWED_SEED, STRICT,
@@ -330,6 +350,7 @@ public final class KeySpecs {
             case GATEWAY -> "What this host forwards for peers, and its own exit node.";
             case TUN -> "The interface.";
             case USERSPACE -> "How programs use the mesh with tun.userspace.";
+            case SERVICES -> "HTTPS, certificates and Wake-on-LAN.";
             case SEEDS -> "Hosts to contact first, one table each.";
             case ALLOWED -> "Trusted peers, one table each. Files in authorized_keys/ do the same, and `meshd trust` "
                     + "writes them.";

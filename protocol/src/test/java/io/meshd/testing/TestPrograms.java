@@ -11,13 +11,17 @@ import java.util.stream.Stream;
 public final class TestPrograms {
     private TestPrograms() {}
 
-    /** @param isShort whether {@code ./test} provides it, and not only {@code ./test long} */
-    public record Listed(String name, boolean isShort, String debianPackage) {}
+    /** @param suite the first that provides it: short, long or nightly */
+    public record Listed(String name, String suite, String debianPackage) {
+        public boolean isShort() {
+            return suite.equals("short");
+        }
+    }
 
     public static List<Listed> listed() {
         try (Stream<String> lines = Files.lines(Path.of("../build/programs.txt"))) {
             return lines.filter(line -> !line.isBlank() && !line.startsWith("#")).map(line -> line.split("\\s+"))
-                    .map(columns -> new Listed(columns[0], columns[1].equals("short"), columns[2])).toList();
+                    .map(columns -> new Listed(columns[0], columns[1], columns[2])).toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -50,7 +54,7 @@ public final class TestPrograms {
     static String missing(String program) {
         return "needs the program " + program + listed().stream().filter(each -> each.name.equals(program)).findFirst()
                 .map(each -> " (package %s), which `sudo ./test%s` provides".formatted(each.debianPackage,
-                        each.isShort ? "" : " long"))
+                        each.isShort() ? "" : " " + each.suite))
                 .orElse(", which build/programs.txt does not list");
     }
 }

@@ -173,4 +173,9 @@ public record Home(@Nullable Path directory, @Nullable String network, Path conf
     public Access access() {
         return directory == null ? Access.PUBLIC : Access.SECRET;
     }
+
+    /** The directory with the certificates of this host's names, and their keys. */
+    public Path certificates() {
+        return state.resolve("certs");
+    }
 }

@@ -1,4 +1,4 @@
-/** The ports of a host in user space, and the password of its proxy. */
+/** Forwarded and exposed ports, sites, and the password of the proxy. */
 @NullMarked
 package io.meshd.config.ports;
 

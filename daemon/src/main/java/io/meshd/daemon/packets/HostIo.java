@@ -63,18 +63,26 @@ public final class HostIo implements NodeEnvironment {
     private final TrustService trust;
     private final Consumer<KeyRenewal> renewed;
     private final Runnable offloadDoubted;
+    private final Services services;
     private final NatOpener natOpener = new NatOpener();
     private final PacketBatch packets = new PacketBatch(PACKETS, ARENA_BYTES);
     private StateFiles.Timestamp reserved = StateFiles.Timestamp.NONE;
     private @Nullable Endpoint replyEndpoint;
     private @Nullable UdpTarget replyTarget;
 
+    /** Takes the calls of {@link NodeEnvironment} with these names, and waits for nothing. */
+    public interface Services {
+        void received(PublicKey peer, Frame.ForHost frame);
+
+        void called(Frame.WakeAsked connection);
+    }
+
     public HostIo(PacketCiphers ciphers, PortSender sender, StickySources sources, BootClock clock,
             InterfaceWriter writer,
             StateWriter state, Pings pings, EventLog log, Faults faults, Consumer<List<RouteView>> routes,
             EphemeralPortSender ephemeral, ExtraSockets extras, DatagramStreams streams, PortMapper mapper,
             LanSockets lan, Consumer<NodeRecord> met, InvitationHandler invitations, TrustService trust,
-            Consumer<KeyRenewal> renewed, Runnable offloadDoubted) {
+            Consumer<KeyRenewal> renewed, Runnable offloadDoubted, Services services) {
         this.ciphers = ciphers;
         this.sender = sender;
         this.sources = sources;
@@ -95,6 +103,7 @@ public final class HostIo implements NodeEnvironment {
         this.trust = trust;
         this.renewed = renewed;
         this.offloadDoubted = offloadDoubted;
+        this.services = services;
     }
 
     @Override
@@ -280,5 +289,15 @@ public final class HostIo implements NodeEnvironment {
         if (event instanceof Event.RecordLearned(NodeRecord record)) {
             met.accept(record);
         }
+    }
+
+    @Override
+    public void received(PublicKey peer, Frame.ForHost frame) {
+        services.received(peer, frame);
+    }
+
+    @Override
+    public void called(Frame.WakeAsked connection) {
+        services.called(connection);
     }
 }

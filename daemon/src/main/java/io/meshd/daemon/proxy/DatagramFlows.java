@@ -30,11 +30,7 @@ final class DatagramFlows {
     private final SequencedMap<InetSocketAddress, Sender> senders = new LinkedHashMap<>();
 
     /** The way to the target. Sockets are not connected to it, because those of the JDK then drop empty datagrams. */
-    interface Opener {
-        DatagramSocket open() throws IOException;
-
-        InetSocketAddress target() throws IOException;
-    }
+    record Opener(Dialer.Attempt<DatagramSocket> socket, Dialer.Attempt<InetSocketAddress> target) {}
 
     private static final class Sender {
         final DatagramSocket socket;
@@ -80,7 +76,7 @@ final class DatagramFlows {
                     sender = open(from);
                 } else if (sender.target.getAddress().isLoopbackAddress()) {
                     // The service may have started since.
-                    sender.target = opener.target();
+                    sender.target = opener.target.make();
                 }
                 sender.checkedNanos = now;
                 senders.putLast(from, sender);
@@ -95,7 +91,7 @@ final class DatagramFlows {
     }
 
     private Sender open(InetSocketAddress from) throws IOException {
-        Sender sender = new Sender(opener.target(), opener.open());
+        Sender sender = new Sender(opener.target.make(), opener.socket.make());
         port.start(() -> {
             try (DatagramSocket back = sender.socket) {
                 back.setSoTimeout(IDLE_MILLIS);

@@ -1,18 +1,14 @@
 package io.meshd.daemon.proxy;
 
 import io.meshd.config.ProxySetting;
-import io.meshd.config.UserspaceConfig;
-import io.meshd.config.ports.PortForward;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.identity.HostPort;
 import io.meshd.nat.AddressScope;
-import io.meshd.netio.netlink.SocketOwner;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.NoRouteToHostException;
-import java.net.Proxy;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -26,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 final class Dialer {
 
     private static final System.Logger LOG = System.getLogger(Dialer.class.getName());
-    private static final int CONNECT_MILLIS = 30_000;
+    static final int CONNECT_MILLIS = 30_000;
     /** For an address after which the name has further ones. */
-    private static final int NEXT_MILLIS = 8_000;
+    static final int NEXT_MILLIS = 8_000;
 
     /** Scripts connect as soon as the daemon is ready, which is before it has found its peers. */
     static final long START_NANOS = 10_000_000_000L;
@@ -37,6 +33,7 @@ final class Dialer {
     private final long startedNanos = System.nanoTime();
     private final MeshSockets sockets;
     private final MeshResolver resolver;
+    private final HostDialer host = new HostDialer();
     private volatile UpstreamProxy upstream = UpstreamProxy.NONE;
 
     /**
@@ -51,8 +48,6 @@ final class Dialer {
         MESH,
         /** Also in a gateway's LAN while this host is there. Not for datagrams, whose flow would outlast the stay. */
         MESH_OR_LAN,
-        /** Outside the mesh, loopback included. */
-        HOST,
         /** In the mesh, or else outside. Not on loopback, whose services would take the client for the daemon's user. */
         PROXY
     }
@@ -92,7 +87,7 @@ final class Dialer {
                     ? null
                     : choose(target, isPlainHttp, AddressScope.of(found.getFirst()) == AddressScope.GLOBAL);
             if (by == null) {
-                return new Dialed(patiently(() -> connect(found, target.port(), Scope.PROXY, Preparation.none())),
+                return new Dialed(patiently(() -> connect(found, target.port(), Scope.PROXY)),
                         null);
             }
         } catch (IOException e) {
@@ -107,9 +102,7 @@ final class Dialer {
             }
         }
         try {
-            return new Dialed(
-                    connect(addresses(by.address(), Scope.HOST), by.address().port(), Scope.HOST, Preparation.none()),
-                    by);
+            return new Dialed(host.connect(by.address(), HostDialer::direct), by);
         } catch (IOException e) {
             String text = "the proxy " + by + " is not reached: " + reason(e);
             LOG.log(System.Logger.Level.INFO, "{0}", text);
@@ -124,7 +117,7 @@ final class Dialer {
             return by;
         }
         try {
-            for (InetAddress address : addresses(by.address(), Scope.HOST)) {
+            for (InetAddress address : host.addresses(by.address())) {
                 if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
                     return null;
                 }
@@ -135,20 +128,11 @@ final class Dialer {
         return by;
     }
 
-    /** {@code beforeConnect} gets each socket that is tried. */
-    Socket connect(HostPort target, Scope scope, Preparation beforeConnect) throws IOException {
-        return patiently(() -> connect(addresses(target, scope), target.port(), scope, beforeConnect));
+    Socket connect(HostPort target, Scope scope) throws IOException {
+        return patiently(() -> connect(addresses(target, scope), target.port(), scope));
     }
 
-    interface Preparation {
-        void prepare(Socket socket, InetAddress target) throws IOException;
-
-        static Preparation none() {
-            return (_, _) -> {};
-        }
-    }
-
-    private interface Attempt<T> {
+    interface Attempt<T> {
         T make() throws IOException;
     }
 
@@ -165,7 +149,7 @@ final class Dialer {
         }
     }
 
-    private Socket connect(List<InetAddress> addresses, int port, Scope scope, Preparation beforeConnect)
+    private Socket connect(List<InetAddress> addresses, int port, Scope scope)
             throws IOException {
         IOException first = null;
         InetAddress silent = null;
@@ -174,11 +158,9 @@ final class Dialer {
                 case MESH -> false;
                 case MESH_OR_LAN -> !resolver.isInMesh(address) && resolver.isInSameLan(address);
                 case PROXY -> !resolver.isInMesh(address);
-                case HOST -> true;
             };
-            Socket socket = isDirect ? new Socket(Proxy.NO_PROXY) : sockets.socket();
+            Socket socket = isDirect ? HostDialer.direct() : sockets.socket();
             try {
-                beforeConnect.prepare(socket, address);
                 socket.connect(new InetSocketAddress(address, port),
                         address.equals(addresses.getLast()) ? CONNECT_MILLIS : NEXT_MILLIS);
                 return socket;
@@ -189,28 +171,19 @@ final class Dialer {
                     silent = address;
                 } else if (silent != null && address.equals(addresses.getLast())) {
                     // The host is there, so the line may have failed only for a while.
-                    return connect(List.of(silent), port, scope, beforeConnect);
+                    return connect(List.of(silent), port, scope);
                 }
             }
         }
         throw Objects.requireNonNull(first);
     }
 
-    /** Where datagrams for a target go. A service of this host may listen at only one of the addresses of localhost. */
-    InetSocketAddress datagramTarget(HostPort target, Scope scope) throws IOException {
-        List<InetSocketAddress> all = addresses(target, scope).stream()
-                .map(address -> new InetSocketAddress(address, target.port())).toList();
-        return scope == Scope.HOST && target.host().equals(PortForward.LOCALHOST) && SocketOwner.isKnown()
-                ? all.stream().filter(SocketOwner::takesDatagrams).findFirst().orElse(all.getFirst())
-                : all.getFirst();
+    /** Where datagrams for a target in the mesh go. */
+    InetSocketAddress datagramTarget(HostPort target) throws IOException {
+        return new InetSocketAddress(addresses(target, Scope.MESH).getFirst(), target.port());
     }
 
     private List<InetAddress> addresses(HostPort target, Scope scope) throws IOException {
-        if (scope == Scope.HOST) {
-            return target.host().equals(PortForward.LOCALHOST)
-                    ? List.of(UserspaceConfig.LOOPBACK, InetAddress.ofLiteral("::1"))
-                    : resolver.askHost(target.host());
-        }
         List<InetAddress> found = sockets.resolve(target.host()).stream()
                 .filter(address -> !address.isLoopbackAddress() && !address.isAnyLocalAddress()
                         && (scope == Scope.PROXY || resolver.isInMesh(address)

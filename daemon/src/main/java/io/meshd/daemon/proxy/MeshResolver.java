@@ -7,7 +7,6 @@ import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
-import io.meshd.identity.Parsed;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.AddressScope;
@@ -24,13 +23,9 @@ import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
 import java.net.Proxy;
 import java.net.Socket;
-import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -39,9 +34,6 @@ import org.jspecify.annotations.Nullable;
 /** Looks names up for a host in user space, and knows which addresses the mesh carries. Thread-safe. */
 final class MeshResolver implements MeshSockets.Resolver {
 
-    /** Each takes a thread. A browser that asks a silent name server for dozens of names must not stall others. */
-    private static final int LOOKUPS_MAX = 512;
-
     private static final long LOOK_MILLIS = 50;
 
     private final MeshSockets sockets;
@@ -49,7 +41,7 @@ final class MeshResolver implements MeshSockets.Resolver {
     private final long startedNanos = System.nanoTime();
     private volatile boolean isCurrent;
     private final Upstreams upstreams = new Upstreams(new SocketsToServers());
-    private final Semaphore lookups = new Semaphore(LOOKUPS_MAX);
+    private final HostDialer outside = new HostDialer();
     private volatile View view = new View(null, Prefix.DEFAULT_ROUTES, List.of(), null);
 
     /**
@@ -119,7 +111,7 @@ final class MeshResolver implements MeshSockets.Resolver {
         if (DomainName.contains(DomainName.DEFAULT, name) && name.contains(".")) {
             return List.of();
         }
-        return now.exitServers == null ? askHost(name) : ask(name, now.exitServers);
+        return now.exitServers == null ? outside.lookUp(name) : ask(name, now.exitServers);
     }
 
     /** Where no gateway carries its network for this host, another machine has the address of a server there. */
@@ -241,30 +233,6 @@ final class MeshResolver implements MeshSockets.Resolver {
     public IOException explained(IOException failure, InetAddress address, int port) {
         Snapshot now = view.now;
         return now == null ? failure : new FailureReasons(now).explained(failure, IpAddress.of(address), port);
-    }
-
-    /** Asks the host's resolver on a platform thread, because it would block the carrier of all connections. */
-    List<InetAddress> askHost(String name) throws IOException {
-        if (IpAddress.parse(name) instanceof Parsed.Valid(IpAddress literal)) {
-            return List.of(literal.toInetAddress());
-        }
-        FutureTask<List<InetAddress>> lookup = new FutureTask<>(() -> {
-            try {
-                return List.of(InetAddress.getAllByName(name));
-            } finally {
-                lookups.release();
-            }
-        });
-        try {
-            lookups.acquire();
-            Thread.ofPlatform().daemon().name("meshd-names").start(lookup);
-            return lookup.get();
-        } catch (ExecutionException e) {
-            throw (IOException) new UnknownHostException(name).initCause(e);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException();
-        }
     }
 
     /** IPv4 is enough where it exists: each exit node offers it. */

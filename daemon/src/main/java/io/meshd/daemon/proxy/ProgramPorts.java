@@ -40,7 +40,7 @@ public final class ProgramPorts {
     }
 
     public Opened expose(PortForward forward) throws IOException {
-        return add(() -> opener.expose(forward, clients));
+        return add(() -> opener.exposer.expose(forward, opener.exposer.listener.addresses().getFirst(), clients));
     }
 
     public Opened forward(PortForward forward, boolean isShared) throws IOException {

@@ -3,6 +3,7 @@ package io.meshd.daemon.runtime;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.NodeThread;
 import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.https.SiteLinks;
 import io.meshd.daemon.lan.PortMapper;
 import io.meshd.daemon.metrics.MetricsSnapshot;
 import io.meshd.daemon.packets.Pings;
@@ -67,6 +68,7 @@ import io.meshd.operator.control.WatchReport;
 import io.meshd.operator.control.WhyReport;
 import io.meshd.operator.control.server.LogFeed;
 import io.meshd.operator.control.server.NodeControl;
+import io.meshd.operator.control.services.WakeReport;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Meeting;
@@ -134,6 +136,12 @@ final class ControlHandler implements NodeControl {
         return switch (request) {
             case ControlRequest.Simple simple -> answer(simple);
             case ControlRequest.Why(String peer) -> why(peer);
+            case ControlRequest.Wake(String peer) -> wake(peer);
+            case ControlRequest.Sites(var looker) -> SiteLinks.of(daemon.snapshot(),
+                    ask((node, reports) -> Stream.concat(Stream.of(node.ownRecord()),
+                            trusted(node, reports).stream().flatMap(peer -> Stream.ofNullable(peer.record())))
+                            .toList()),
+                    looker);
             case PingRequest ping -> ping(ping);
             case LogRequest log -> daemon.logBuffer().last(log);
             case HistoryRequest history -> history(history);
@@ -170,6 +178,8 @@ final class ControlHandler implements NodeControl {
             case INVITATIONS -> daemon.invitations().invitations();
             case TRUST_ENTRIES -> TrustReport.of(daemon.snapshot().setup().store().entries());
             case READINESS -> new ReadinessCheck(daemon).look();
+            case CERTIFICATES -> daemon.services().certificates();
+            case NEW_ROOT -> daemon.services().newRoot();
             case WATCH -> ask(this::watch);
             // The server calls stop() when the client has this answer.
             case STOP -> Map.of("stopping", true);
@@ -377,6 +387,14 @@ final class ControlHandler implements NodeControl {
             throw noPeer(peer);
         }
         return device == null ? report.get() : devices().why(device, report.get());
+    }
+
+    private WakeReport wake(String typed) throws ControlException, InterruptedException {
+        NeighbourView peer = find(daemon.services().peers(), resolved(typed));
+        if (peer == null || peer.grant().key() == null) {
+            throw noPeer(typed);
+        }
+        return daemon.services().wake(peer.grant().key());
     }
 
     private ControlException noPeer(String target) throws ControlException, InterruptedException {

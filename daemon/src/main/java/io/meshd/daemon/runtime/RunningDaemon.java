@@ -31,8 +31,9 @@ import io.meshd.daemon.packets.Pings;
 import io.meshd.daemon.packets.ReaderThreads;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.daemon.packets.StickySources;
+import io.meshd.daemon.proxy.ConfiguredPorts;
+import io.meshd.daemon.proxy.MeshListener;
 import io.meshd.daemon.proxy.ProgramPorts;
-import io.meshd.daemon.proxy.UserspacePorts;
 import io.meshd.daemon.report.HistoryKeeper;
 import io.meshd.daemon.report.MetricsPort;
 import io.meshd.daemon.report.Netcheck;
@@ -55,6 +56,7 @@ import io.meshd.netio.BootClock;
 import io.meshd.netio.PromptThreads;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.netlink.HostAddress;
+import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.netio.netlink.RoutingRule;
 import io.meshd.netio.tun.TunDevice;
@@ -104,7 +106,8 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private final @Nullable MeshInterface device;
     private final @Nullable SharedStack stack;
     private final @Nullable MeshSockets sockets;
-    private final @Nullable UserspacePorts userspace;
+    private final @Nullable ConfiguredPorts ports;
+    private final HostServices services;
     private final Pings pings = new Pings();
     private final ExtraSockets extras = new ExtraSockets();
     private final StickySources stickySources;
@@ -183,11 +186,18 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         cleanup.add(returnPath::close);
         HostResolver resolver = new HostResolver();
         this.stickySources = new StickySources(extras, returnPath, new Nat64(resolver::addresses));
+        this.ports = sockets != null
+                ? new ConfiguredPorts(sockets, context.home(), log, faults, new RunningNodeQueries(this))
+                : device != null && netlink instanceof Netlink kernel
+                        ? new ConfiguredPorts(new MeshListener.OfInterface(this::addresses, this::interfaces, kernel),
+                                log, faults)
+                        : null;
+        this.services = new HostServices(this, context, trust, ports);
         this.hostIo = new HostIo(ciphers.ciphers(), port.udp().newSender(0), stickySources, bootClock,
                 InterfaceWriter.of(device, stack), memory, pings, log, faults, this::routes,
                 new EphemeralPortSender(group, mark()), extras, streams, port.mapper(), lan,
                 updates::met, invitations, trust,
-                renewal -> updates.submit(renewal, () -> renewals.judge(renewal)), offload::wake);
+                renewal -> updates.submit(renewal, () -> renewals.judge(renewal)), offload::wake, services);
         this.nodeFactory = new NodeFactory(context.state(), context.clock(), bootClock, hostIo);
         MeshNode node = nodeFactory.first(first);
         this.firstRoutes = RouteView.ofHost(node.routes());
@@ -201,11 +211,9 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         this.metrics = new MetricsPort(log, group, control::reading);
         cleanup.add(metrics::close);
         this.further = new FurtherNetworks(context, port, context.sources().isWithoutTun());
-        this.userspace = sockets == null
-                ? null
-                : new UserspacePorts(sockets, context.home(), log, faults, new RunningNodeQueries(this));
-        if (userspace != null) {
-            cleanup.add(userspace::close);
+        cleanup.add(services::close);
+        if (ports != null) {
+            cleanup.add(ports::close);
         }
         host.connect(first, port, watch, offload, this::interfaces);
         this.parts = parts();
@@ -224,9 +232,10 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         }
         configured.add(context.sources()::adopt);
         configured.stream().map(Part::ofConfiguration).forEach(all::add);
-        if (userspace != null) {
-            all.add(now -> userspace.follow(now, MeshZones.of(now, now.overlays())));
+        if (ports != null) {
+            all.add(now -> ports.follow(now, () -> MeshZones.of(now, now.overlays())));
         }
+        all.add(services);
         return List.copyOf(all);
     }
 
@@ -301,6 +310,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
             MeshNode next = nodeFactory.next(snapshot, updates.plan(snapshot), hostIo.reserved(), lastKnown);
             next.start(context.bootClock().bootNanos());
             next.lostNetworks(context.bootClock().bootNanos(), lostNetworks);
+            next.advertise(context.bootClock().bootNanos(), services.advertised());
             watch.lookAgain();
             port.mapper().reportAgain();
             lan.port(port.number());
@@ -346,9 +356,10 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
         context.logging().flushSuppressed();
         streams.tryAgain();
-        if (userspace != null) {
-            userspace.tryAgain();
+        if (ports != null) {
+            ports.tryAgain();
         }
+        services.tick();
     }
 
     private void remember(MeshNode node) {
@@ -379,7 +390,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     }
 
     private void closeStack() {
-        long missing = stack == null || userspace == null ? 0 : userspace.finish() + stack.close();
+        long missing = (ports == null ? 0 : ports.finish()) + (stack == null ? 0 : stack.close());
         if (missing > 0) {
             LOG.log(System.Logger.Level.WARNING, "at least {0} bytes were not delivered in time", missing);
         }
@@ -429,7 +440,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     /** The sockets on the mesh; null unless the daemon runs in user space. */
     @Nullable
     ProgramPorts ports() {
-        return userspace == null ? null : userspace.ofProgram();
+        return ports == null ? null : ports.ofProgram();
     }
 
     @Nullable
@@ -475,6 +486,10 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
     ControlHandler control() {
         return control;
+    }
+
+    HostServices services() {
+        return services;
     }
 
     KernelOffload offload() {
@@ -541,8 +556,8 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         return new StatusReport.Node(config.node().name(), config.node().networkId(),
                 snapshot.identity().publicKey().peerId(), device == null ? null : device.nameNow(),
                 addresses().stream().map(Overlay::toString).toList(),
-                userspace != null && config.names().enabled() ? config.names().domain() : host.domain(),
-                host.areNamesUnregistered(), port.number(), userspace == null ? null : userspace.status(),
+                stack != null && config.names().enabled() ? config.names().domain() : host.domain(),
+                host.areNamesUnregistered(), port.number(), stack == null || ports == null ? null : ports.status(),
                 trust.isEphemeral());
     }
 
@@ -636,6 +651,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     @Override
     public void attached(List<HostAddress> addresses, List<Gateway> routers) {
         history.surroundings().follow(addresses, routers);
+        services.attached(addresses, routers);
         trust.addresses().own(addresses.stream().map(one -> IpAddress.of(one.address().address())).toList());
     }
 

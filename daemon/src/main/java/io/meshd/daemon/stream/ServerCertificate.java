@@ -168,11 +168,11 @@ public final class ServerCertificate {
         }
     }
 
-    PrivateKey key() {
+    public PrivateKey key() {
         return key;
     }
 
-    List<X509Certificate> chain() {
+    public List<X509Certificate> chain() {
         return chain;
     }
 

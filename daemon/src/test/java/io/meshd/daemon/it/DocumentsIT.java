@@ -53,7 +53,7 @@ class DocumentsIT {
     private static final String NETWORKS = "Several networks on one host";
     /** MultiHostIT, OfficeIT and FleetIT run these commands. */
     private static final Set<String> ELSEWHERE = Set.of("docs/troubleshooting.md", "docs/office.md", "docs/fleets.md",
-            "docs/userspace.md");
+            "docs/userspace.md", "docs/services.md");
 
     /** Follows pages in a lab of its own. */
     private interface Reader {

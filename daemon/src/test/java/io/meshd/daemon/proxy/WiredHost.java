@@ -34,7 +34,7 @@ final class WiredHost implements AutoCloseable {
     final SharedStack stack = new SharedStack();
     final MeshSockets sockets = new MeshSockets(stack);
     final EventLog log = new EventLog();
-    final UserspacePorts ports;
+    final ConfiguredPorts ports;
     UpstreamProxy upstream = UpstreamProxy.NONE;
     /** Null while names and packets may only go into the mesh. */
     List<Prefix> carried;
@@ -51,7 +51,7 @@ final class WiredHost implements AutoCloseable {
         stack.configure(List.of(address), 1_420);
         Home home = Home.at(folder);
         Files.createDirectories(home.state());
-        ports = new UserspacePorts(sockets, home, log, faults, new RemoteNode(() -> {}));
+        ports = new ConfiguredPorts(sockets, home, log, faults, new RemoteNode(() -> {}));
         configure(0, "", "");
     }
 

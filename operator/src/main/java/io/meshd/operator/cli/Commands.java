@@ -29,6 +29,8 @@ import io.meshd.operator.cli.report.PingCommand;
 import io.meshd.operator.cli.report.ReportCommand;
 import io.meshd.operator.cli.report.TopCommand;
 import io.meshd.operator.cli.report.WhyCommand;
+import io.meshd.operator.cli.services.CertCommand;
+import io.meshd.operator.cli.services.WakeCommand;
 import io.meshd.operator.cli.trust.AdminCommand;
 import io.meshd.operator.cli.trust.ApproveCommand;
 import io.meshd.operator.cli.trust.ClaimCommand;
@@ -83,6 +85,8 @@ final class Commands {
         commands.add(new ClaimCommand(runner));
         commands.add(new ExitCommand());
         commands.addAll(PortCommand.commands());
+        commands.add(new CertCommand());
+        commands.add(new WakeCommand());
         commands.add(new PeerAddCommand(runner));
         commands.add(new PeerConfigCommand());
         commands.addAll(ServiceCommand.commands());

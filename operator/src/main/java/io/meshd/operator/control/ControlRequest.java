@@ -3,6 +3,8 @@ package io.meshd.operator.control;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.identity.HostPort;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
 import io.meshd.operator.control.ControlException.Code;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,12 +17,14 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ControlRequest permits AdministratorRequest, ControlRequest.Simple, ControlRequest.Admit,
         ControlRequest.CancelInvitation, ControlRequest.Meet, ControlRequest.RenewKey, ControlRequest.StartNetwork,
         ControlRequest.Why, ControlRequest.DecisionLogs, DecideRequest, HistoryRequest, InviteRequest, LogRequest,
-        PingRequest, PlanRequest, PolicyRequest, DeviceRequest {
+        PingRequest, PlanRequest, PolicyRequest, DeviceRequest, ControlRequest.Wake, ControlRequest.Sites {
     /** Longest time for a test of the network. */
     Duration LOOK_MAX = Duration.ofSeconds(3);
 
     /** The same if it needs the DHT. */
     Duration DHT_LOOK_MAX = Duration.ofSeconds(35);
+    /** A slow host needs seconds for its first certificate. */
+    Duration SERVICES_MAX = Duration.ofSeconds(30);
 
     /** The command on the socket. */
     String command();
@@ -36,21 +40,21 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
     }
 
     /**
-     * Whether members of the group {@code meshd} may ask this, because it changes nothing, and the answer has no secret.
+     * Whether members of the group {@code meshd} may ask this: it changes nothing here, and the answer has no secret.
      */
     default boolean isLook() {
         return switch (this) {
             case Simple simple -> switch (simple) {
                 case STATUS, PEERS, ROUTES, EXITS, SESSIONS, COUNTERS, SNAPSHOT, NETCHECK, INVITATIONS, TRUST_ENTRIES,
-                        WATCH ->
+                        WATCH, CERTIFICATES ->
                     true;
-                case RELOAD, READINESS, STOP -> false;
+                case RELOAD, READINESS, NEW_ROOT, STOP -> false;
             };
             case AdministratorRequest request -> request.action() == AdministratorRequest.Action.LIST;
             case DeviceRequest device -> device.action() == DeviceRequest.Action.LIST;
             case PolicyRequest policy ->
                 policy.action().compareTo(PolicyRequest.Action.ABOUT) <= 0;
-            case Why _,DecisionLogs _,PingRequest _,LogRequest _,HistoryRequest _ -> true;
+            case Why _,DecisionLogs _,PingRequest _,LogRequest _,HistoryRequest _,Sites _,Wake _ -> true;
             // The daemon would read files for a user who may not read them.
             case PlanRequest plan -> plan.config() == null && plan.trust() == null;
             case InviteRequest _,DecideRequest _,CancelInvitation _,Meet _,Admit _,RenewKey _,StartNetwork _ -> false;
@@ -85,6 +89,10 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
         READINESS,
         /** Asks for a {@link WatchReport} now and every few seconds, until the client closes the connection. */
         WATCH,
+        /** Asks for the root of the mesh and the certificates of this host. */
+        CERTIFICATES,
+        /** Replaces the root, and asks for the same. */
+        NEW_ROOT,
         /** Stops the network, and the daemon if it is the first one. */
         STOP;
 
@@ -95,7 +103,11 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
 
         @Override
         public Duration ownTime() {
-            return this == NETCHECK ? DHT_LOOK_MAX : Duration.ZERO;
+            return switch (this) {
+                case NETCHECK -> DHT_LOOK_MAX;
+                case CERTIFICATES, NEW_ROOT -> SERVICES_MAX;
+                default -> Duration.ZERO;
+            };
         }
     }
 
@@ -109,6 +121,37 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
         @Override
         public Map<String, Object> arguments() {
             return Map.of("target", target);
+        }
+    }
+
+    /** Asks the members in the LAN of a peer to wake it. */
+    record Wake(String target) implements ControlRequest {
+        @Override
+        public String command() {
+            return "wake";
+        }
+
+        @Override
+        public Map<String, Object> arguments() {
+            return Map.of("target", target);
+        }
+
+        @Override
+        public Duration ownTime() {
+            return SERVICES_MAX;
+        }
+    }
+
+    /** Asks for the sites that an address may reach; null stands for this host. */
+    record Sites(@Nullable IpAddress from) implements ControlRequest {
+        @Override
+        public String command() {
+            return "sites";
+        }
+
+        @Override
+        public Map<String, Object> arguments() {
+            return from == null ? Map.of() : Map.of("from", List.of(Prefix.host(from).toString()));
         }
     }
 
@@ -263,6 +306,9 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
             case PolicyRequest.COMMAND -> PolicyRequest.read(arguments);
             case "decisions" -> new DecisionLogs(arguments.textOrNull("host"));
             case "why" -> new Why(arguments.text("target"));
+            case "wake" -> new Wake(arguments.text("target"));
+            case "sites" ->
+                new Sites(arguments.prefixes("from").stream().map(Prefix::address).findFirst().orElse(null));
             case "ping" -> PingRequest.read(arguments);
             case "log" -> LogRequest.read(arguments);
             case "history" -> HistoryRequest.read(arguments);

@@ -1,13 +1,18 @@
 package io.meshd.operator.doctor;
 
+import io.meshd.identity.IpAddress;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -15,10 +20,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads from /proc what is known about processes (proc(5)). Only root can see the open files of other users' processes.
  */
-final class Processes {
+public final class Processes {
     private static final Path PROC = Path.of("/proc");
     private static final String OPEN_FILES = "Max open files";
     private static final int LOCAL_ADDRESS = 1;
+    private static final int STATE = 3;
+    private static final String LISTEN = "0A";
     private static final int INODE = 9;
     private static final int EFFECTIVE = 2;
 
@@ -103,12 +110,36 @@ final class Processes {
     }
 
     static boolean isUdpPortUsed(int port) {
-        return sockets(port).findAny().isPresent();
+        return sockets("udp", port).findAny().isPresent();
     }
 
     /** The program that uses a UDP port, such as "coturn (pid 812)"; empty if this cannot be determined. */
     static String udpPortHolder(int port) {
-        Set<String> sockets = sockets(port).map(inode -> "socket:[" + inode + "]").collect(Collectors.toSet());
+        return holder(sockets("udp", port).toList());
+    }
+
+    /** The same for a port at one of these addresses; null if nothing listens there. */
+    public static @Nullable String listener(boolean isUdp, int port, Predicate<IpAddress> at) {
+        List<String[]> found = sockets(isUdp ? "udp" : "tcp", port)
+                .filter(words -> (isUdp || words[STATE].equals(LISTEN)) && at.test(address(words[LOCAL_ADDRESS])))
+                .toList();
+        return found.isEmpty() ? null : holder(found);
+    }
+
+    /** The kernel prints words of 32 bits in the host's order. Java's IPv4 sockets have mapped addresses. */
+    private static IpAddress address(String place) {
+        ByteBuffer bytes = ByteBuffer.allocate(place.indexOf(':') / 2).order(ByteOrder.nativeOrder());
+        for (int at = 0; bytes.hasRemaining(); at += 2 * Integer.BYTES) {
+            bytes.putInt(HexFormat.fromHexDigits(place, at, at + 2 * Integer.BYTES));
+        }
+        IpAddress address = IpAddress.of(bytes.array());
+        return address.isV6() && address.high() == 0 && address.low() >>> Integer.SIZE == 0xffff
+                ? new IpAddress(false, 0, address.low() & 0xffff_ffffL)
+                : address;
+    }
+
+    private static String holder(List<String[]> lines) {
+        Set<String> sockets = lines.stream().map(words -> "socket:[" + words[INODE] + "]").collect(Collectors.toSet());
         if (sockets.isEmpty()) {
             return "";
         }
@@ -125,16 +156,15 @@ final class Processes {
         return "";
     }
 
-    private static Stream<String> sockets(int port) {
-        return Stream.of("net/udp", "net/udp6").flatMap(table -> sockets(PROC.resolve(table), port));
+    private static Stream<String[]> sockets(String protocol, int port) {
+        return Stream.of(protocol, protocol + "6").flatMap(table -> sockets(PROC.resolve("net").resolve(table), port));
     }
 
-    private static Stream<String> sockets(Path table, int port) {
+    private static Stream<String[]> sockets(Path table, int port) {
         try {
             String wanted = String.format(":%04X", port);
             return Files.readAllLines(table).stream().map(line -> line.strip().split("\\s+"))
-                    .filter(words -> words.length > INODE && words[LOCAL_ADDRESS].endsWith(wanted))
-                    .map(words -> words[INODE]);
+                    .filter(words -> words.length > INODE && words[LOCAL_ADDRESS].endsWith(wanted));
         } catch (IOException _) {
             return Stream.of();
         }

@@ -2,6 +2,7 @@ package io.meshd.operator.web;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.ShellText;
+import io.meshd.identity.IpAddress;
 import io.meshd.netio.netlink.SocketOwner;
 import io.meshd.operator.control.AdministratorRequest;
 import io.meshd.operator.control.ControlClient;
@@ -34,7 +35,7 @@ final class PageApi {
     private static final long WAIT_SECONDS = 20;
     private static final long ROUTES_FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
     /** Peers include guests and whole LANs, which are not to know rules, invitations or decisions. */
-    private static final Set<String> FOR_PEERS = Set.of("GET session", "GET why", "GET history");
+    private static final Set<String> FOR_PEERS = Set.of("GET session", "GET why", "GET history", "GET sites");
 
     private final ControlClient daemon;
     private final PageCommands commands;
@@ -102,6 +103,8 @@ final class PageApi {
             case "GET session" -> session(null, isLocal);
             case "GET why" -> ask(new ControlRequest.Why(request.query().getOrDefault("peer", "")), isLocal);
             case "GET history" -> history(request.query(), isLocal);
+            case "GET sites" ->
+                ask(new ControlRequest.Sites(isLocal ? null : IpAddress.of(request.client().getAddress())), isLocal);
             case "GET doctor" -> doctor();
             case "GET peers" -> ask(ControlRequest.Simple.PEERS, isLocal);
             case "GET policy" -> ask(PolicyRequest.SHOW, isLocal);

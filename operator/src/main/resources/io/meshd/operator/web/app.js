@@ -11,6 +11,7 @@ import { count } from './format.js';
 import { prepareMap, showMap } from './map.js';
 import { membersView } from './members.js';
 import { describe, matching, waitingOffers } from './mesh.js';
+import { showSites } from './sites.js';
 import { prepareTable, showTable } from './table.js';
 
 const PEER_VIEWS = ['map', 'table'];
@@ -112,6 +113,7 @@ function show() {
   VIEWS.forEach(one => byId(one).toggleAttribute('hidden', one !== view));
   showHeader(view);
   showNotices();
+  showSites();
   showDetails(selected);
   const peers = matching(mesh, byId('filter').value);
   if (view === 'map') {

@@ -5,6 +5,9 @@ import io.meshd.config.Invited;
 import io.meshd.identity.HostPort;
 import io.meshd.operator.control.server.LogFeed;
 import io.meshd.operator.control.server.NodeControl;
+import io.meshd.operator.control.services.CertificatesReport;
+import io.meshd.operator.control.services.SitesReport;
+import io.meshd.operator.control.services.WakeReport;
 import io.meshd.operator.history.HistoryFile;
 import io.meshd.operator.history.SeriesId;
 import io.meshd.operator.history.Timeline;
@@ -204,6 +207,9 @@ public final class FakeNode implements NodeControl {
             case DecideRequest decide -> decide(decide);
             case DeviceRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no devices");
             case PolicyRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no policy");
+            case ControlRequest.Sites _ -> new SitesReport(List.of("https://wiki.mesh"));
+            case ControlRequest.Wake(String name) ->
+                new WakeReport(name, null, false, List.of("alpha"), List.of(), List.of(), List.of());
             case ControlRequest.DecisionLogs(var host) -> decisions(host);
             case ControlRequest.Why(String peer) -> why(peer);
             case PingRequest ping -> ping(ping);
@@ -237,6 +243,7 @@ public final class FakeNode implements NodeControl {
             case INVITATIONS -> invitations();
             case TRUST_ENTRIES -> new TrustReport(List.of());
             case WATCH -> new WatchReport(THEN, status(), peers(), routes(), exits());
+            case CERTIFICATES, NEW_ROOT -> new CertificatesReport(null, List.of(), List.of(), List.of());
             case STOP -> Map.of("stopping", true);
         };
     }

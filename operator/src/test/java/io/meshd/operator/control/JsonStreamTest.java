@@ -80,6 +80,7 @@ final class JsonStreamTest {
                 new AdministratorRequest(AdministratorRequest.Action.LIST, null, null),
                 new AdministratorRequest(AdministratorRequest.Action.ADD, "beta", "abcde"),
                 new ControlRequest.Meet(places), new ControlRequest.Admit("line"),
+                new ControlRequest.Wake("nas"), new ControlRequest.Sites(null),
                 new ControlRequest.StartNetwork("office"), new ControlRequest.RenewKey(null, true),
                 new PingRequest("beta", 3, 200, 500, 7),
                 new LogRequest(7, Config.Level.WARN, true), new PlanRequest("/a", null, null, "10.42.0.1"),

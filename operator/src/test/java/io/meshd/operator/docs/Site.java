@@ -44,7 +44,8 @@ final class Site {
     Site() {
         Page.all().forEach(page -> pages.put(page.path(), page));
         group("Start", INDEX, "docs/how-it-works.md", "docs/trust.md", "docs/coming-from.md");
-        group("Set up", "docs/office.md", "docs/policy.md", "docs/fleets.md", "docs/userspace.md", "docs/relays.md",
+        group("Set up", "docs/office.md", "docs/policy.md", "docs/fleets.md", "docs/services.md",
+                "docs/examples/certificates/README.md", "docs/userspace.md", "docs/relays.md",
                 "docs/devices.md",
                 "docs/gateways.md");
         group("Run", "docs/operations.md", "docs/web.md", "docs/history.md", "docs/monitoring/README.md",

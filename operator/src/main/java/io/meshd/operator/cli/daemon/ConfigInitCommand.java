@@ -1,10 +1,10 @@
 package io.meshd.operator.cli.daemon;
 
 import io.meshd.config.ConfigTemplate;
-import io.meshd.config.SystemName;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
+import io.meshd.config.files.SystemName;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.NodeName;
 import io.meshd.operator.cli.common.Command;

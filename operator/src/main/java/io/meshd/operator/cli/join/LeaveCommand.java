@@ -1,6 +1,7 @@
 package io.meshd.operator.cli.join;
 
 import io.meshd.config.ConfigException;
+import io.meshd.config.files.TrustedRoots;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
@@ -90,6 +91,12 @@ public final class LeaveCommand implements Command {
         Leaving leaving = Leaving.prepare(invocation, runner, supervisor, forgetsKey);
         if (leaving.isNeeded()) {
             warnOfOffice(invocation, leaving);
+            for (TrustedRoots.Entry entry : TrustedRoots.read(invocation.home())) {
+                invocation.warn(entry.user().equals(TrustedRoots.SYSTEM)
+                        ? "this system trusts the root of the mesh until you run `meshd cert --trust --system --remove`"
+                        : "the browsers of " + entry.user()
+                                + " trust the root of the mesh until `meshd cert --trust --remove`");
+            }
             if (!leaving.freedDevices().isEmpty()) {
                 invocation.warn("without the rules of the mesh, only port rules limit what "
                         + Texts.list(leaving.freedDevices()) + " can reach here: see `meshd service --help`");

@@ -39,7 +39,9 @@ import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.history.HistoryFile;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -273,11 +275,23 @@ final class Leaving {
         for (String name : MEMORIES) {
             boolean _ = AtomicFile.delete(home.state().resolve(name));
         }
+        forgetCertificates();
         Revocations.of(home).removeAll(keys);
         if (forgetsKey) {
             delete(config.node().identityPath());
             for (String name : OF_KEY) {
                 boolean _ = AtomicFile.delete(home.state().resolve(name));
+            }
+        }
+    }
+
+    /** Their keys may be stolen too, and a renewal would keep them. */
+    private void forgetCertificates() throws IOException {
+        if (Files.isDirectory(home.certificates(), LinkOption.NOFOLLOW_LINKS)) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(home.certificates(), "*.{crt,key}")) {
+                for (Path file : files) {
+                    boolean _ = AtomicFile.delete(file);
+                }
             }
         }
     }

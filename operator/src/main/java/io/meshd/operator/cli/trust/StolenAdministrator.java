@@ -10,6 +10,7 @@ import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.DecisionsReport;
 import io.meshd.operator.control.PolicyChangeReport;
 import io.meshd.operator.control.TheftReport;
+import io.meshd.operator.control.services.CertificatesReport;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -56,9 +57,22 @@ final class StolenAdministrator {
         if (name != null) {
             reopens = tellAccess(invocation, name,
                     new DecideRequest(DecideRequest.Action.REVIEW, host, null, since, keep, reopens, null));
+            tellOfRoot(invocation, name);
         }
         return new DecideRequest(DecideRequest.Action.REMOVE, host, null, since, keep, reopens,
                 AdminCommand.recoveryLine(invocation));
+    }
+
+    private static void tellOfRoot(Invocation invocation, String name) throws CommandException, IOException {
+        try {
+            if (invocation.daemon().ask(ControlRequest.Simple.CERTIFICATES, CertificatesReport.class).root() != null) {
+                invocation
+                        .note(name + " can issue certificates, so its removal replaces the root of the mesh. Then run "
+                                + "`meshd cert --trust` again on each machine, and replace the file on phones");
+            }
+        } catch (ControlException _) {
+            // A daemon of an earlier version knows no root.
+        }
     }
 
     private static @Nullable Instant time(Invocation invocation, String text) {
@@ -85,7 +99,8 @@ final class StolenAdministrator {
         try {
             suspect = invocation.daemon().ask(new ControlRequest.DecisionLogs(null), DecisionsReport.class).decisions()
                     .stream().dropWhile(one -> one.received().isBefore(since))
-                    .filter(one -> one.by().equals(name) && !Set.of("vote", "restate").contains(one.kind())).toList();
+                    .filter(one -> one.by().equals(name) && !Set.of("vote", "restate", "issuer").contains(one.kind()))
+                    .toList();
         } catch (ControlException e) {
             throw CommandException.failed(String.valueOf(e.getMessage()));
         }

@@ -5,6 +5,7 @@ import io.meshd.config.ConfigEdit;
 import io.meshd.config.ConfigException;
 import io.meshd.config.UserspaceConfig;
 import io.meshd.config.files.PidFile;
+import io.meshd.config.ports.HttpsSite;
 import io.meshd.config.ports.PortForward;
 import io.meshd.identity.Parsed;
 import io.meshd.netio.netlink.SocketOwner;
@@ -16,12 +17,12 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.LoopbackPorts;
 import io.meshd.operator.cli.common.NotRunning;
 import io.meshd.operator.cli.common.TextTable;
+import io.meshd.operator.cli.services.Exposing;
 import io.meshd.operator.cli.trust.ServiceCommand;
 import io.meshd.operator.control.ControlException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.apache.commons.cli.Option;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ public final class PortCommand implements Command {
 
     private static final String REMOVE = "remove";
     private static final String ALL_USERS = "all-users";
+    private static final String HTTPS = "https";
     private static final String TABLE = "userspace";
     private static final int PRIVILEGED_MAX = 1_023;
 
@@ -49,14 +51,18 @@ public final class PortCommand implements Command {
         String usage = "PORT is a number for TCP, or udp/NUMBER. Without arguments, the command lists the ports.";
         Option remove = CommandSpec.flag(REMOVE, "close PORT, and end its connections");
         if (exposes) {
-            return CommandSpec.of("expose", "Let peers reach a service of a host in user space.")
-                    .taking("[PORT] [HOST:PORT]", 0, 2)
+            return CommandSpec.of("expose", "Let peers reach a service that listens on loopback.")
+                    .taking("[PORT|NAME] [HOST:PORT]", 0, 2)
                     .saying(usage,
                             "The service is at the same port of localhost, unless you name another. It sees all peers",
-                            "as local clients. Port rules and the policy decide which peers may connect.")
-                    .with(remove)
+                            "as local clients. Port rules and the policy decide which peers may connect.", "",
+                            "With --https, the daemon serves NAME or NAME:PORT with a certificate of the "
+                                    + "mesh, and tells the",
+                            "service who calls. NAME is that of this host, or one from `meshd name add`.")
+                    .with(remove, CommandSpec.flag(HTTPS, "serve a service with plain HTTP at https://NAME.mesh"))
                     .example("meshd expose 8080", "offer localhost:8080, also after a restart")
-                    .example("meshd expose 80 localhost:3000", "peers use port 80");
+                    .example("meshd expose 80 localhost:3000", "peers use port 80")
+                    .example("sudo meshd expose --https wiki localhost:3000", "serve https://wiki.mesh");
         }
         return CommandSpec.of("forward", "Forward a local port into the mesh, in user space.")
                 .taking("[PORT] [HOST:PORT]", 0, 2)
@@ -72,12 +78,21 @@ public final class PortCommand implements Command {
     }
 
     @Override
-    public int run(Invocation invocation) throws CommandException, ConfigException, ControlException, IOException {
+    public int run(Invocation invocation)
+            throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
+        if (invocation.has(HTTPS)
+                || (exposes && invocation.has(REMOVE) && String.join(" ", invocation.peers()).matches("[a-z][^/]*"))) {
+            Exposing.site(invocation, invocation.has(REMOVE));
+            return ExitStatus.DONE;
+        }
         PortForward given = given(invocation);
         Config config = invocation.config();
         List<PortForward> present = exposes ? config.userspace().expose() : config.userspace().forward();
         if (given == null) {
-            list(invocation, present, config.userspace());
+            list(invocation, present, config.userspace(), exposes ? config.services().https() : List.of());
+            if (exposes) {
+                Exposing.review(invocation, config);
+            }
             return ExitStatus.DONE;
         }
         List<PortForward> wanted = new ArrayList<>(present);
@@ -88,16 +103,17 @@ public final class PortCommand implements Command {
             check(invocation, config, given, wasThere);
             wanted.add(given);
         } else if (!wasThere) {
-            throw CommandException.failed(given.port() + " is not in the list: see `meshd " + key() + "`");
+            throw CommandException.failed(given.port() + " is not in the list: see `meshd " + key() + "`"
+                    + (exposes && !config.services().https().isEmpty() ? ". For HTTPS, give the name" : ""));
         }
-        ConfigEdit edit = new ConfigEdit().set(TABLE, key(), toml(wanted));
+        ConfigEdit edit = new ConfigEdit().setList(TABLE, key(), wanted);
         if (!exposes) {
             List<PortForward.Port> shared = new ArrayList<>(config.userspace().allUsers());
             shared.removeIf(given.port()::equals);
             if (invocation.has(ALL_USERS)) {
                 shared.add(given.port());
             }
-            edit.set(TABLE, "all_users", toml(shared));
+            edit.setList(TABLE, "all_users", shared);
         }
         ServiceCommand.configure(invocation, edit,
                 given.port() + " of " + (exposes ? config.node().name() : "127.0.0.1")
@@ -128,17 +144,19 @@ public final class PortCommand implements Command {
     }
 
     private void check(Invocation invocation, Config config, PortForward given, boolean wasThere)
-            throws CommandException {
+            throws CommandException, ControlException, IOException {
+        if (exposes) {
+            Exposing.check(invocation, config, given);
+            return;
+        }
         if (!config.tun().userspace()) {
             throw ProxyCommand.notInUserspace();
         }
-        int local = exposes ? given.target().port() : given.port().number();
-        if (!given.port().isUdp() && local == config.userspace().proxyPort() && (!exposes || given.isLocal())) {
+        int local = given.port().number();
+        if (!given.port().isUdp() && local == config.userspace().proxyPort()) {
             throw CommandException.failed(local + " is the port of this host's proxy: choose another one");
         }
-        if (exposes) {
-            return;
-        }
+
         String problem = wasThere ? null : LoopbackPorts.problem(given.port());
         if (problem != null) {
             throw CommandException
@@ -151,16 +169,15 @@ public final class PortCommand implements Command {
         }
     }
 
-    private void list(Invocation invocation, List<PortForward> ports, UserspaceConfig config) {
+    private void list(Invocation invocation, List<PortForward> ports, UserspaceConfig config, List<HttpsSite> sites) {
         TextTable table = new TextTable().row("PORT", "TARGET", "FOR");
         for (PortForward one : ports) {
             String users = config.allUsers().contains(one.port()) ? "all users" : "this user";
             table.row(one.port().toString(), one.target().toString(), exposes ? "peers" : users);
         }
-        invocation.text(ports.isEmpty() ? "no ports\n" : table.text(invocation.columns()));
+        sites.forEach(
+                one -> table.row("tcp/" + one.port(), one.target().toString(), "peers, by HTTPS as " + one.name()));
+        invocation.text(ports.isEmpty() && sites.isEmpty() ? "no ports\n" : table.text(invocation.columns()));
     }
 
-    private static String toml(List<?> values) {
-        return values.stream().map(value -> "\"" + value + "\"").collect(Collectors.joining(", ", "[", "]"));
-    }
 }

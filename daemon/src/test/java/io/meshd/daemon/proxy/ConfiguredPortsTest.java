@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The host laptop has the ports. Its stack is wired to that of db, where the test has a server at port 80. */
 @Isolated("measures the heap")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class UserspacePortsTest {
+class ConfiguredPortsTest {
 
     private static final InetAddress LOOPBACK = UserspaceConfig.LOOPBACK;
 
@@ -45,12 +45,12 @@ class UserspacePortsTest {
     private final WiredHost laptop;
     @AutoClose
     private final WiredHost db;
-    private final UserspacePorts ports;
+    private final ConfiguredPorts ports;
     private final EventLog log;
     private final ServerSocket server;
     private final int port;
 
-    UserspacePortsTest(@TempDir Path folder) throws IOException {
+    ConfiguredPortsTest(@TempDir Path folder) throws IOException {
         laptop = new WiredHost(WiredHost.LAPTOP, folder.resolve("laptop"));
         db = new WiredHost(WiredHost.DB, folder.resolve("db"));
         laptop.sendTo(db, new SplittableRandom(1));

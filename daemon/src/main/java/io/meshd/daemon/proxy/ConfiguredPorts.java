@@ -8,6 +8,7 @@ import io.meshd.daemon.core.Faults;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.netio.dns.MeshZone;
+import io.meshd.netio.netlink.SocketOwner;
 import io.meshd.operator.control.StatusReport;
 import java.io.IOException;
 import java.net.BindException;
@@ -18,25 +19,33 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the proxy and the forwarded and exposed ports open as the configuration says. A port that another program has
  * is only a warning, and is tried again. Thread-safe.
  */
-public final class UserspacePorts implements AutoCloseable {
+public final class ConfiguredPorts implements AutoCloseable {
 
     private static final Duration STOP_MAX = Duration.ofSeconds(5);
     private static final Upload.Patience WAIT = new Upload.Patience(STOP_MAX, STOP_MAX, STOP_MAX);
 
     private final EventLog log;
-    private final PortOpener opener;
-    private final ProgramPorts ofProgram;
+    private final PortExposer exposer;
+    /** Both are null unless the host is in user space. */
+    private final @Nullable PortOpener opener;
+    private final @Nullable ProgramPorts ofProgram;
+    private final ExposedClients httpsClients = new ExposedClients(SocketOwner.isKnown());
 
     private final Map<Wanted, OpenPort> open = new LinkedHashMap<>();
     private final Set<OpenPort> removed = ConcurrentHashMap.newKeySet();
+    private List<Wanted> local = List.of();
+    private List<PortForward> plain = List.of();
+    private List<PortForward> https = List.of();
     private List<Wanted> wanted = List.of();
     private List<String> problems = List.of();
     private boolean isClosed;
@@ -49,28 +58,41 @@ public final class UserspacePorts implements AutoCloseable {
 
     private record Forwarded(PortForward forward, boolean isShared) implements Wanted {}
 
-    private record Exposed(PortForward forward) implements Wanted {}
+    private record Exposed(PortForward forward, InetAddress at, boolean isHttps) implements Wanted {}
 
-    /** Also gives the sockets their names. */
-    public UserspacePorts(MeshSockets sockets, Home home, EventLog log, Faults faults, NodeQueries node)
+    /** For a host in user space. Also gives the sockets their names. */
+    public ConfiguredPorts(MeshSockets sockets, Home home, EventLog log, Faults faults, NodeQueries node)
             throws IOException {
         this.log = log;
         this.opener = new PortOpener(sockets, home, log, faults, node);
+        this.exposer = opener.exposer;
         this.ofProgram = new ProgramPorts(opener);
     }
 
-    public ProgramPorts ofProgram() {
+    /** For a host with an interface, which has only exposed ports. */
+    public ConfiguredPorts(MeshListener listener, EventLog log, Faults faults) {
+        this.log = log;
+        this.opener = null;
+        this.exposer = new PortExposer(listener, _ -> false, log, faults);
+        this.ofProgram = null;
+    }
+
+    public @Nullable ProgramPorts ofProgram() {
         return ofProgram;
     }
 
-    public void follow(Snapshot now, @Nullable MeshZone zone) {
-        follow(now.config().userspace(), MeshResolver.View.of(now, zone),
+    public void follow(Snapshot now, Supplier<@Nullable MeshZone> zone) {
+        if (opener == null) {
+            expose(now.config().userspace().expose());
+            return;
+        }
+        follow(now.config().userspace(), MeshResolver.View.of(now, zone.get()),
                 new UpstreamProxy(System.getenv(), now.config().nat().proxy(), now.config().userspace().proxyPort()));
     }
 
     synchronized void follow(UserspaceConfig config, MeshResolver.View view, UpstreamProxy upstream) {
-        opener.resolver.follow(view);
-        opener.dialer.follow(upstream);
+        opener().resolver.follow(view);
+        opener().dialer.follow(upstream);
         List<Wanted> all = new ArrayList<>();
         if (config.proxyPort() != 0) {
             InetAddress address = config.proxyAddress().toInetAddress();
@@ -85,7 +107,36 @@ public final class UserspacePorts implements AutoCloseable {
         }
 
         config.forward().forEach(one -> all.add(new Forwarded(one, config.allUsers().contains(one.port()))));
-        config.expose().forEach(one -> all.add(new Exposed(one)));
+        local = all;
+        expose(config.expose());
+    }
+
+    private PortOpener opener() {
+        return Objects.requireNonNull(opener);
+    }
+
+    private synchronized void expose(List<PortForward> ports) {
+        plain = ports;
+        want();
+    }
+
+    /** Also exposes these ports of the daemon's own web server. */
+    public synchronized void exposeHttps(List<PortForward> ports) {
+        https = ports;
+        want();
+    }
+
+    /** The address of the peer for which that server has this client; null if it is none. */
+    public @Nullable InetAddress httpsPeer(InetSocketAddress client) {
+        return httpsClients.peer(client);
+    }
+
+    private void want() {
+        List<Wanted> all = new ArrayList<>(local);
+        for (InetAddress at : exposer.listener.addresses()) {
+            plain.forEach(one -> all.add(new Exposed(one, at, false)));
+            https.forEach(one -> all.add(new Exposed(one, at, true)));
+        }
         if (!isClosed && !all.equals(wanted)) {
             wanted = all;
             apply();
@@ -116,7 +167,8 @@ public final class UserspacePorts implements AutoCloseable {
                 open.put(one, port);
                 switch (one) {
                     case Forwarded(PortForward forward, var _) -> forwarded.add(forward.toString());
-                    case Exposed(PortForward forward) -> exposed.add(forward.toString());
+                    case Exposed own when own.isHttps -> {}
+                    case Exposed other -> exposed.add(other.forward.toString());
                     case Proxied(InetSocketAddress at, boolean isFirst, var _) -> {
                         int configured = at.getPort();
                         proxyPort = isFirst ? port.number() : proxyPort;
@@ -131,8 +183,9 @@ public final class UserspacePorts implements AutoCloseable {
                     case Proxied(InetSocketAddress at, var _, var _) ->
                         "open the proxy at " + at.getAddress().getHostAddress();
                     case Forwarded(PortForward forward, var _) -> "forward " + forward.port();
-                    case Exposed(PortForward forward) -> "expose " + forward.port();
-                } + ": " + e.getMessage() + ". The daemon keeps trying");
+                    case Exposed port -> "expose " + port.forward.port();
+                } + ": " + e.getMessage() + ". The daemon keeps trying"
+                        + (opener == null ? "; as root, `meshd expose` names a program that has the port" : ""));
             }
         }
         problems.stream().filter(problem -> !found.contains(problem)).forEach(log::resolved);
@@ -163,25 +216,26 @@ public final class UserspacePorts implements AutoCloseable {
     private OpenPort open(Wanted one) throws IOException {
         return switch (one) {
             case Proxied proxy -> open(proxy);
-            case Forwarded(PortForward forward, boolean isShared) -> opener.forward(forward, isShared);
-            case Exposed(PortForward forward) -> opener.expose(forward, null);
+            case Forwarded(PortForward forward, boolean isShared) -> opener().forward(forward, isShared);
+            case Exposed(PortForward forward, InetAddress at, boolean isHttps) ->
+                exposer.expose(forward, at, isHttps ? httpsClients : null);
         };
     }
 
     private OpenPort open(Proxied proxy) throws IOException {
         try {
-            return opener.proxy(proxy.at, proxy.isShared);
+            return opener().proxy(proxy.at, proxy.isShared);
         } catch (BindException e) {
             if (!proxy.isFirst) {
                 throw e;
             }
-            return opener.proxy(new InetSocketAddress(proxy.at.getAddress(), 0), proxy.isShared);
+            return opener().proxy(new InetSocketAddress(proxy.at.getAddress(), 0), proxy.isShared);
         }
     }
 
     /** Lets peers take what programs have written, closes all ports, and returns the bytes that peers lack. */
     public long finish() {
-        List<OpenPort> all = new ArrayList<>(ofProgram.all());
+        List<OpenPort> all = new ArrayList<>(ofProgram == null ? List.of() : ofProgram.all());
         synchronized (this) {
             all.addAll(open.values());
             all.addAll(removed);
@@ -197,7 +251,9 @@ public final class UserspacePorts implements AutoCloseable {
         wanted = List.of();
         apply();
         removed.forEach(OpenPort::close);
-        ofProgram.closeAll();
-        opener.close();
+        if (ofProgram != null) {
+            ofProgram.closeAll();
+            opener().close();
+        }
     }
 }

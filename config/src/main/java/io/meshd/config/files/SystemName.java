@@ -1,4 +1,4 @@
-package io.meshd.config;
+package io.meshd.config.files;
 
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,0 +1,63 @@
+package io.meshd.config;
+
+import io.meshd.config.ports.HttpsSite;
+import io.meshd.config.ports.PortForward;
+import io.meshd.protocol.services.Advertisement;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What this host offers by name, and how it is woken.
+ *
+ * @param certificates the names for which other programs want certificate files
+ * @param certificate  the operator's own, or null
+ */
+public record ServicesConfig(List<HttpsSite> https, List<String> certificates, @Nullable Path certificate,
+        @Nullable Path key, Wake wake) {
+
+    /** What wakes this host. */
+    public enum Wake {
+        NEVER, COMMAND, CONNECTION
+    }
+
+    public ServicesConfig {
+        https = List.copyOf(https);
+        certificates = List.copyOf(certificates);
+    }
+
+    static ServicesConfig read(Section section, List<PortForward> exposed) {
+        ServicesConfig config = new ServicesConfig(section.readList(KeySpecs.HTTPS),
+                section.readList(KeySpecs.CERTIFICATES),
+                section.read(KeySpecs.OWN_CERTIFICATE, List.of()).stream().findFirst().orElse(null),
+                section.read(KeySpecs.OWN_KEY, List.of()).stream().findFirst().orElse(null),
+                Wake.valueOf(section.read(KeySpecs.WAKE).toUpperCase(Locale.ROOT)));
+        if ((config.certificate == null) != (config.key == null)) {
+            section.problem(config.key == null ? "tls_certificate" : "tls_key",
+                    "services.tls_certificate and services.tls_key need each other: set both");
+        }
+        String problem = problem(config.https, config.certificates, exposed);
+        if (problem != null) {
+            section.problem(config.https.isEmpty() ? "certificates" : "https", problem);
+        }
+        section.close();
+        return config;
+    }
+
+    /** Says why a host cannot have all of these; else null. */
+    public static @Nullable String problem(List<HttpsSite> https, List<String> certificates,
+            List<PortForward> exposed) {
+        if (Stream.concat(https.stream().map(HttpsSite::name), certificates.stream()).distinct()
+                .count() > Advertisement.SITES_MAX) {
+            return "a host has certificates for at most " + Advertisement.SITES_MAX + " names";
+        }
+        if (https.stream().map(HttpsSite::name).distinct().count() < https.size()) {
+            return "the same name is given twice: remove one entry";
+        }
+        return https.stream().flatMap(site -> exposed.stream().map(site::conflict)).filter(Objects::nonNull).findFirst()
+                .map(conflict -> conflict + ": remove one of the two").orElse(null);
+    }
+}

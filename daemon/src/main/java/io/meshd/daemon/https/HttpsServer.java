@@ -1,0 +1,283 @@
+package io.meshd.daemon.https;
+
+import io.meshd.config.UserspaceConfig;
+import io.meshd.config.ports.PortForward;
+import io.meshd.daemon.proxy.HostDialer;
+import io.meshd.identity.HostPort;
+import io.meshd.identity.IpAddress;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.AbstractSniHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.Future;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ends TLS for the sites of this host. It listens on loopback behind exposed ports, so it is the same with an interface and
+ * in user space. It has one thread, and one other thread at a time may call its methods.
+ */
+@SuppressWarnings("FutureReturnValueIgnored")
+final class HttpsServer implements AutoCloseable {
+
+    /** Connections and requests together. One caller gets a quarter. */
+    private static final int OPEN_MAX = 4_096;
+    /** Beyond this, the caller with most open requests loses its connections. */
+    private static final long BUFFER_BYTES_MAX = 96L << 20;
+    private static final int HELLO_BYTES_MAX = 16 << 10;
+    private static final long HELLO_MILLIS_MAX = 10_000;
+    private static final long ROUND_SECONDS = 30;
+    private static final int IDLE_ROUNDS_MAX = 4;
+
+    private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1,
+            new DefaultThreadFactory("meshd-https", true), NioIoHandler.newFactory());
+    /** One arena of each kind, with chunks of 1 MiB. */
+    private final PooledByteBufAllocator buffers = new PooledByteBufAllocator(true, 1, 1, 8_192, 7, 0, 0, false);
+    private final HostDialer dialer = new HostDialer();
+    private final Function<InetSocketAddress, @Nullable InetAddress> peers;
+    private final Consumer<String> warnings;
+    /** By their ports in the mesh. */
+    private final Map<Integer, Channel> listeners = new TreeMap<>();
+    private final Set<Client> clients = new HashSet<>();
+    private volatile List<ServedSite> sites = List.of();
+    private volatile Callers callers;
+
+    /** One connection, from its first byte on. */
+    final class Client extends ChannelInboundHandlerAdapter {
+        final IpAddress address;
+        final Set<ProxyExchange> exchanges = new HashSet<>();
+        int idleRounds;
+        private final Channel channel;
+        /** Connections to services that are being made. They outlast a request that is cancelled. */
+        private int connecting;
+        private @Nullable ServedSite site;
+
+        Client(Channel channel, IpAddress address) {
+            this.channel = channel;
+            this.address = address;
+        }
+
+        private int weight() {
+            return 1 + Math.max(exchanges.size(), connecting);
+        }
+
+        @Override
+        public void channelReadComplete(ChannelHandlerContext context) {
+            context.fireChannelReadComplete();
+            limitBuffers();
+        }
+
+        /** Closes below TLS and HTTP/2, which would wait for the caller. */
+        private void cut() {
+            ChannelHandlerContext first = channel.pipeline().context(this);
+            if (first != null) {
+                first.close();
+            }
+        }
+
+        private void forgetIfDone() {
+            if (!channel.isOpen() && connecting == 0) {
+                clients.remove(this);
+            }
+        }
+    }
+
+    /** {@code peers} tells for whom an exposed port has made a connection; other local programs are refused. */
+    HttpsServer(Callers callers, Function<InetSocketAddress, @Nullable InetAddress> peers, Consumer<String> warnings) {
+        this.callers = callers;
+        this.peers = peers;
+        this.warnings = warnings;
+        loop.scheduleWithFixedDelay(() -> cut(client -> {
+            client.idleRounds = client.exchanges.isEmpty() ? client.idleRounds + 1 : 0;
+            return client.idleRounds > IDLE_ROUNDS_MAX;
+        }), ROUND_SECONDS, ROUND_SECONDS, TimeUnit.SECONDS);
+    }
+
+    Callers callers() {
+        return callers;
+    }
+
+    /** Ends the connections that a change forbids, and those of callers that lose their name or a group. Any thread. */
+    void follow(Callers now) {
+        Callers before = callers;
+        callers = now;
+        loop.execute(() -> cut(client -> client.site != null && !client.exchanges.isEmpty()
+                && !(now.allows(client.address, client.site.config())
+                        && now.at(client.address).covers(before.at(client.address)))));
+    }
+
+    /** Serves these sites from now on, and returns the ports to expose. A new certificate ends no connection. */
+    List<PortForward> serve(List<ServedSite> now) throws IOException {
+        sites = now;
+        loop.execute(() -> cut(client -> client.site != null && now.stream().noneMatch(client.site::isSameService)));
+        List<PortForward> exposed = new ArrayList<>();
+        // A listener stays, because another program could take its port while that is still exposed.
+        for (int port : now.stream().mapToInt(site -> site.config().port()).distinct().toArray()) {
+            Channel listener = listeners.containsKey(port) ? listeners.get(port) : listen(port);
+            listeners.put(port, listener);
+            exposed.add(new PortForward(new PortForward.Port(false, port),
+                    new HostPort(UserspaceConfig.LOOPBACK.getHostAddress(),
+                            ((InetSocketAddress) listener.localAddress()).getPort())));
+        }
+        return exposed;
+    }
+
+    private Channel listen(int port) throws IOException {
+        ChannelFuture bound = new ServerBootstrap().group(loop)
+                .channelFactory((ChannelFactory<ServerChannel>) NioServerSocketChannel::new)
+                .childOption(ChannelOption.ALLOCATOR, buffers).childHandler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        accept(channel, port);
+                    }
+                }).bind(UserspaceConfig.LOOPBACK, 0).awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            throw new IOException("cannot listen on loopback: " + bound.cause().getMessage(), bound.cause());
+        }
+        return bound.channel();
+    }
+
+    private void accept(Channel channel, int port) {
+        InetAddress peer = peers.apply((InetSocketAddress) channel.remoteAddress());
+        if (peer == null || !hasRoom(IpAddress.of(peer))) {
+            channel.close();
+            return;
+        }
+        Client client = new Client(channel, IpAddress.of(peer));
+        clients.add(client);
+        channel.closeFuture().addListener(_ -> client.forgetIfDone());
+        channel.pipeline().addLast(client, new SiteChoice(client, port));
+    }
+
+    /** Chooses the site by the name in the ClientHello. */
+    private final class SiteChoice extends AbstractSniHandler<Optional<ServedSite>> {
+        /** The fatal alert unrecognized_name (RFC 6066 section 3). */
+        private static final String UNRECOGNIZED = "15030300020270";
+
+        private final Client client;
+        private final int port;
+
+        SiteChoice(Client client, int port) {
+            super(HELLO_BYTES_MAX, HELLO_MILLIS_MAX);
+            this.client = client;
+            this.port = port;
+        }
+
+        @Override
+        protected Future<Optional<ServedSite>> lookup(ChannelHandlerContext context, @Nullable String name) {
+            return context.executor().newSucceededFuture(sites.stream()
+                    .filter(site -> site.config().port() == port && site.host().equalsIgnoreCase(name)).findFirst());
+        }
+
+        @Override
+        protected void onLookupComplete(ChannelHandlerContext context, @Nullable String name,
+                Future<Optional<ServedSite>> found) {
+            ServedSite site = found.getNow().orElse(null);
+            if (site == null) {
+                context.writeAndFlush(Unpooled.wrappedBuffer(HexFormat.of().parseHex(UNRECOGNIZED)))
+                        .addListener(ChannelFutureListener.CLOSE);
+            } else {
+                client.site = site;
+                context.pipeline().addLast(new HttpsConnection(HttpsServer.this, client, site)).replace(this, null,
+                        site.tls().newHandler(buffers));
+            }
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            context.close();
+        }
+    }
+
+    boolean hasRoom(IpAddress caller) {
+        return clients.stream().mapToInt(Client::weight).sum() < OPEN_MAX
+                && clients.stream().filter(client -> client.address.equals(caller)).mapToInt(Client::weight)
+                        .sum() < OPEN_MAX / 4;
+    }
+
+    private void limitBuffers() {
+        if (buffers.metric().usedDirectMemory() + buffers.metric().usedHeapMemory() > BUFFER_BYTES_MAX
+                && buffers.pinnedDirectMemory() + buffers.pinnedHeapMemory() > BUFFER_BYTES_MAX) {
+            clients.stream().filter(client -> client.channel.isOpen())
+                    .collect(Collectors.groupingBy(client -> client.address, Collectors.summingInt(Client::weight)))
+                    .entrySet().stream().max(Map.Entry.comparingByValue()).map(Map.Entry::getKey).ifPresent(busiest -> {
+                        warnings.accept("too many stalled HTTPS transfers: those of " + busiest + " were ended");
+                        cut(client -> client.address.equals(busiest));
+                    });
+        }
+    }
+
+    private void cut(Predicate<Client> which) {
+        clients.stream().filter(which).toList().forEach(Client::cut);
+    }
+
+    /** Connects to the service of a site, and calls back on the server's thread. The channel does not read yet. */
+    void connect(ServedSite site, Client client, Consumer<Channel> onSuccess, Consumer<String> onFailure) {
+        HostPort target = site.config().target();
+        limitBuffers();
+        client.connecting++;
+        CompletableFuture.supplyAsync(() -> dial(target), Thread::startVirtualThread)
+                .whenCompleteAsync((socket, failure) -> {
+                    client.connecting--;
+                    client.forgetIfDone();
+                    if (failure == null) {
+                        Channel channel = new NioSocketChannel(socket);
+                        channel.config().setAllocator(buffers).setAutoRead(false);
+                        loop.register(channel).addListener(_ -> onSuccess.accept(channel));
+                    } else {
+                        String problem = site.host() + " cannot reach its service at " + target + ": "
+                                + failure.getMessage();
+                        warnings.accept(problem);
+                        onFailure.accept(problem);
+                    }
+                }, loop);
+    }
+
+    private SocketChannel dial(HostPort target) {
+        try {
+            return dialer.connect(target, () -> SocketChannel.open().socket()).getChannel();
+        } catch (IOException e) {
+            throw new CompletionException(e instanceof UnknownHostException ? "the name is unknown" : e.getMessage(),
+                    e);
+        }
+    }
+
+    @Override
+    public void close() {
+        loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,216 @@
+package io.meshd.daemon.https;
+
+import io.meshd.config.ServicesConfig;
+import io.meshd.config.files.FileException;
+import io.meshd.config.files.TrustedRoots;
+import io.meshd.config.ports.HttpsSite;
+import io.meshd.daemon.core.DaemonContext;
+import io.meshd.daemon.core.NodeLink;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.proxy.ConfiguredPorts;
+import io.meshd.daemon.stream.ServerCertificate;
+import io.meshd.daemon.trust.TrustService;
+import io.meshd.identity.PublicKey;
+import io.meshd.operator.control.services.CertificatesReport;
+import io.meshd.protocol.Frame;
+import io.meshd.trust.certificates.MeshRoot;
+import io.meshd.trust.policy.Party;
+import io.meshd.trust.replay.RootChoice;
+import io.netty.handler.ssl.SslContext;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.WeakHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps certificates and sites as the configuration and the log say. One thread at a time, but any for {@link #enforce}. */
+public final class HttpsService implements AutoCloseable {
+
+    private static final Duration OWN_WARNED_BEFORE = Duration.ofDays(14);
+    private static final Duration EVENT_AGAIN = Duration.ofMinutes(1);
+
+    private final DaemonContext context;
+    private final Supplier<Snapshot> snapshot;
+    private final NodeLink node;
+    private final @Nullable ConfiguredPorts ports;
+    private final HostCertificates certificates;
+    private final Map<ServerCertificate, SslContext> contexts = new WeakHashMap<>();
+    private @Nullable WatchedCertificate own;
+    private @Nullable List<TrustedRoots.Entry> trusted;
+    private List<ServedSite> served = List.of();
+    private List<String> warnings = List.of();
+    /** Made for the first site. Guarded by this. */
+    private @Nullable HttpsServer server;
+    private boolean isClosed;
+
+    /** A name of the configuration, with the certificate that it has now. */
+    private record Named(String name, String host, @Nullable ServerCertificate certificate, @Nullable String problem) {}
+
+    /** {@code ports} is null on a host that has neither an interface nor user space. */
+    public HttpsService(DaemonContext context, Supplier<Snapshot> snapshot, TrustService trust, NodeLink node,
+            @Nullable ConfiguredPorts ports) {
+        this.context = context;
+        this.snapshot = snapshot;
+        this.node = node;
+        this.ports = ports;
+        this.certificates = new HostCertificates(context, trust, node);
+    }
+
+    /** Applies the newest policy, without waiting for files. */
+    public synchronized void enforce() {
+        if (server != null) {
+            server.follow(Callers.of(snapshot.get()));
+        }
+    }
+
+    public void answer(PublicKey peer, Frame.CertificateAsked asked) {
+        node.tell(peer, certificates.issue(snapshot.get(), peer, asked));
+    }
+
+    public void take(PublicKey peer, Frame.CertificateTold told) {
+        certificates.take(peer, told);
+    }
+
+    /** Renews what is due, and returns the ports of the names that are served. Must be called every few seconds. */
+    public Map<String, Integer> update() {
+        update(snapshot.get());
+        return served.stream().map(ServedSite::config).collect(Collectors.toMap(HttpsSite::name, HttpsSite::port));
+    }
+
+    private Map<String, Named> update(Snapshot now) {
+        List<String> found = new ArrayList<>();
+        Map<String, Named> names = names(now);
+        names.values().stream().flatMap(one -> Stream.ofNullable(one.problem)).forEach(found::add);
+        if (own != null && own.problem() != null) {
+            found.add("services.tls_certificate: " + own.problem());
+        }
+        try {
+            serve(now.config().services().https(), names);
+            trusted = trusted == null ? TrustedRoots.read(context.home()) : trusted;
+            found.addAll(
+                    RootWarnings.of(now.map().certificates(), trusted, now.map().isAdministrator() || !names.isEmpty(),
+                            now.config().names().domain(), context.clock().instant()));
+        } catch (IOException e) {
+            found.add("HTTPS: " + FileException.line(e));
+        }
+        warnings.stream().filter(one -> !found.contains(one)).forEach(context.log()::resolved);
+        found.stream().filter(one -> !warnings.contains(one)).forEach(context.log()::warning);
+        warnings = found;
+        return names;
+    }
+
+    private Map<String, Named> names(Snapshot now) {
+        ServicesConfig config = now.config().services();
+        ServerCertificate operators = ownCertificate(config);
+        Map<String, Named> names = new TreeMap<>();
+        Set<String> wanted = new HashSet<>(config.certificates());
+        for (HttpsSite site : config.https()) {
+            Named covered = operators == null ? null : covered(site.name(), now.config().names().domain(), operators);
+            if (covered == null) {
+                wanted.add(site.name());
+            } else {
+                names.put(site.name(), covered);
+            }
+        }
+        if (!wanted.isEmpty()) {
+            Set<String> granted = now.policy().namesOf(now.identity().publicKey());
+            granted.retainAll(wanted);
+            certificates.renew(now, granted);
+            wanted.forEach(name -> names.putIfAbsent(name, ofMesh(now, name, granted.contains(name))));
+        }
+        return names;
+    }
+
+    private @Nullable ServerCertificate ownCertificate(ServicesConfig config) {
+        if (config.certificate() == null || config.key() == null) {
+            own = null;
+        } else if (own == null || !own.isOf(config.certificate(), config.key())) {
+            own = new WatchedCertificate(config.certificate(), config.key());
+        }
+        return own == null ? null : own.present();
+    }
+
+    private @Nullable Named covered(String name, String domain, ServerCertificate certificate) {
+        Instant expires = WatchedCertificate.expires(certificate);
+        String problem = context.clock().instant().plus(OWN_WARNED_BEFORE).isBefore(expires)
+                ? null
+                : "services.tls_certificate is valid only until " + RootWarnings.day(expires) + ": renew it";
+        return Stream.of(name + "." + domain, name).filter(host -> WatchedCertificate.covers(certificate, host))
+                .map(host -> new Named(name, host, certificate, problem)).findFirst().orElse(null);
+    }
+
+    /** A certificate of a former root serves until the next one has come. */
+    private Named ofMesh(Snapshot now, String name, boolean isGranted) {
+        MeshRoot root = now.map().certificates().root();
+        String host = name + "." + (root == null ? now.config().names().domain() : root.domain());
+        if (isGranted) {
+            return new Named(name, host, certificates.files.read(name), certificates.problem(now, name));
+        }
+        Party self = now.parties().member(now.identity().publicKey());
+        return new Named(name, host, null, name + " gets no certificate, because " + (self == null
+                ? "this host is in no mesh with an administrator: run `meshd invite` or `meshd join` first"
+                : "it is no name of this host: use " + self.name() + " in its place, or run `meshd name add " + name
+                        + " " + self.name()
+                        + "` on an administrator"));
+    }
+
+    private void serve(List<HttpsSite> sites, Map<String, Named> names) throws IOException {
+        List<ServedSite> wanted = new ArrayList<>();
+        for (HttpsSite site : sites) {
+            Named named = Objects.requireNonNull(names.get(site.name()));
+            if (named.certificate != null) {
+                SslContext tls = contexts.containsKey(named.certificate)
+                        ? contexts.get(named.certificate)
+                        : ServedSite.tls(named.certificate);
+                contexts.put(named.certificate, tls);
+                wanted.add(new ServedSite(named.host, site, tls));
+            }
+        }
+        if (ports != null && !wanted.equals(served)) {
+            listen(ports, wanted);
+            served = wanted;
+        }
+    }
+
+    private synchronized void listen(ConfiguredPorts exposed, List<ServedSite> sites) throws IOException {
+        if (!isClosed) {
+            server = server != null
+                    ? server
+                    : new HttpsServer(Callers.of(snapshot.get()), exposed::httpsPeer,
+                            text -> context.log().event(text, EVENT_AGAIN));
+            exposed.exposeHttps(server.serve(sites));
+        }
+    }
+
+    /** Also reads again which roots this machine trusts. */
+    public CertificatesReport report() {
+        trusted = null;
+        Snapshot now = snapshot.get();
+        RootChoice choice = now.map().certificates();
+        return new CertificatesReport(CertificatesReport.text(choice.root()),
+                choice.former().stream().map(MeshRoot::idText).toList(),
+                List.copyOf(now.policy().namesOf(now.identity().publicKey())),
+                update(now).values().stream().map(one -> new CertificatesReport.Certificate(one.name, one.host,
+                        one.certificate == null ? null : WatchedCertificate.expires(one.certificate), one.problem))
+                        .toList());
+    }
+
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        if (server != null) {
+            server.close();
+            server = null;
+        }
+    }
+}

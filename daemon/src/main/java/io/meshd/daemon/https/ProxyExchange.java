@@ -1,0 +1,281 @@
+package io.meshd.daemon.https;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpStatusClass;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http2.DefaultHttp2ResetFrame;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2StreamChannel;
+import io.netty.util.ReferenceCountUtil;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request with its response, which may flow at the same time. It handles what the service sends. Thread of the
+ * server.
+ */
+@SuppressWarnings("FutureReturnValueIgnored")
+final class ProxyExchange extends ChannelInboundHandlerAdapter {
+
+    /** A reset would destroy an early answer, so the rest of an unwanted request is read for this long. */
+    private static final long LINGER_SECONDS = 5;
+
+    private final HttpsConnection connection;
+    private final Channel caller;
+    private final HttpRequest request;
+    private final Runnable onProgress;
+    /** As lenient as browsers: the connection carries only one response, and that is written anew. */
+    private final HttpClientCodec codec = new HttpClientCodec(HttpsConnection.limits().setStrictLineParsing(false)
+            .setAllowDuplicateContentLengths(true).setUseRfc9112TransferEncoding(false), false, false);
+    private Response response = Response.AWAITED;
+    private @Nullable Channel service;
+    /** The last write to the caller. */
+    private ChannelFuture written;
+    private boolean isRequestWhole;
+    private boolean keepsCaller;
+    private boolean isClosed;
+
+    private enum Response {
+        AWAITED, BEGUN, ENDED, UPGRADED
+    }
+
+    ProxyExchange(HttpsConnection connection, Channel caller, HttpRequest request, Runnable onProgress) {
+        this.connection = connection;
+        this.caller = caller;
+        this.request = request;
+        this.onProgress = onProgress;
+        this.written = caller.newSucceededFuture();
+    }
+
+    void begin() {
+        ProxyHeads.Refusal refusal = ProxyHeads.check(request, connection.site);
+        refusal = refusal == null ? connection.admit(this) : refusal;
+        if (refusal == null) {
+            HttpRequest head = ProxyHeads.forService(request, connection.caller());
+            connection.connect(channel -> connected(channel, head),
+                    problem -> fail(HttpResponseStatus.BAD_GATEWAY, problem));
+        } else {
+            fail(refusal.status(), refusal.text());
+        }
+    }
+
+    private void connected(Channel channel, HttpRequest head) {
+        if (isClosed) {
+            channel.close();
+            return;
+        }
+        service = channel;
+        // A write fails if the service has answered early and closed. That answer must still be read.
+        channel.config().setAutoClose(false);
+        channel.pipeline().addLast(codec, this);
+        channel.writeAndFlush(head);
+        followCaller();
+        onProgress.run();
+    }
+
+    /** Whether the next request of this connection may begin. */
+    boolean isOver() {
+        return isClosed && keepsCaller;
+    }
+
+    boolean takesMore() {
+        return isClosed
+                || (service != null && service.isWritable() && (!isRequestWhole || response == Response.UPGRADED));
+    }
+
+    /** Takes a part of the request, or bytes of a WebSocket. */
+    void pass(Object message) {
+        if (message instanceof HttpContent part && part.decoderResult().isFailure()) {
+            fail(HttpResponseStatus.BAD_REQUEST, "The request is malformed.");
+        }
+        if (isClosed || service == null) {
+            isRequestWhole |= message instanceof LastHttpContent;
+            ReferenceCountUtil.release(message);
+        } else if (message instanceof LastHttpContent last) {
+            isRequestWhole = true;
+            // Without trailers, which some services add to the headers.
+            service.writeAndFlush(new DefaultLastHttpContent(last.content())).addListener(_ -> finishIfWhole());
+        } else {
+            service.writeAndFlush(message);
+        }
+    }
+
+    void followCaller() {
+        if (service != null) {
+            service.config().setAutoRead(caller.isWritable() || response == Response.ENDED);
+        }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        try {
+            if (!isClosed && response != Response.ENDED) {
+                take(message);
+            }
+        } finally {
+            ReferenceCountUtil.release(message);
+        }
+    }
+
+    private void take(Object message) {
+        switch (message) {
+            case HttpObject part when part.decoderResult().isFailure() -> failOfService();
+            case HttpResponse head -> respond(head);
+            case HttpContent part when response == Response.BEGUN -> {
+                written = caller.write(part.retain());
+                if (part instanceof LastHttpContent) {
+                    response = Response.ENDED;
+                    followCaller();
+                    finishIfWhole();
+                }
+            }
+            case ByteBuf bytes when response == Response.UPGRADED -> written = caller.write(bytes.retain());
+            default -> {}
+        }
+    }
+
+    private void respond(HttpResponse head) {
+        HttpResponse passed = ProxyHeads.forCaller(head, connection.site, request.headers().get(HttpHeaderNames.HOST));
+        boolean knowsChunks = request.protocolVersion().minorVersion() > 0;
+        if (head.status().equals(HttpResponseStatus.SWITCHING_PROTOCOLS)) {
+            if (isStream() || !isRequestWhole || !ProxyHeads.isWebSocket(request) || !ProxyHeads.isWebSocket(head)
+                    || !head.headers().contains(HttpHeaderNames.SEC_WEBSOCKET_ACCEPT)) {
+                failOfService();
+            } else {
+                upgrade(passed);
+            }
+        } else if (head.status().codeClass() != HttpStatusClass.INFORMATIONAL) {
+            response = Response.BEGUN;
+            boolean hasBody = !isHead() && !head.status().equals(HttpResponseStatus.NOT_MODIFIED);
+            if (hasBody && knowsChunks && !HttpUtil.isContentLengthSet(passed)) {
+                HttpUtil.setTransferEncodingChunked(passed, true);
+            }
+            keepsCaller = knowsChunks && isRequestWhole && HttpUtil.isKeepAlive(request);
+            HttpUtil.setKeepAlive(passed, keepsCaller);
+            written = caller.write(passed);
+        } else if (knowsChunks) {
+            written = caller.write(passed);
+        }
+    }
+
+    private void upgrade(HttpResponse head) {
+        response = Response.UPGRADED;
+        written = caller.write(head);
+        codec.removeOutboundHandler();
+        caller.pipeline().remove(HttpResponseEncoder.class);
+        caller.pipeline().remove(HttpRequestDecoder.class);
+        onProgress.run();
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        caller.flush();
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext context) {
+        onProgress.run();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        failOfService();
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        failOfService();
+    }
+
+    private void failOfService() {
+        fail(HttpResponseStatus.BAD_GATEWAY,
+                "The service at " + connection.site.config().target()
+                        + " closed the connection, or its answer is not valid plain HTTP.");
+    }
+
+    /** Answers with an error. A response that has begun is cut off, so that the caller does not take it for whole. */
+    private void fail(HttpResponseStatus status, String text) {
+        if (isClosed) {
+            return;
+        }
+        keepsCaller &= response == Response.ENDED;
+        if (response == Response.AWAITED) {
+            byte[] body = ("meshd: " + text + "\n").getBytes(UTF_8);
+            HttpResponse error = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status,
+                    isHead() ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(body));
+            error.headers().add("Content-Type", "text/plain; charset=utf-8").addInt("Content-Length", body.length)
+                    .add("Connection", "close");
+            response = Response.ENDED;
+            written = caller.write(error);
+        }
+        finish();
+    }
+
+    private void finishIfWhole() {
+        if (!isClosed && isRequestWhole && response == Response.ENDED) {
+            finish();
+        }
+    }
+
+    private void finish() {
+        close();
+        caller.flush();
+        if (!keepsCaller) {
+            // By then, the queue has passed on what it has of the request.
+            written.addListener(_ -> caller.eventLoop().execute(this::endCaller));
+        }
+        onProgress.run();
+    }
+
+    private void endCaller() {
+        if (response != Response.ENDED || isRequestWhole) {
+            caller.close();
+            return;
+        }
+        Future<?> linger = caller.eventLoop().schedule(
+                () -> isStream()
+                        ? caller.writeAndFlush(new DefaultHttp2ResetFrame(Http2Error.NO_ERROR))
+                        : caller.close(),
+                LINGER_SECONDS, TimeUnit.SECONDS);
+        caller.closeFuture().addListener(_ -> linger.cancel(false));
+    }
+
+    /** Ends the connection to the service. */
+    void close() {
+        isClosed = true;
+        connection.ended(this);
+        if (service != null) {
+            service.close();
+        }
+    }
+
+    private boolean isHead() {
+        return request.method().equals(HttpMethod.HEAD);
+    }
+
+    private boolean isStream() {
+        return caller instanceof Http2StreamChannel;
+    }
+}

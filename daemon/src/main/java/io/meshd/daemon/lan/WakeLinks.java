@@ -1,0 +1,92 @@
+package io.meshd.daemon.lan;
+
+import io.meshd.config.ServicesConfig;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
+import io.meshd.nat.mapping.Gateway;
+import io.meshd.netio.host.WakeOnLan;
+import io.meshd.netio.netlink.HostAddress;
+import io.meshd.protocol.Frame.WakeTold.Outcome;
+import io.meshd.protocol.services.WakeTarget;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** This host's LANs: where it can be woken, and where it can wake others. One thread at a time. */
+public final class WakeLinks {
+
+    private static final int DISCARD_PORT = 9;
+    private static final int LENGTH_MAX = 30;
+
+    private List<HostAddress> addresses = List.of();
+    private List<Gateway> routers = List.of();
+    private @Nullable WakeTarget last;
+
+    public void attached(List<HostAddress> all, List<Gateway> gateways) {
+        routers = gateways;
+        addresses = all.stream()
+                .filter(one -> one.address().address() instanceof Inet4Address && one.address().length() <= LENGTH_MAX
+                        && !one.link().isPointToPoint() && !one.link().isTunnel())
+                .toList();
+    }
+
+    /** The best way to wake this host. The last one stays while there is none, as when its links go down for the sleep. */
+    public @Nullable WakeTarget own(ServicesConfig.Wake wish) {
+        if (wish == ServicesConfig.Wake.NEVER) {
+            return null;
+        }
+        List<HostAddress> routed = addresses.stream().filter(one -> router(one).isPresent()).toList();
+        last = (routed.isEmpty() ? addresses.stream().limit(1) : routed.stream())
+                .map(one -> new WakeTarget(wish == ServicesConfig.Wake.CONNECTION, WakeOnLan.isUnarmed(one.link()),
+                        WakeOnLan.hardwareAddress(one.link()), lan(one), routerAddress(one)))
+                .filter(target -> target.hardwareAddress() != 0).min(Comparator.comparing(WakeTarget::isUnarmed))
+                .orElse(last);
+        return last;
+    }
+
+    boolean isIn(Prefix lan) {
+        return addresses.stream().anyMatch(one -> lan.contains(IpAddress.of(one.address().address())));
+    }
+
+    /** Broadcasts also beside another router, which may have been replaced during the sleep. */
+    Outcome send(WakeTarget target) {
+        Outcome outcome = Outcome.NOT_SENT;
+        byte[] packet = target.magicPacket();
+        for (HostAddress one : addresses) {
+            if (target.lan().contains(IpAddress.of(one.address().address()))) {
+                try (DatagramSocket socket = new DatagramSocket(0, one.address().address())) {
+                    // From a bound socket, this address needs no route, and leaves by the interface of the source.
+                    socket.send(new DatagramPacket(packet, packet.length, InetAddress.ofLiteral("255.255.255.255"),
+                            DISCARD_PORT));
+                    long router = routerAddress(one);
+                    outcome = outcome == Outcome.SENT || router == 0 || target.router() == 0
+                            || router == target.router()
+                                    ? Outcome.SENT
+                                    : Outcome.SENT_BESIDE_OTHER_ROUTER;
+                } catch (IOException _) {
+                    // A firewall refuses it, or the address is gone.
+                }
+            }
+        }
+        return outcome;
+    }
+
+    private static Prefix lan(HostAddress own) {
+        return Prefix.around(IpAddress.of(own.address().address()), own.address().length());
+    }
+
+    private Optional<InetAddress> router(HostAddress own) {
+        return routers.stream().map(Gateway::router).filter(router -> lan(own).contains(IpAddress.of(router)))
+                .findFirst();
+    }
+
+    private long routerAddress(HostAddress own) {
+        return router(own).map(WakeOnLan::hardwareAddress).orElse(0L);
+    }
+}

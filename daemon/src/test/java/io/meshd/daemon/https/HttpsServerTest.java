@@ -1,0 +1,302 @@
+package io.meshd.daemon.https;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.meshd.config.UserspaceConfig;
+import io.meshd.config.ports.HttpsSite;
+import io.meshd.daemon.stream.ServerCertificate;
+import io.meshd.identity.Digests;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Parties;
+import io.meshd.trust.policy.Party;
+import io.meshd.trust.policy.Policy;
+import io.meshd.trust.policy.Ports;
+import io.meshd.trust.policy.Statement;
+import io.meshd.trust.policy.Subject;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpRequestEncoder;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The test is both the caller anna and the service, and sees each byte. A bar stands for the end of a line. */
+@Tag("slow")
+class HttpsServerTest {
+
+    private static final int PATIENCE_MILLIS = 20_000;
+    private static final IpAddress ANNA = IpAddress.parse("10.99.0.2").orThrow();
+    private static final IpAddress NAS = IpAddress.parse("10.99.0.1").orThrow();
+    private static final String GET = "GET / HTTP/1.1|Host: wiki.mesh|";
+    private static final String POST = "POST / HTTP/1.1|Host: wiki.mesh|";
+    private static final String OK = "HTTP/1.1 200 OK|Content-Length: 2||ok";
+
+    private final ServerSocket service = new ServerSocket(0, 50, UserspaceConfig.LOOPBACK);
+    private final AtomicReference<InetAddress> peer = new AtomicReference<>(ANNA.toInetAddress());
+    private final HttpsServer server = new HttpsServer(callers("wiki"), _ -> peer.get(), _ -> {});
+    private final SSLContext client = SSLContext.getInstance("TLS");
+    private final List<Socket> open = new ArrayList<>();
+    private final int port;
+
+    HttpsServerTest() throws IOException, GeneralSecurityException {
+        service.setSoTimeout(PATIENCE_MILLIS);
+        client.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
+        SslContext tls = ServedSite.tls(ServerCertificate.selfSigned(Instant.now(), new SecureRandom()));
+        port = server.serve(Stream.of("wiki", "payroll").map(name -> new ServedSite(name + ".mesh",
+                HttpsSite.parse(name + "=" + service.getLocalPort()).orThrow(), tls)).toList()).getFirst().target()
+                .port();
+    }
+
+    private static Callers callers(String allowed) {
+        List<Party> members = Stream.of(NAS, ANNA).map(at -> Party.of(Party.Kind.HOST, at.equals(NAS) ? "nas" : "anna",
+                PublicKey.of(Digests.sha256(at.bytes())), null).at(List.of(Prefix.host(at)), List.of())).toList();
+        Subject nas = new Subject.Host(members.getFirst().key());
+        Policy policy = new Policy(
+                List.of(new Statement.Closed(), new Statement.Name("wiki", nas), new Statement.Name("payroll", nas),
+                        new Statement.InGroup("staff", members.getLast().key()),
+                        new Statement.Allow(new Subject.Group("staff"), new Subject.Name(allowed),
+                                Ports.parse("tcp/443").orThrow())));
+        return new Callers(new MeshPolicy(policy, members, Set.of(), Set.of(), false), new Parties(members, List.of()),
+                List.of(NAS), List.of());
+    }
+
+    @AfterEach
+    void end() throws IOException {
+        server.close();
+        service.close();
+        for (Socket socket : open) {
+            socket.close();
+        }
+    }
+
+    private Socket call(String name, String text) throws IOException {
+        Socket socket = client.getSocketFactory().createSocket(new Socket(UserspaceConfig.LOOPBACK, port), name, port,
+                true);
+        return send(kept(socket), text);
+    }
+
+    private Socket call(String text) throws IOException {
+        return call("wiki.mesh", text);
+    }
+
+    private Socket kept(Socket socket) throws IOException {
+        open.add(socket);
+        socket.setSoTimeout(PATIENCE_MILLIS);
+        return socket;
+    }
+
+    private static Socket send(Socket socket, String text) throws IOException {
+        socket.getOutputStream().write(text.replace("|", "\r\n").getBytes(ISO_8859_1));
+        return socket;
+    }
+
+    /** Reads up to this text, or to the end. */
+    private static String read(Socket socket, String end) throws IOException {
+        String text = "";
+        for (int next = 0; next >= 0 && !text.endsWith(end);) {
+            next = socket.getInputStream().read();
+            text = (text + (next < 0 ? "<end>" : Character.toString(next))).replace("\r\n", "|");
+        }
+        return text;
+    }
+
+    private String head() throws IOException {
+        return read(kept(service.accept()), "||");
+    }
+
+    private Socket answer(String text) throws IOException {
+        head();
+        return send(open.getLast(), text);
+    }
+
+    private void assertServiceSawNothing() throws IOException {
+        call("GET /first HTTP/1.1|Host: wiki.mesh||");
+        assertThat(head()).startsWith("GET /first ");
+    }
+
+    @Test
+    void theServiceLearnsTheCallerAndNothingThatItClaims() throws IOException {
+        call(POST
+                + "meshd-host: boss|Meshd_Groups: boss|Meshd.Host: boss|X-Forwarded-For: boss|X-Real-IP: "
+                + "boss|Forwarded: for=boss|"
+                + "Upgrade: h2c|Connection: Meshd-Host, Host, Transfer-Encoding, Upgrade|Cookie: a|"
+                + "Transfer-Encoding: chunked||2|hi|0|Meshd-Host: boss||");
+
+        assertThat(head() + read(open.getLast(), "||")).isEqualTo(POST
+                + "Cookie: a|Transfer-Encoding: chunked|Connection: close|"
+                + "X-Forwarded-For: 10.99.0.2|X-Forwarded-Host: wiki.mesh|X-Forwarded-Proto: https|"
+                + "Meshd-Host: anna|Meshd-Groups: staff||2|hi|0||");
+    }
+
+    @Test
+    void aForeignPageHasTheCallersNameOnlyByALink() throws IOException {
+        for (var one : Map
+                .of(POST + "Sec-Fetch-Site: same-origin|Origin: null", true, GET + "Origin: https://wiki.mesh", true,
+                        GET + "Sec-Fetch-Site: cross-site|Sec-Fetch-Dest: document", true,
+                        POST + "Sec-Fetch-Site: cross-site|Sec-Fetch-Dest: document", false,
+                        GET + "Sec-Fetch-Site: same-site|Sec-Fetch-Dest: iframe", false,
+                        GET + "Upgrade: websocket|Origin: http://wiki.mesh", false)
+                .entrySet()) {
+            call(one.getKey() + "||");
+            assertThat(head().contains("Meshd-")).as(one.getKey()).isEqualTo(one.getValue());
+        }
+    }
+
+    @Test
+    void aForeignPageCannotPrefetch() throws IOException {
+        assertThat(read(call(GET + "Sec-Fetch-Site: none|Sec-Purpose: prefetch;prerender||"), "||")).contains("503");
+        assertServiceSawNothing();
+    }
+
+    @Test
+    void sloppyAnswersBecomeValidOnes() throws IOException {
+        Socket caller = call((GET + "|").repeat(4));
+        answer(OK.replace('|', '\n'));
+        answer("HTTP/1.1 200 OK|Content-Length: 2|Content-Length: 2||ok");
+        answer("HTTP/1.1 200 OK|Content-Length: 9|Transfer-Encoding: chunked||2|ok|0||");
+        answer("HTTP/1.1 204 None|Content-Length: 2||");
+
+        assertThat(read(caller, "None||")).isEqualToIgnoringCase(
+                OK + OK + "HTTP/1.1 200 OK|transfer-encoding: chunked||2|ok|0||HTTP/1.1 204 None||");
+    }
+
+    @Test
+    void anAmbiguousRequestReachesNothing() throws IOException {
+        for (String request : List.of(POST + "Content-Length: 1|Content-Length: 2", POST + "Content-Length: +1",
+                POST + "Content-Length : 1",
+                POST + "Content-Length: 5|Transfer-Encoding: chunked", POST + "Transfer-Encoding: xchunked",
+                POST + "Transfer-Encoding: gzip, chunked",
+                GET + "Upgrade: websocket|Content-Length: 5", GET + "A: b\rMeshd-Host: boss", GET + "A: b\0",
+                "GET / HTTP/1.1",
+                "GET http://payroll.mesh/ HTTP/1.1|Host: wiki.mesh", "CONNECT localhost:22 HTTP/1.1|Host: wiki.mesh",
+                "PRI * HTTP/2.0||SM",
+                GET + "A: " + "b".repeat(70_000))) {
+            assertThat(read(call(request + "||0||" + GET + "|"), "||")).as(request).startsWith("HTTP/1.1 4")
+                    .contains("Connection: close");
+        }
+        assertServiceSawNothing();
+    }
+
+    @Test
+    void aRuleOpensOnlyItsOwnName() throws IOException {
+        assertThat(read(call("payroll.mesh", "GET / HTTP/1.1|Host: payroll.mesh||"), "<end>")).contains("403",
+                "lets anna reach payroll");
+        assertThat(read(call("GET / HTTP/1.1|Host: payroll.mesh||"), "<end>")).contains("421");
+        assertThat(read(call(GET + "Host: payroll.mesh||"), "||")).startsWith("HTTP/1.1 4");
+        assertThatThrownBy(() -> call("other.mesh", GET)).hasMessageContaining("unrecognized_name");
+        assertServiceSawNothing();
+    }
+
+    @Test
+    void aLocalProgramThatSkipsTheExposedPortIsRefused() {
+        peer.set(null);
+
+        assertThatThrownBy(() -> call(GET)).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void requestsInARowGetTheirOwnAnswers() throws IOException {
+        Socket caller = call("HEAD / HTTP/1.1|Host: wiki.mesh||" + GET + "|" + GET + "|" + GET + "Connection: close||");
+        answer("HTTP/1.1 103 Early Hints||HTTP/1.1 200 OK|Content-Length: 9||");
+        answer("HTTP/1.1 302 Found|Location: http://wiki.mesh/a?b|Content-Length: 0||" + OK);
+        answer("HTTP/1.0 200 OK||abc").close();
+        answer(OK);
+
+        assertThat(read(caller, "<end>")).isEqualTo("HTTP/1.1 103 Early Hints||HTTP/1.1 200 OK|Content-Length: 9||"
+                + "HTTP/1.1 302 Found|Content-Length: 0|Location: https://wiki.mesh/a?b||HTTP/1.1 200 OK|"
+                + "transfer-encoding: chunked||3|abc|0||"
+                + "HTTP/1.1 200 OK|Content-Length: 2|connection: close||ok<end>");
+    }
+
+    @Test
+    void anAnswerThatBreaksOffDoesNotLookWhole() throws IOException {
+        Socket caller = call(GET + "|");
+        answer("HTTP/1.1 200 OK|Transfer-Encoding: chunked||3|abc|").close();
+
+        assertThat(read(caller, "<end>")).endsWith("3|abc|<end>");
+    }
+
+    @Test
+    void anEarlyAnswerArrivesAlthoughTheServiceResets() throws IOException {
+        Socket caller = call(POST + "Content-Length: 9000000||" + "a".repeat(100_000));
+        answer("HTTP/1.1 413 Too Large|Content-Length: 2||no").close();
+
+        assertThat(read(send(caller, "a".repeat(1_000_000)), "||no")).startsWith("HTTP/1.1 413").endsWith("no");
+    }
+
+    @Test
+    void aWebSocketCarriesBytesUntilItsRuleEnds() throws IOException {
+        Socket caller = call(GET + "Connection: Upgrade|Upgrade: websocket||");
+        Socket far = answer("HTTP/1.1 101 OK|Connection: Upgrade|Upgrade: websocket|Sec-WebSocket-Accept: a||hello");
+        assertThat(read(caller, "hello")).startsWith("HTTP/1.1 101").endsWith("||hello");
+        send(caller, "hi");
+        assertThat(read(far, "hi")).isEqualTo("hi");
+
+        server.follow(callers("payroll"));
+
+        assertThat(read(far, "<end>")).isEqualTo("<end>");
+    }
+
+    @Test
+    void whatFollowsADeclinedUpgradeIsCheckedAsARequest() throws IOException {
+        call(GET + "Connection: Upgrade|Upgrade: websocket||" + GET + "Meshd-Host: boss||");
+
+        assertThat(read(answer(OK), "<end>")).isEqualTo("<end>");
+        assertThat(head()).contains("anna").doesNotContain("boss");
+    }
+
+    @Test
+    void aServiceThatIsOffIsNamed() throws IOException {
+        service.close();
+
+        assertThat(read(call(GET + "|"), "<end>")).contains("502",
+                "localhost:" + service.getLocalPort() + ": Connection refused");
+    }
+
+    @Test
+    void damagedRequestsNeverCarryAForgedName() {
+        SplittableRandom random = new SplittableRandom(1);
+        ServedSite site = new ServedSite("wiki.mesh", HttpsSite.parse("wiki=1").orThrow(), null);
+        for (int round = 0; round < 5_000; round++) {
+            StringBuilder text = new StringBuilder(
+                    (POST + "A: b Meshd-Host: boss|Meshd-Host: boss|Content-Length: 0||").replace("|", "\r\n"));
+            for (int i = random.nextInt(3); i >= 0; i--) {
+                text.setCharAt(random.nextInt(text.length()), "\r\n\t :_\0\205,".charAt(random.nextInt(9)));
+            }
+            EmbeddedChannel channel = new EmbeddedChannel(new HttpRequestDecoder(HttpsConnection.limits()),
+                    new HttpRequestEncoder());
+            channel.writeInbound(Unpooled.wrappedBuffer(text.toString().getBytes(ISO_8859_1)));
+            if (channel.readInbound() instanceof HttpRequest request && ProxyHeads.check(request, site) == null) {
+                channel.writeOutbound(ProxyHeads.forService(request, new Callers.Caller(ANNA, null, Set.of())));
+                assertThat(((ByteBuf) channel.outboundMessages().peek()).toString(ISO_8859_1))
+                        .doesNotContainPattern("(?i)[\\r\\n]\\s*meshd.host");
+            }
+            channel.finishAndReleaseAll();
+        }
+    }
+}
