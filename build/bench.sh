@@ -4,6 +4,7 @@ set -euo pipefail
 shopt -s inherit_errexit
 cd "$(dirname "$0")/.."
 . build/needs.sh
+. build/programs.sh
 for part in build/bench/*.sh; do
     # shellcheck source=/dev/null
     . "$part"
@@ -22,6 +23,7 @@ Measures meshd on this machine and prints Markdown. Needs root. Nothing leaves t
 
 Sections (default: all):
   throughput   one TCP stream, direct and relayed, and its processor time
+  https        a download through `expose --https` and through Caddy
   office       a gateway with 50 busy WireGuard devices
   upload       pings beside an upload on slow lines
   pings        single pings, and an idle daemon
@@ -62,11 +64,11 @@ while (($#)); do
     esac
     shift
 done
-((${#sections[@]})) || sections=(throughput office upload pings commands keys events membership crowd decisions policy
+((${#sections[@]})) || sections=(throughput https office upload pings commands keys events membership crowd decisions policy
     paths memory)
 ((EUID == 0)) || fail "network namespaces need root: sudo build/bench.sh"
 needs ip=iproute2 nft=nftables conntrack=conntrack ping=iputils-ping iperf3=iperf3 jq=jq wg=wireguard-tools \
-    "$wireguard=wireguard-go" >&2
+    curl=curl "$wireguard=wireguard-go" >&2
 
 # Builds meshd if that is necessary. The version names the commit.
 version=$(./meshd version)
