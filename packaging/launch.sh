@@ -23,6 +23,8 @@ daemon_flags="-Xms16m -Xmn4m -Xmx256m -XX:MinHeapFreeRatio=5 -XX:MaxHeapFreeRati
 daemon_flags="$daemon_flags -XX:PerMethodTrapLimit=0 -XX:Tier2InvokeNotifyFreqLog=13 -XX:Tier3InvokeNotifyFreqLog=14
     -XX:Tier2BackedgeNotifyFreqLog=18 -XX:Tier3BackedgeNotifyFreqLog=18 -XX:Tier0InvokeNotifyFreqLog=4
     -XX:Tier0ProfileDelayFactor=0.3"
+# The usual way needs the helper of this very Java. After an upgrade has replaced it, the daemon could not run nft.
+daemon_flags="$daemon_flags -Djdk.lang.Process.launchMechanism=FORK"
 
 # Java takes arguments and file names for text in the encoding of the locale. In one without UTF-8, or that is not installed,
 # it knows no umlauts, and does not even start from a folder that has one. Every musl and nearly every glibc has this one.
