@@ -61,9 +61,7 @@ public record HttpsSite(String name, int port, HostPort target) {
         if (plain.port().number() == port) {
             return plain.port() + " cannot be exposed while " + name + " has HTTPS there";
         }
-        boolean isSameHost = plain.target().host().equals(target.host())
-                || (plain.isLocal() && forward().isLocal());
-        return isSameHost && plain.target().port() == target.port()
+        return plain.hasTargetOf(forward())
                 ? "the exposed port " + plain.port() + " would let peers forge their names at the service of " + name
                 : null;
     }

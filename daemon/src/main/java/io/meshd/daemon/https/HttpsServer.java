@@ -1,6 +1,7 @@
 package io.meshd.daemon.https;
 
 import io.meshd.config.UserspaceConfig;
+import io.meshd.config.ports.HttpsSite;
 import io.meshd.config.ports.PortForward;
 import io.meshd.daemon.proxy.HostDialer;
 import io.meshd.identity.HostPort;
@@ -25,6 +26,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.AbstractSniHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,6 +37,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -59,7 +62,10 @@ final class HttpsServer implements AutoCloseable {
     /** Beyond this, the caller with most open requests loses its connections. */
     private static final long BUFFER_BYTES_MAX = 96L << 20;
     private static final int HELLO_BYTES_MAX = 16 << 10;
-    private static final long HELLO_MILLIS_MAX = 10_000;
+    private static final long HELLO_MILLIS_MAX = 30_000;
+    /** The request that has woken this host comes before the log and the certificates are read. It waits this long. */
+    private static final long START_NANOS = 25_000_000_000L;
+    private static final long LOOK_MILLIS = 100;
     private static final long ROUND_SECONDS = 30;
     private static final int IDLE_ROUNDS_MAX = 4;
 
@@ -74,7 +80,9 @@ final class HttpsServer implements AutoCloseable {
     private final Map<Integer, Channel> listeners = new TreeMap<>();
     private final Set<Client> clients = new HashSet<>();
     private volatile List<ServedSite> sites = List.of();
+    private volatile List<HttpsSite> configured = List.of();
     private volatile Callers callers;
+    private final long startedNanos = System.nanoTime();
 
     /** One connection, from its first byte on. */
     final class Client extends ChannelInboundHandlerAdapter {
@@ -140,13 +148,18 @@ final class HttpsServer implements AutoCloseable {
                         && now.at(client.address).covers(before.at(client.address)))));
     }
 
-    /** Serves these sites from now on, and returns the ports to expose. A new certificate ends no connection. */
-    List<PortForward> serve(List<ServedSite> now) throws IOException {
+    /** Serves these sites from now on. A new certificate ends no connection. */
+    void serve(List<ServedSite> now) {
         sites = now;
         loop.execute(() -> cut(client -> client.site != null && now.stream().noneMatch(client.site::isSameService)));
+    }
+
+    /** Listens for these sites, also before they have certificates, and returns the ports to expose. */
+    List<PortForward> open(List<HttpsSite> now) throws IOException {
+        configured = now;
         List<PortForward> exposed = new ArrayList<>();
         // A listener stays, because another program could take its port while that is still exposed.
-        for (int port : now.stream().mapToInt(site -> site.config().port()).distinct().toArray()) {
+        for (int port : now.stream().mapToInt(HttpsSite::port).distinct().toArray()) {
             Channel listener = listeners.containsKey(port) ? listeners.get(port) : listen(port);
             listeners.put(port, listener);
             exposed.add(new PortForward(new PortForward.Port(false, port),
@@ -199,8 +212,20 @@ final class HttpsServer implements AutoCloseable {
 
         @Override
         protected Future<Optional<ServedSite>> lookup(ChannelHandlerContext context, @Nullable String name) {
-            return context.executor().newSucceededFuture(sites.stream()
-                    .filter(site -> site.config().port() == port && site.host().equalsIgnoreCase(name)).findFirst());
+            Promise<Optional<ServedSite>> found = context.executor().newPromise();
+            find(Objects.requireNonNullElse(name, ""), found);
+            return found;
+        }
+
+        private void find(String name, Promise<Optional<ServedSite>> found) {
+            Optional<ServedSite> served = sites.stream()
+                    .filter(site -> site.config().port() == port && site.host().equals(name)).findFirst();
+            if (served.isEmpty() && client.channel.isOpen() && System.nanoTime() - startedNanos < START_NANOS
+                    && configured.stream().anyMatch(site -> (name + ".").startsWith(site.name() + "."))) {
+                loop.schedule(() -> find(name, found), LOOK_MILLIS, TimeUnit.MILLISECONDS);
+            } else {
+                found.setSuccess(client.channel.isOpen() ? served : Optional.empty());
+            }
         }
 
         @Override

@@ -66,10 +66,22 @@ public final class HttpsService implements AutoCloseable {
         this.certificates = new HostCertificates(context, trust, node);
     }
 
-    /** Applies the newest policy, without waiting for files. */
+    /** Opens the ports and applies the newest policy, without waiting for files. At the start, no packet has come yet. */
     public synchronized void enforce() {
-        if (server != null) {
-            server.follow(Callers.of(snapshot.get()));
+        Snapshot now = snapshot.get();
+        List<HttpsSite> sites = now.config().services().https();
+        if (ports == null || isClosed || (server == null && sites.isEmpty())) {
+            return;
+        }
+        Callers callers = Callers.of(now);
+        if (server == null) {
+            server = new HttpsServer(callers, ports::httpsPeer, text -> context.log().event(text, EVENT_AGAIN));
+        }
+        server.follow(callers);
+        try {
+            ports.exposeHttps(server.open(sites));
+        } catch (IOException e) {
+            context.log().event("HTTPS: " + e.getMessage() + ". To try again, run `meshd reload`", Duration.ofHours(1));
         }
     }
 
@@ -92,7 +104,7 @@ public final class HttpsService implements AutoCloseable {
         Map<String, Named> names = names(now);
         names.values().stream().flatMap(one -> Stream.ofNullable(one.problem)).forEach(found::add);
         if (own != null && own.problem() != null) {
-            found.add("services.tls_certificate: " + own.problem());
+            found.add(ownProblem(own.problem()));
         }
         try {
             serve(now.config().services().https(), names);
@@ -156,12 +168,20 @@ public final class HttpsService implements AutoCloseable {
         if (isGranted) {
             return new Named(name, host, certificates.files.read(name), certificates.problem(now, name));
         }
+        if (own != null && own.problem() != null && name.contains(".")) {
+            return new Named(name, name, null, ownProblem(own.problem()));
+        }
         Party self = now.parties().member(now.identity().publicKey());
         return new Named(name, host, null, name + " gets no certificate, because " + (self == null
-                ? "this host is in no mesh with an administrator: run `meshd invite` or `meshd join` first"
+                ? "no administrator has this host as a member: run `meshd invite` or `meshd join` first"
                 : "it is no name of this host: use " + self.name() + " in its place, or run `meshd name add " + name
                         + " " + self.name()
                         + "` on an administrator"));
+    }
+
+    private static String ownProblem(String cause) {
+        return "cannot use services.tls_certificate and tls_key, which the service must be able to read, as in "
+                + "/etc/meshd: " + cause;
     }
 
     private void serve(List<HttpsSite> sites, Map<String, Named> names) throws IOException {
@@ -176,19 +196,11 @@ public final class HttpsService implements AutoCloseable {
                 wanted.add(new ServedSite(named.host, site, tls));
             }
         }
-        if (ports != null && !wanted.equals(served)) {
-            listen(ports, wanted);
-            served = wanted;
-        }
-    }
-
-    private synchronized void listen(ConfiguredPorts exposed, List<ServedSite> sites) throws IOException {
-        if (!isClosed) {
-            server = server != null
-                    ? server
-                    : new HttpsServer(Callers.of(snapshot.get()), exposed::httpsPeer,
-                            text -> context.log().event(text, EVENT_AGAIN));
-            exposed.exposeHttps(server.serve(sites));
+        synchronized (this) {
+            if (server != null && !wanted.equals(served)) {
+                server.serve(wanted);
+                served = wanted;
+            }
         }
     }
 

@@ -98,7 +98,7 @@ public final class Waker {
         }
         if (links.isIn(target.lan())) {
             answers.put(new Question(call.sleeper(), now.identity().publicKey()),
-                    new Answer(nowNanos, links.send(target)));
+                    new Answer(nowNanos, send(target, call, "this host")));
         } else if (helpers.isEmpty()) {
             return "no other member with a version after 0.2.0 is on in its LAN " + target.lan();
         }
@@ -121,13 +121,18 @@ public final class Waker {
         WakeTarget target = target(call.sleeper());
         Outcome outcome = target != null && (call.port() == 0 || target.isByConnection())
                 && owns(now, peer, call.source()) && isAllowed(now, peer, call)
-                        ? links.send(target)
+                        ? send(target, call, log.name(peer))
                         : Outcome.REFUSED;
-        if (outcome == Outcome.SENT || outcome == Outcome.SENT_BESIDE_OTHER_ROUTER) {
-            LOG.log(System.Logger.Level.INFO, "waking {0} for {1}", log.name(call.sleeper()),
-                    log.name(peer) + (call.port() == 0 ? "" : ", which connects to tcp/" + call.port()));
-        }
         node.tell(peer, new Frame.WakeTold(call.sleeper(), outcome));
+    }
+
+    private Outcome send(WakeTarget target, Frame.WakeAsked call, String caller) {
+        Outcome outcome = links.send(target);
+        if (outcome != Outcome.NOT_SENT) {
+            LOG.log(System.Logger.Level.INFO, "waking {0} for {1}", log.name(call.sleeper()),
+                    caller + (call.port() == 0 ? "" : ", where " + call.source() + " connects to tcp/" + call.port()));
+        }
+        return outcome;
     }
 
     public void take(PublicKey peer, Frame.WakeTold told) {

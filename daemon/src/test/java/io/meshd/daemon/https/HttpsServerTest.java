@@ -38,6 +38,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -61,15 +63,17 @@ class HttpsServerTest {
     private final HttpsServer server = new HttpsServer(callers("wiki"), _ -> peer.get(), _ -> {});
     private final SSLContext client = SSLContext.getInstance("TLS");
     private final List<Socket> open = new ArrayList<>();
+    private final List<ServedSite> sites;
     private final int port;
 
     HttpsServerTest() throws IOException, GeneralSecurityException {
         service.setSoTimeout(PATIENCE_MILLIS);
         client.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
         SslContext tls = ServedSite.tls(ServerCertificate.selfSigned(Instant.now(), new SecureRandom()));
-        port = server.serve(Stream.of("wiki", "payroll").map(name -> new ServedSite(name + ".mesh",
-                HttpsSite.parse(name + "=" + service.getLocalPort()).orThrow(), tls)).toList()).getFirst().target()
-                .port();
+        sites = Stream.of("wiki", "payroll").map(name -> new ServedSite(name + ".mesh",
+                HttpsSite.parse(name + "=" + service.getLocalPort()).orThrow(), tls)).toList();
+        port = server.open(sites.stream().map(ServedSite::config).toList()).getFirst().target().port();
+        server.serve(sites);
     }
 
     private static Callers callers(String allowed) {
@@ -268,6 +272,15 @@ class HttpsServerTest {
 
         assertThat(read(answer(OK), "<end>")).isEqualTo("<end>");
         assertThat(head()).contains("anna").doesNotContain("boss");
+    }
+
+    @Test
+    void aRequestAtTheStartWaitsForTheCertificate() throws IOException {
+        server.serve(List.of());
+        CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(() -> server.serve(sites));
+        call(GET + "|");
+
+        assertThat(head()).startsWith(GET);
     }
 
     @Test

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** nas is off, but for a card that waits for its magic packet. */
 @NeedsLab
-@Needs({"dropbear", "python3", "ssh", "ssh-keygen"})
+@Needs({"curl", "dropbear", "python3", "ssh", "ssh-keygen"})
 class WakeIT {
 
     private static final String CARD = """
@@ -54,7 +54,9 @@ class WakeIT {
                 exec dropbear -FEs -r /root/key -P /root/pid
                 """, laptop.host().home().toString());
         assertThat(type(nas, "meshd wake --by connection 2>&1")).contains("not set to wake");
-        type(home.alpha, "meshd allow laptop nas tcp/22,icmp --yes");
+        nas.host().start("service.log", "python3", "-c", LabHome.service(), "3000");
+        type(nas, "meshd expose --https nas 3000; meshd cert --root >" + laptop.host().home() + "/user/mesh.crt");
+        type(home.alpha, "meshd allow laptop nas tcp/22,tcp/443,icmp --yes");
         switchOff("first.log");
 
         assertFails(laptop.ping(address));
@@ -67,10 +69,12 @@ class WakeIT {
                 "ssh -4 -n -i key -o StrictHostKeyChecking=no -o UserKnownHostsFile=known nas.mesh echo awake"));
         await(SOON, () -> laptop.host().log("ssh.log") + laptop.host().log("state/meshd.log"),
                 () -> assertThat(nas.host().log("first.log")).contains("woken"));
+        laptop.host().start("web.log", LabHome.shell(laptop, LabHome.CURL + "-6 -m 200 https://nas.mesh"));
         LabHost.pause(BOOT);
         nas.up();
         await(SOON, () -> laptop.host().log("state/meshd.log"),
                 () -> assertThat(laptop.host().log("ssh.log")).contains("awake"));
+        await(SOON, () -> assertThat(laptop.host().log("web.log")).contains("hello laptop"));
 
         type(nas, "meshd wake --by command");
         switchOff("second.log");

@@ -112,7 +112,8 @@ public final class CertificateRequests {
         }
         return (expires == null
                 ? name + " has no certificate yet"
-                : "the certificate of " + name + " is valid only until " + LocalDate.ofInstant(expires, ZoneOffset.UTC))
+                : "the certificate of " + name + (now.isAfter(expires) ? " ended on " : " is valid only until ")
+                        + LocalDate.ofInstant(expires, ZoneOffset.UTC))
                 + ", because " + cause(refusals.get(name), names);
     }
 

@@ -3,9 +3,6 @@ package io.meshd.operator.cli.services;
 import io.meshd.config.Config;
 import io.meshd.config.ConfigEdit;
 import io.meshd.config.ConfigException;
-import io.meshd.config.ConfigLoader;
-import io.meshd.config.Overrides;
-import io.meshd.config.files.Home;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
@@ -167,15 +164,10 @@ public final class CertCommand implements Command {
 
     private static void warnOfReach(Invocation invocation, MeshRoot root)
             throws CommandException, ConfigException, IOException {
-        Home first = invocation.home().first();
-        for (Home other : Stream.concat(Stream.of(first), first.networks().stream().map(first::network)).toList()) {
-            if (!other.equals(invocation.home())) {
-                String domain = new ConfigLoader(other, null, Overrides.NONE).load().names().domain();
-                if (RootTrust.overlaps(root.domain(), domain)) {
-                    invocation.warn("this root overlaps ." + domain + ", the domain of another mesh of this host");
-                }
-            }
-        }
+        CertifiedNames.otherNetworks(invocation).stream().map(other -> other.names().domain())
+                .filter(domain -> RootTrust.overlaps(root.domain(), domain))
+                .forEach(domain -> invocation
+                        .warn("this root overlaps ." + domain + ", the domain of another mesh of this host"));
         if (invocation.has(SYSTEM)) {
             invocation.warn(
                     "OpenSSL and Java do not keep a root within its domain in every case. An administrator of the mesh, or "

@@ -1,7 +1,11 @@
 package io.meshd.operator.cli.services;
 
 import io.meshd.config.Config;
+import io.meshd.config.ConfigException;
+import io.meshd.config.ConfigLoader;
+import io.meshd.config.Overrides;
 import io.meshd.config.ServicesConfig;
+import io.meshd.config.files.Home;
 import io.meshd.config.files.PidFile;
 import io.meshd.config.ports.HttpsSite;
 import io.meshd.config.ports.PortForward;
@@ -13,8 +17,10 @@ import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.services.CertificatesReport;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What {@code cert} and {@code expose --https} share. */
@@ -68,5 +74,17 @@ final class CertifiedNames {
             }
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
         }
+    }
+
+    /** The configurations of the other meshes of this daemon. */
+    static List<Config> otherNetworks(Invocation invocation) throws CommandException, ConfigException, IOException {
+        Home first = invocation.home().first();
+        List<Config> others = new ArrayList<>();
+        for (Home other : Stream.concat(Stream.of(first), first.networks().stream().map(first::network)).toList()) {
+            if (!other.equals(invocation.home())) {
+                others.add(new ConfigLoader(other, null, Overrides.NONE).load());
+            }
+        }
+        return others;
     }
 }

@@ -50,16 +50,17 @@ public final class Exposing {
         }
         HttpsSite site = invocation.parsed("https",
                 name + (front.length == 1 ? "" : ":" + front[1]) + "=" + invocation.argument(1), HttpsSite::parse);
-        config.services().https().stream().filter(one -> one.name().equals(name) && !one.equals(site))
-                .forEach(one -> invocation.note("a name has one port and one service, so this replaces " + one));
         wanted.add(site);
+        requireUnshared(invocation, site.forward(), true);
         CertifiedNames.requirePossible(wanted, config.services().certificates(), config.userspace().expose());
         requireFree(invocation, config, site.forward(),
-                "choose another port, as in `meshd expose --https " + name + ":8443 " + site.target()
+                "choose another port, as in `meshd expose --https " + name + ":PORT " + site.target()
                         + "`. If that is a web server, it can serve the name itself, with the files of `meshd cert "
                         + name + "`");
         ServiceCommand.configure(invocation, new ConfigEdit().setList("services", "https", wanted),
                 name + " leads to " + site.target());
+        config.services().https().stream().filter(one -> one.name().equals(name) && !one.equals(site))
+                .forEach(one -> invocation.note("a name has one port and one service, so this replaces " + one));
         warnIfOpen(invocation, config, site);
         String host = CertifiedNames.await(invocation, name);
         if (host != null) {
@@ -94,10 +95,24 @@ public final class Exposing {
 
     /** Fails unless this plain port can be exposed. */
     public static void check(Invocation invocation, Config config, PortForward given)
-            throws CommandException, ControlException, IOException {
+            throws CommandException, ConfigException, ControlException, IOException {
         CertifiedNames.requirePossible(config.services().https(), List.of(), List.of(given));
+        requireUnshared(invocation, given, false);
         requireFree(invocation, config, given,
                 "peers reach that program already. For another service, choose another PORT");
+    }
+
+    /** The members of another mesh could give themselves any name at a service that trusts the headers. */
+    private static void requireUnshared(Invocation invocation, PortForward given, boolean isHttps)
+            throws CommandException, ConfigException, IOException {
+        for (Config other : CertifiedNames.otherNetworks(invocation)) {
+            if (Stream.concat(other.services().https().stream().map(HttpsSite::forward),
+                    other.userspace().expose().stream().filter(_ -> isHttps)).anyMatch(given::hasTargetOf)) {
+                throw CommandException
+                        .failed(other.file() + " exposes " + given.target() + " to another mesh, so the members of "
+                                + "one could forge names of the other there: remove that first");
+            }
+        }
     }
 
     private static void requireFree(Invocation invocation, Config config, PortForward given, String advice)

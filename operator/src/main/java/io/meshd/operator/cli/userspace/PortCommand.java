@@ -144,7 +144,7 @@ public final class PortCommand implements Command {
     }
 
     private void check(Invocation invocation, Config config, PortForward given, boolean wasThere)
-            throws CommandException, ControlException, IOException {
+            throws CommandException, ConfigException, ControlException, IOException {
         if (exposes) {
             Exposing.check(invocation, config, given);
             return;
