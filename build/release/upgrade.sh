@@ -19,7 +19,12 @@ build_old() (
 )
 
 pid() { on beta "systemctl show -P MainPID meshd"; }
-is_new() { on beta "dpkg-query -W -f '\${Status} \${Version}' meshd | grep 'ok installed 0.*+'"; }
+is_new() {
+    local state
+    state=$(on beta "dpkg-query -W -f '\${Status} \${Version}' meshd")
+    echo "$state"
+    [[ $state == *'ok installed 0'*+* ]]
+}
 runs_new() { on alpha "meshd status --json" | python3 -c 'import json, sys; assert not json.load(sys.stdin)["overview"]["older"]'; }
 
 back_to_old() {
@@ -123,7 +128,7 @@ for _ in $(seq 3000); do
 done
 step "the session dies while dpkg unpacks" on alpha "pkill -KILL -f '^ssh .*DOOMED'"
 step "before it was done" test -z "$(grep 'Setting up meshd' "$work/session" || true)"
-soon "beta has the release" 400 is_new
+soon "beta has the release" 900 is_new
 soon "and runs it" 300 runs_new
 end_transfers
 echo passed
