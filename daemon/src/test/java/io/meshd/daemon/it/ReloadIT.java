@@ -259,6 +259,16 @@ class ReloadIT {
         for (String key : List.of("relay.tls_certificate", "relay.tls_key")) {
             all.put(key, new Change(beta, tls, () -> assertThat(list(beta, "warnings")).contains("/nowhere/web")));
         }
+        all.put("services.https", new Change(beta, node + "[services]\nhttps = [\"wiki:9443=3000\"]\n",
+                () -> assertThat(beta.host().run("ss", "-Hltn").out()).contains(":9443")));
+        all.put("services.certificates", new Change(beta, node + "[services]\ncertificates = [\"db\"]\n",
+                () -> assertThat(list(beta, "warnings")).contains("db gets no certificate")));
+        String site = node + "[services]\ntls_certificate = \"/nowhere/site.crt\"\ntls_key = \"/nowhere/site.key\"\n";
+        for (String key : List.of("services.tls_certificate", "services.tls_key")) {
+            all.put(key, new Change(beta, site, () -> assertThat(list(beta, "warnings")).contains("/nowhere/site")));
+        }
+        all.put("services.wake", new Change(beta, node + "[services]\nwake = \"connection\"\n",
+                () -> assertThat(list(beta, "warnings")).contains("not set to wake")));
         all.put("nat.stun_servers", new Change(beta, node + "[nat]\nstun_servers = [\"198.18.0.80:7\"]\n",
                 () -> assertThat(control(beta).report("netcheck").get("stun_servers").toString())
                         .contains("198.18.0.80:7")));
