@@ -48,10 +48,10 @@ class WakeIT {
         String address = nas.overlay(false);
         type(laptop, "ssh-keygen -q -t ed25519 -N '' -f key");
         nas.host().start("sshd.log", "unshare", "--mount", "sh", "-ec", """
-                mount -t tmpfs -o mode=700 none /root
-                install -Dm 600 $0/user/key.pub /root/.ssh/authorized_keys
-                dropbearkey -t ed25519 -f /root/key
-                exec dropbear -FEs -r /root/key -P /root/pid
+                mount -t tmpfs -o mode=700 none ~root
+                install -Dm 600 $0/user/key.pub ~root/.ssh/authorized_keys
+                dropbearkey -t ed25519 -f ~root/key
+                exec dropbear -FEs -r ~root/key -P ~root/pid
                 """, laptop.host().home().toString());
         assertThat(type(nas, "meshd wake --by connection 2>&1")).contains("not set to wake");
         nas.host().start("service.log", "python3", "-c", LabHome.service(), "3000");
