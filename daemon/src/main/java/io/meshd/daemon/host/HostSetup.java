@@ -5,6 +5,7 @@ import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.packets.MeshInterface;
 import io.meshd.daemon.packets.SharedPort;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.tun.TunDevice;
 import io.meshd.node.RouteView;
@@ -71,6 +72,11 @@ public interface HostSetup extends Part {
     /** These addresses without those that the host refuses. */
     default List<Overlay> accepted(List<Overlay> own) {
         return own;
+    }
+
+    /** The own addresses that the host refuses. */
+    default Set<IpAddress> refused() {
+        return Set.of();
     }
 
     /** Why the kernel has no route for a prefix; null when it has. */

@@ -63,6 +63,12 @@ public final class KernelOffload implements Part {
         return now == null ? 0 : now.interfaceIndex();
     }
 
+    /** The UDP ports of this process and, if it is used, of the kernel's WireGuard. */
+    List<Integer> ports() {
+        KernelPath now = path;
+        return now == null ? List.of(port.number()) : List.of(port.number(), now.port());
+    }
+
     /** Whether the kernel carries a peer's packets. */
     public boolean isCarrying(TunnelKey peer) {
         KernelPath now = path;

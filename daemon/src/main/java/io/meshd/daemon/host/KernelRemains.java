@@ -83,7 +83,7 @@ public final class KernelRemains {
                 tables.removeAll(Set.of(NamePort.table(link.name()), DevicePort.table(link.name())));
             }
             tables.forEach(table -> new Firewall().remove("netdev " + table, "inet " + table));
-            return !routes.isEmpty() || !tables.isEmpty();
+            return new UnderlayRoutes(netlink).removeLeft(0) || !routes.isEmpty() || !tables.isEmpty();
         }
     }
 

@@ -10,6 +10,7 @@ import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.packets.MeshInterface;
 import io.meshd.daemon.packets.SharedPort;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.Capabilities;
 import io.meshd.netio.EventLoops;
@@ -119,6 +120,7 @@ public final class LinuxHost implements HostSetup {
     @Override
     public void connect(Snapshot first, SharedPort port, NetworkWatch watch, KernelOffload offload,
             Supplier<Set<Integer>> interfaces) {
+        keeper.tunnelsUse(offload::ports);
         CleanupStack cleanup = context.cleanup();
         names = MeshNames.of(context, port.group(), keeper::accepted, device);
         names.answer(MeshZones.of(first, accepted(first.overlays())));
@@ -179,6 +181,11 @@ public final class LinuxHost implements HostSetup {
     @Override
     public List<Overlay> accepted(List<Overlay> own) {
         return keeper.accepted(own);
+    }
+
+    @Override
+    public Set<IpAddress> refused() {
+        return keeper.refused();
     }
 
     @Override

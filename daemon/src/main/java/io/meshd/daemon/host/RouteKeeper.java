@@ -27,6 +27,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,7 @@ final class RouteKeeper implements Part {
     static final int METRIC = 9_000;
     /** The metric of the kernel's own route for an address. */
     private static final int RANGE_METRIC = 0;
+    private static final System.Logger LOG = System.getLogger("io.meshd.netio");
 
     private final Netlink netlink;
     private final EventLog log;
@@ -51,6 +54,8 @@ final class RouteKeeper implements Part {
     private final ExitRoutes exits;
     private final KernelRouteLookup chosen;
     private final OverriddenRoutes overridden;
+    private final UnderlayRoutes underlay;
+    private volatile Supplier<List<Integer>> tunnelPorts = List::of;
     private @Nullable MeshInterface device;
     private int interfaceIndex;
     private List<Overlay> addresses = List.of();
@@ -95,6 +100,12 @@ final class RouteKeeper implements Part {
         this.exits = new ExitRoutes(netlink, log, state, installedOnce.stream().anyMatch(Prefix::isDefaultRoute));
         this.overridden = new OverriddenRoutes(netlink);
         this.chosen = new KernelRouteLookup(netlink);
+        this.underlay = new UnderlayRoutes(netlink);
+    }
+
+    /** Tells from which UDP ports the tunnels send. Any thread. */
+    void tunnelsUse(Supplier<List<Integer>> ports) {
+        tunnelPorts = ports;
     }
 
     /** Gives the interface its addresses and switches it on. */
@@ -236,6 +247,7 @@ final class RouteKeeper implements Part {
         kept.removeAll(overRouters());
         adoptOrphans(before);
         remember();
+        keepTunnelsOutside();
         Map<Prefix, String> found = new LinkedHashMap<>();
         boolean changed = false;
         boolean isAgainst = false;
@@ -270,6 +282,20 @@ final class RouteKeeper implements Part {
         forgetOthers();
         // At the second call, these prefixes get routes of their own.
         return isAgainst ? apply(plan) || changed : changed;
+    }
+
+    private void keepTunnelsOutside() {
+        Set<Prefix> routed = new LinkedHashSet<>(kept);
+        routed.addAll(orphans);
+        routed.removeIf(
+                prefix -> prefix.isDefaultRoute() || addresses.stream().anyMatch(own -> contains(own.range(), prefix)));
+        try {
+            underlay.apply(interfaceIndex, routed, tunnelPorts.get());
+        } catch (IOException e) {
+            // Small kernels have no routing rules, and few hosts need these.
+            LOG.log(System.Logger.Level.DEBUG, "tunnels cannot reach endpoints in the prefixes of peers: {0}",
+                    e.getMessage());
+        }
     }
 
     private boolean applyAgain() {
@@ -487,6 +513,7 @@ final class RouteKeeper implements Part {
      * lasts.
      */
     boolean restore(int index) throws IOException {
+        underlay.lookAgain();
         boolean changed = index != interfaceIndex;
         interfaceIndex = index;
         try {
@@ -565,6 +592,10 @@ final class RouteKeeper implements Part {
         return own.stream().filter(overlay -> !refused.contains(overlay)).toList();
     }
 
+    Set<IpAddress> refused() {
+        return refused.stream().map(Overlay::address).collect(Collectors.toSet());
+    }
+
     /** Why the kernel has no route for a prefix; null when it has. Any thread. */
     @Nullable
     String problem(Prefix prefix) {
@@ -577,6 +608,8 @@ final class RouteKeeper implements Part {
         wanted = List.of();
         kept = Set.of();
         orphans.clear();
+        underlay.lookAgain();
+        keepTunnelsOutside();
         try {
             exits.end(interfaceIndex);
         } finally {

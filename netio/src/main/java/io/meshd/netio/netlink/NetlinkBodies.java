@@ -5,6 +5,8 @@ import java.net.InetAddress;
 
 /** Writes the bodies of rtnetlink requests: the fixed part and the attributes. */
 final class NetlinkBodies {
+    private static final int IPPROTO_UDP = 17;
+
     private NetlinkBodies() {}
 
     static NetlinkRequest link(NetlinkRequest request, int index, int flags, int change) {
@@ -68,6 +70,11 @@ final class NetlinkBodies {
         }
         if (rule.isLocal()) {
             request.attribute(Rtnetlink.FRA_IN_INTERFACE, Rtnetlink.LOOPBACK);
+        }
+        if (rule.port() != 0) {
+            request.attributeU8(Rtnetlink.FRA_IP_PROTOCOL, IPPROTO_UDP);
+            // The first and the last port of a range.
+            request.attributeU32(Rtnetlink.FRA_SOURCE_PORTS, (rule.port() << 16) | rule.port());
         }
         if (rule.target() != 0) {
             request.attributeU32(Rtnetlink.FRA_GOTO, rule.target());

@@ -145,6 +145,7 @@ public final class NetlinkParser {
         InetAddress destination = null;
         boolean isForSome = message.u8(3) != 0;
         boolean isLocal = false;
+        int port = 0;
         NetlinkMessage.Attributes attributes = message.attributes(Rtnetlink.RULE_HEADER);
         while (attributes.next()) {
             switch (attributes.type()) {
@@ -162,7 +163,12 @@ public final class NetlinkParser {
                     isForSome |= !isLocal;
                 }
                 case Rtnetlink.FRA_OUT_INTERFACE, Rtnetlink.FRA_USERS, Rtnetlink.FRA_IP_PROTOCOL -> isForSome = true;
-                case Rtnetlink.FRA_SOURCE_PORTS, Rtnetlink.FRA_DESTINATION_PORTS -> isForSome = true;
+                case Rtnetlink.FRA_DESTINATION_PORTS -> isForSome = true;
+                case Rtnetlink.FRA_SOURCE_PORTS -> {
+                    int range = attributes.number(0);
+                    port = (range >>> 16) == (range & 0xffff) ? range >>> 16 : 0;
+                    isForSome = true;
+                }
                 default -> {
                     // Realms, which are no condition, and conditions that few hosts use.
                 }
@@ -174,7 +180,7 @@ public final class NetlinkParser {
         }
         boolean inverted = (message.i32(8) & Rtnetlink.RULE_INVERT) != 0;
         return new RoutingRule(family == Rtnetlink.AF_INET6, priority, mark, mask, inverted, table, suppress, protocol,
-                message.u8(7), source, message.u8(2), target, destination, message.u8(1), isForSome, isLocal);
+                message.u8(7), source, message.u8(2), target, destination, message.u8(1), isForSome, isLocal, port);
     }
 
     /** Converts a message of the monitor into an event; null if it is of no interest. */

@@ -2,6 +2,8 @@ package io.meshd.netio.netlink;
 
 import io.meshd.netio.SocketAddresses;
 import java.net.InetAddress;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,14 +25,16 @@ import org.jspecify.annotations.Nullable;
  * @param sourceLength         prefix length of {@code source}
  * @param target               priority of the rule to jump to
  * @param destination          first address of the range to which packets must go; null matches every packet. This and
- *                             the next two are only in rules that the kernel lists, not in those that this program adds
+ *                             the next are only in rules that the kernel lists, not in those that this program adds
  * @param destinationLength    prefix length of {@code destination}
- * @param isForSome            whether it has a condition without a field here, such as an interface, a user or a port
+ * @param isForSome            whether it has a further condition, such as an interface, a user or a port
  * @param isLocal              whether it matches only packets that this host sends itself
+ * @param port                 the one source port that it matches, in rules of this program for UDP; 0 for none
  */
 public record RoutingRule(boolean isV6, int priority, int mark, int mask, boolean inverted, int table,
         int suppressPrefixLength, int protocol, int action, @Nullable InetAddress source, int sourceLength,
-        int target, @Nullable InetAddress destination, int destinationLength, boolean isForSome, boolean isLocal) {
+        int target, @Nullable InetAddress destination, int destinationLength, boolean isForSome, boolean isLocal,
+        int port) {
     /**
      * The first priority of this program's rules. They come before the rule for the main table, 32766, and before those
      * that the kernel numbers itself for other programs.
@@ -59,7 +63,7 @@ public record RoutingRule(boolean isV6, int priority, int mark, int mask, boolea
     public RoutingRule(boolean isV6, int priority, int mark, int mask, boolean inverted, int table,
             int suppressPrefixLength, int protocol, int action) {
         this(isV6, priority, mark, mask, inverted, table, suppressPrefixLength, protocol, action, null, 0, 0, null, 0,
-                false, false);
+                false, false, 0);
     }
 
     /**
@@ -70,12 +74,24 @@ public record RoutingRule(boolean isV6, int priority, int mark, int mask, boolea
      */
     public static RoutingRule skip(InetAddress source, int length, boolean isLocal, int target) {
         return new RoutingRule(SocketAddresses.isV6(source), -1, 0, 0, false, 0, -1, PROTOCOL, GO_TO, source, length,
-                target, null, 0, false, isLocal);
+                target, null, 0, false, isLocal, 0);
     }
 
     /** Packets without this mark use {@code table}: the first rule of wg-quick(8). */
     public static RoutingRule unmarked(boolean isV6, int mark, int table) {
         return new RoutingRule(isV6, -1, mark, -1, true, table, -1, PROTOCOL, TO_TABLE);
+    }
+
+    /**
+     * Datagrams that this host sends from a UDP port look in {@code table} first. So does {@code rp_filter} for those that
+     * arrive at it, but only if some rule with a port is for all interfaces ({@code fib_rule_requires_fldissect}). IPv4
+     * therefore gets a second rule, which does nothing.
+     */
+    public static List<RoutingRule> fromPort(boolean isV6, int port, int table) {
+        return (isV6 ? Stream.of(TO_TABLE) : Stream.of(TO_TABLE, NOP))
+                .map(action -> new RoutingRule(isV6, -1, 0, 0, false,
+                        table, -1, PROTOCOL, action, null, 0, 0, null, 0, true, action == TO_TABLE, port))
+                .toList();
     }
 
     /** All packets use the main table except for its default route: the second rule of wg-quick(8). */
@@ -96,22 +112,22 @@ public record RoutingRule(boolean isV6, int priority, int mark, int mask, boolea
     /** The same rule, which ignores a default route of its table unless that rejects packets. */
     public RoutingRule withoutDefault() {
         return new RoutingRule(isV6, priority, mark, mask, inverted, table, 0, protocol, action, source, sourceLength,
-                target, destination, destinationLength, isForSome, isLocal);
+                target, destination, destinationLength, isForSome, isLocal, port);
     }
 
     /** The same rule with another priority. */
     public RoutingRule at(int other) {
         return new RoutingRule(isV6, other, mark, mask, inverted, table, suppressPrefixLength, protocol, action, source,
-                sourceLength, target, destination, destinationLength, isForSome, isLocal);
+                sourceLength, target, destination, destinationLength, isForSome, isLocal, port);
     }
 
     /** The same rule for packets with another mark. */
     public RoutingRule marked(int other) {
         return new RoutingRule(isV6, priority, other, mask, inverted, table, suppressPrefixLength, protocol, action,
-                source, sourceLength, target, destination, destinationLength, isForSome, isLocal);
+                source, sourceLength, target, destination, destinationLength, isForSome, isLocal, port);
     }
 
-    /** Whether this program installed it. */
+    /** Whether this program installed it for an exit node. */
     public boolean isOwn() {
         return isOlder() || (protocol == PROTOCOL && priority >= OWN_PRIORITY
                 && priority < OWN_PRIORITY + OWN_PRIORITIES);
@@ -127,6 +143,7 @@ public record RoutingRule(boolean isV6, int priority, int mark, int mask, boolea
         return (isV6 ? "-6 " : "-4 ") + (inverted ? "not " : "")
                 + (source == null ? "" : "from " + source.getHostAddress() + "/" + sourceLength + " ")
                 + (isLocal ? "iif lo " : "")
+                + (port == 0 ? "" : "sport " + port + " ")
                 + (mask == 0 ? "" : "fwmark 0x" + Integer.toHexString(mark) + " ")
                 + switch (action) {
                     case GO_TO -> "goto " + target;

@@ -58,7 +58,7 @@ final class OlderVersion {
     private static RoutingRule own(RoutingRule rule) {
         return new RoutingRule(rule.isV6(), rule.priority(), rule.mark(), rule.mask(), rule.inverted(), rule.table(),
                 rule.suppressPrefixLength(), Route.OWN_PROTOCOL, rule.action(), rule.source(), rule.sourceLength(),
-                rule.target(), rule.destination(), rule.destinationLength(), rule.isForSome(), rule.isLocal());
+                rule.target(), rule.destination(), rule.destinationLength(), rule.isForSome(), rule.isLocal(), 0);
     }
 
     void stop() throws IOException {

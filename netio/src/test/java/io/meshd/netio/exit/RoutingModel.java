@@ -348,7 +348,7 @@ final class RoutingModel implements RoutingConfiguration {
     private static RoutingRule withoutTarget(RoutingRule rule) {
         return new RoutingRule(rule.isV6(), rule.priority(), rule.mark(), rule.mask(), rule.inverted(), rule.table(),
                 rule.suppressPrefixLength(), rule.protocol(), rule.action(), rule.source(), rule.sourceLength(), 0,
-                rule.destination(), rule.destinationLength(), rule.isForSome(), rule.isLocal());
+                rule.destination(), rule.destinationLength(), rule.isForSome(), rule.isLocal(), 0);
     }
 
     /** Among rules of one priority, the oldest comes first. */

@@ -419,11 +419,11 @@ final class DoctorTest {
         healthyNode.host.rules.add(FakeHost.rule(5_270, 52));
         healthyNode.host.rules.add(new RoutingRule(false, 1_000, 7, -1, false, 100, -1, 0, 1));
         healthyNode.host.rules.add(new RoutingRule(false, 1_001, 0, 0, false, 100, -1, 0, 1,
-                InetAddress.ofLiteral("192.0.2.77"), 32, 0, null, 0, false, false));
+                InetAddress.ofLiteral("192.0.2.77"), 32, 0, null, 0, false, false, 0));
         healthyNode.host.rules.add(new RoutingRule(false, 1_002, 0, 0, false, 100, -1, 0, 1, null, 0, 0, null, 0,
-                true, false));
+                true, false, 0));
         healthyNode.host.rules.add(new RoutingRule(false, 1_003, 0, 0, false, 100, -1, 0, 1, null, 0, 0,
-                InetAddress.ofLiteral("203.0.113.0"), 24, false, false));
+                InetAddress.ofLiteral("203.0.113.0"), 24, false, false, 0));
 
         assertThat(healthyNode.found(Topic.DEFAULT_ROUTE, Check.Result.PASS).message()).contains("not lead");
         assertThat(healthyNode.found(Topic.ROUTING_RULES, Check.Result.PASS).message()).contains("no rule");
@@ -446,7 +446,7 @@ final class DoctorTest {
         healthyNode.host.routes.add(FakeHost.route("100.64.0.0", 10, FakeHost.ETH0, 52, null));
         healthyNode.host.rules.add(FakeHost.rule(5_270, 52));
         healthyNode.host.rules.add(new RoutingRule(false, 5_269, 0, 0, false, Route.MAIN_TABLE, 0, 0, 1, null, 0, 0,
-                InetAddress.ofLiteral("100.64.1.0"), 24, false, false));
+                InetAddress.ofLiteral("100.64.1.0"), 24, false, false, 0));
 
         assertThat(healthyNode.found(Topic.ROUTING_RULES, Check.Result.FAIL).message())
                 .endsWith(" diverts packets for 100.64.2.0/24 of gamma to 100.64.0.0/10 on eth0");
