@@ -306,8 +306,8 @@ public final class NetworkWatch implements Part {
         listener.links(links(mesh));
         List<LocalAddress> addresses = tables.addresses();
         List<Route> beside = HostRouteTable.beside(tables);
-        listener.hostRoutes(
-                table.of(listener.interfaces(), mesh, addresses, beside, prefix -> isUsed(prefix, index)));
+        HostRoutes ways = table.of(listener.interfaces(), mesh, addresses, beside, prefix -> isUsed(prefix, index));
+        listener.hostRoutes(new HostRoutes(ways.prefixes(), setup.refused()));
         listener.lost(claimed.lost(beside, tables.links(), addresses, mesh));
         networks(Set.copyOf(HostNetworks.beside(tables, routes, addresses(index))));
     }

@@ -375,6 +375,12 @@ class RoutesIT {
 
         awaitWay(ADDRESS, "mesh0");
         assertThat(warnings()).contains("no IPv6 address in the mesh").doesNotContain("is not installed");
+        assertThat(a.meshd("doctor").out()).doesNotContain("is not installed");
+        String missing = b.json("routes").get("routes").findValuesAsText("prefix").stream()
+                .filter(one -> one.contains(":"))
+                .findFirst().orElseThrow().replace("/128", "");
+        await(SOON, () -> assertThat(b.host().run("timeout", "2", "bash", "-c", "</dev/tcp/" + missing + "/80").err())
+                .as("programs that try IPv6 first go on at once").contains("Connection refused"));
     }
 
     @Test

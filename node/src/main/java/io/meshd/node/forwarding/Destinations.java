@@ -58,6 +58,10 @@ public final class Destinations {
             claims = List.copyOf(claims);
             peers = Set.copyOf(peers);
         }
+
+        boolean isUsable(IpAddress address) {
+            return routes == null || !routes.refused().contains(address);
+        }
     }
 
     private Destinations(Inputs inputs, AddressSet addresses, Routes<HostRoutes.Network> host) {
@@ -66,7 +70,7 @@ public final class Destinations {
         this.addresses = addresses;
         this.host = host;
         this.ownV4 = own.stream().filter(address -> !address.isV6()).mapToLong(IpAddress::low).findFirst().orElse(-1);
-        this.ownV6 = own.stream().filter(IpAddress::isV6).findFirst().orElse(null);
+        this.ownV6 = own.stream().filter(IpAddress::isV6).filter(inputs::isUsable).findFirst().orElse(null);
     }
 
     private static List<Prefix> prefixes(String... texts) {
@@ -113,7 +117,7 @@ public final class Destinations {
         all.addAll(NEVER_PUBLIC);
         return new Destinations(inputs, AddressSet.of(all, address -> {
             if (given.owner(address) != null) {
-                return true;
+                return inputs.isUsable(address);
             }
             HostRoutes.Network network = host.owner(address);
             return routes != null && (network == HostRoutes.Network.MESH

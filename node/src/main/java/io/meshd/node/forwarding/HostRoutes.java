@@ -1,16 +1,24 @@
 package io.meshd.node.forwarding;
 
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Where this host's kernel sends packets, apart from its default route.
  *
  * @param prefixes by the longest prefix; all other packets go to the internet
+ * @param refused  own addresses in the mesh that the kernel lacks, because IPv6 is off. It would drop their packets silently
  */
-public record HostRoutes(Map<Prefix, Network> prefixes) {
+public record HostRoutes(Map<Prefix, Network> prefixes, Set<IpAddress> refused) {
     public HostRoutes {
         prefixes = Map.copyOf(prefixes);
+        refused = Set.copyOf(refused);
+    }
+
+    public HostRoutes(Map<Prefix, Network> prefixes) {
+        this(prefixes, Set.of());
     }
 
     /** What a route leads to. */

@@ -244,9 +244,12 @@ final class MeshChecks {
     }
 
     private void routes() {
+        boolean lacksV6 = status.warnings().stream()
+                .anyMatch(warning -> warning.startsWith("no IPv6 address in the mesh"));
         for (RoutesReport.Route route : snapshot.routes().routes()) {
             boolean isMissed = route.pathClass() != PathClass.NONE && !GONE.equals(route.reason())
-                    && !OTHER_NETWORK.equals(route.reason()) && !isCarried(route.reason()) && !isOfOtherFamily(route);
+                    && !OTHER_NETWORK.equals(route.reason()) && !isCarried(route.reason()) && !isOfOtherFamily(route)
+                    && !(lacksV6 && route.prefix().contains(":"));
             if (isWithdrawn(route)) {
                 findings.pass(Topic.ROUTES, route.peer() + " does not claim " + route.prefix() + " now; `meshd approve "
                         + route.peer() + " --remove` takes the approval back");
