@@ -23,7 +23,8 @@ final class RoutePlan {
             for (Prefix prefix : neighbour.grant().prefixes()) {
                 String reason = inactiveReason(neighbour, prefix);
                 plan.add(
-                        new RouteView(prefix, neighbour.name(), neighbour.grant().tunnelKey(), reason == null, reason));
+                        new RouteView(prefix, neighbour.name(), neighbour.grant().tunnelKey(), reason == null, reason,
+                                neighbour.isWokenByConnection));
             }
         }
         return plan;

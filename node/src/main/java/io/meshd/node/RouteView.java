@@ -15,11 +15,13 @@ import org.jspecify.annotations.Nullable;
  * @param owner  the owner's key in the tunnel
  * @param active whether the owner is present and claims the prefix
  * @param reason why the prefix is inactive, for the operator; null when active
+ * @param wakes  whether the node needs packets for an inactive prefix too, because a connection wakes its owner
  */
-public record RouteView(Prefix prefix, String peer, TunnelKey owner, boolean active, @Nullable String reason) {
+public record RouteView(Prefix prefix, String peer, TunnelKey owner, boolean active, @Nullable String reason,
+        boolean wakes) {
     /** Returns this route as inactive for the given reason. */
     RouteView inactive(String why) {
-        return new RouteView(prefix, peer, owner, false, why);
+        return new RouteView(prefix, peer, owner, false, why, wakes);
     }
 
     /** Returns the routes that the host needs. If several peers own a prefix, only the one in use is among them. */

@@ -394,7 +394,7 @@ final class RouteKeeper implements Part {
     private boolean install(RouteView view, @Nullable Route present, Map<Prefix, String> found) {
         Prefix prefix = view.prefix();
         try {
-            boolean changed = install(prefix, view.active(), present);
+            boolean changed = install(prefix, view.active() || view.wakes(), present);
             setWarning(prefix, null);
             return changed;
         } catch (IOException e) {

@@ -30,6 +30,8 @@ public final class Waker {
     /** Many homes have the same addresses, so those with the sleeper's router come first. */
     private static final int ASKED_MAX = 8;
     private static final long ANSWER_NANOS = 10_000_000_000L;
+    /** Connections within this time share one attempt, so that a port scan floods nobody. Less than between two SYNs. */
+    private static final long REPEAT_NANOS = 500_000_000L;
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
 
     private final Supplier<Snapshot> snapshot;
@@ -37,6 +39,9 @@ public final class Waker {
     private final WakeLinks links;
     private final EventLog log;
     private final Map<Question, Answer> answers = new HashMap<>();
+    private final Map<PublicKey, Attempt> recent = new HashMap<>();
+
+    private record Attempt(long nanos, @Nullable String problem) {}
 
     private record Question(PublicKey sleeper, PublicKey helper) {}
 
@@ -72,7 +77,9 @@ public final class Waker {
         if (!isAllowed(now, now.identity().publicKey(), call)) {
             return false;
         }
-        String problem = ask(nowNanos, now, call);
+        recent.values().removeIf(attempt -> nowNanos - attempt.nanos > REPEAT_NANOS);
+        String problem = recent.computeIfAbsent(call.sleeper(),
+                _ -> new Attempt(nowNanos, ask(nowNanos, now, call))).problem;
         if (problem != null) {
             log.event("cannot wake " + log.name(call.sleeper()) + ": " + problem, Duration.ofMinutes(2));
         }

@@ -57,6 +57,9 @@ class WakeIT {
         nas.host().start("service.log", "python3", "-c", LabHome.service(), "3000");
         type(nas, "meshd expose --https nas 3000; meshd cert --root >" + laptop.host().home() + "/user/mesh.crt");
         type(home.alpha, "meshd allow laptop nas tcp/22,tcp/443,icmp --yes");
+        // Beside another VPN's route, nas needs one of its own.
+        type(laptop, "ip route add " + address.replaceFirst("[0-9]+$", "0/24") + " dev eth0");
+        await(SOON, () -> assertThat(type(laptop, "ip route show " + address)).contains("mesh0"));
         switchOff("first.log");
 
         assertFails(laptop.ping(address));
