@@ -68,7 +68,7 @@ final class HostCertificates {
             TrustService.Work<Frame.CertificateTold> work = (keeper, local) -> new CertificateCommands(keeper, local)
                     .issue(host, asked, new SecureRandom());
             Frame.CertificateTold told = asked.root() == 0 ? trust.command(work) : trust.ask(work);
-            if (told.outcome() == Frame.CertificateTold.Outcome.ISSUED && asked.root() != 0) {
+            if (told.outcome() == Frame.CertificateTold.Outcome.ISSUED) {
                 LOG.log(System.Logger.Level.INFO, "issued a certificate for {0}", asked.name());
             }
             return told;

@@ -6,16 +6,23 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.handler.codec.http.HttpDecoderConfig;
-import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http2.DefaultHttp2WindowUpdateFrame;
+import io.netty.handler.codec.http2.Http2DataFrame;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
+import io.netty.handler.codec.http2.Http2FrameStream;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
 import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2StreamChannel;
+import io.netty.handler.codec.http2.Http2StreamFrame;
 import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
+import io.netty.handler.codec.http2.Http2UnknownFrame;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ApplicationProtocolNegotiationHandler;
+import io.netty.util.ReferenceCountUtil;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +41,7 @@ final class HttpsConnection extends ApplicationProtocolNegotiationHandler {
     final ServedSite site;
     private final HttpsServer server;
     private final HttpsServer.Client client;
+    private final Map<Http2FrameStream, RequestQueue> streams = new HashMap<>();
 
     HttpsConnection(HttpsServer server, HttpsServer.Client client, ServedSite site) {
         super(ApplicationProtocolNames.HTTP_1_1);
@@ -50,22 +58,27 @@ final class HttpsConnection extends ApplicationProtocolNegotiationHandler {
     @Override
     protected void configurePipeline(ChannelHandlerContext context, String protocol) {
         if (!protocol.equals(ApplicationProtocolNames.HTTP_2)) {
-            context.pipeline().addLast(new HttpResponseEncoder(), new HttpRequestDecoder(limits()),
+            context.pipeline().addLast(new HttpResponseEncoder(),
+                    new DecodedSizes.CountingDecoder(limits(), this::count),
                     new RequestQueue(this, context.channel()));
             return;
         }
         context.pipeline().addLast(Http2FrameCodecBuilder.forServer().gracefulShutdownTimeoutMillis(0)
                 // A gallery cancels hundreds of pictures while it scrolls. The limits of requests bound the work.
                 .decoderEnforceMaxRstFramesPerWindow(2_000, 10)
+                // Each frame of a refused upload that is still on its way draws a reset.
+                .encoderEnforceMaxRstFramesPerWindow(10_000, 10)
                 .initialSettings(Http2Settings.defaultSettings().maxConcurrentStreams(STREAMS_MAX)
                         .maxHeaderListSize(HEAD_BYTES_MAX)
                         .initialWindowSize(STREAM_WINDOW_BYTES))
                 .build(),
-                new Http2MultiplexHandler(new ChannelInitializer<Channel>() {
+                new FrameCounter(), new Http2MultiplexHandler(new ChannelInitializer<Http2StreamChannel>() {
                     @Override
-                    protected void initChannel(Channel stream) {
-                        stream.pipeline().addLast(new Http2StreamFrameToHttpObjectCodec(true),
-                                new RequestQueue(HttpsConnection.this, stream));
+                    protected void initChannel(Http2StreamChannel stream) {
+                        RequestQueue queue = new RequestQueue(HttpsConnection.this, stream);
+                        streams.put(stream.stream(), queue);
+                        stream.closeFuture().addListener(_ -> streams.remove(stream.stream()));
+                        stream.pipeline().addLast(new Http2StreamFrameToHttpObjectCodec(true), queue);
                         context.channel().closeFuture().addListener(closing(stream));
                     }
                 }), new ChannelInboundHandlerAdapter() {
@@ -75,6 +88,26 @@ final class HttpsConnection extends ApplicationProtocolNegotiationHandler {
                     }
                 });
         context.channel().writeAndFlush(new DefaultHttp2WindowUpdateFrame(WINDOW_BYTES));
+    }
+
+    /** Netty queues the frames of a stream that does not read. Its window bounds their bytes, but not their number. */
+    private final class FrameCounter extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            RequestQueue queue = message instanceof Http2StreamFrame frame ? streams.get(frame.stream()) : null;
+            if (queue != null && message instanceof Http2DataFrame) {
+                queue.expectFrame();
+            }
+            if (message instanceof Http2UnknownFrame) {
+                ReferenceCountUtil.release(message);
+            } else {
+                context.fireChannelRead(message);
+            }
+        }
+    }
+
+    void count(long objectBytes) {
+        client.count(objectBytes);
     }
 
     /** Netty keeps a stream with unread frames open beyond its connection. */

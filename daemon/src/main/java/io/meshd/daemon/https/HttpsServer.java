@@ -1,5 +1,7 @@
 package io.meshd.daemon.https;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.meshd.config.UserspaceConfig;
 import io.meshd.config.ports.HttpsSite;
 import io.meshd.config.ports.PortForward;
@@ -7,6 +9,7 @@ import io.meshd.daemon.proxy.HostDialer;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -47,6 +50,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -59,8 +63,12 @@ final class HttpsServer implements AutoCloseable {
 
     /** Connections and requests together. One caller gets a quarter. */
     private static final int OPEN_MAX = 4_096;
-    /** Beyond this, the caller with most open requests loses its connections. */
+    /** Beyond this, the caller with most stalled transfers loses their connections. */
     private static final long BUFFER_BYTES_MAX = 96L << 20;
+    /** The same for decoded headers and frames, which can take forty times their size on the wire. */
+    private static final long OBJECT_BYTES_MAX = 48L << 20;
+    /** The kernel would keep 4 MiB of each upload that a service does not read. */
+    private static final int SEND_BUFFER_BYTES = 256 << 10;
     private static final int HELLO_BYTES_MAX = 16 << 10;
     private static final long HELLO_MILLIS_MAX = 30_000;
     /** The request that has woken this host comes before the log and the certificates are read. It waits this long. */
@@ -83,6 +91,9 @@ final class HttpsServer implements AutoCloseable {
     private volatile List<HttpsSite> configured = List.of();
     private volatile Callers callers;
     private final long startedNanos = System.nanoTime();
+    private long allObjectBytes;
+    /** Closed connections return their buffers in later tasks. Until then, nobody else must pay for them. */
+    private boolean isFreeing;
 
     /** One connection, from its first byte on. */
     final class Client extends ChannelInboundHandlerAdapter {
@@ -92,6 +103,7 @@ final class HttpsServer implements AutoCloseable {
         private final Channel channel;
         /** Connections to services that are being made. They outlast a request that is cancelled. */
         private int connecting;
+        private long objectBytes;
         private @Nullable ServedSite site;
 
         Client(Channel channel, IpAddress address) {
@@ -101,6 +113,18 @@ final class HttpsServer implements AutoCloseable {
 
         private int weight() {
             return 1 + Math.max(exchanges.size(), connecting);
+        }
+
+        private long stalled() {
+            return channel.isOpen() ? exchanges.stream().filter(ProxyExchange::isStalled).count() : 0;
+        }
+
+        /** Notes that the objects of this connection take so many bytes more. */
+        void count(long bytes) {
+            if (channel.isOpen()) {
+                objectBytes += bytes;
+                allObjectBytes += bytes;
+            }
         }
 
         @Override
@@ -192,7 +216,10 @@ final class HttpsServer implements AutoCloseable {
         }
         Client client = new Client(channel, IpAddress.of(peer));
         clients.add(client);
-        channel.closeFuture().addListener(_ -> client.forgetIfDone());
+        channel.closeFuture().addListener(_ -> {
+            allObjectBytes -= client.objectBytes;
+            client.forgetIfDone();
+        });
         channel.pipeline().addLast(client, new SiteChoice(client, port));
     }
 
@@ -200,6 +227,13 @@ final class HttpsServer implements AutoCloseable {
     private final class SiteChoice extends AbstractSniHandler<Optional<ServedSite>> {
         /** The fatal alert unrecognized_name (RFC 6066 section 3). */
         private static final String UNRECOGNIZED = "15030300020270";
+        private static final String NOT_TLS = """
+                HTTP/1.1 400 Bad Request\r
+                Content-Type: text/plain\r
+                Connection: close\r
+                \r
+                meshd: Type https:// before the name.
+                """;
 
         private final Client client;
         private final int port;
@@ -208,6 +242,18 @@ final class HttpsServer implements AutoCloseable {
             super(HELLO_BYTES_MAX, HELLO_MILLIS_MAX);
             this.client = client;
             this.port = port;
+        }
+
+        @Override
+        protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws Exception {
+            // A browser takes a name with a port for plain HTTP.
+            if (Character.isUpperCase(in.getUnsignedByte(in.readerIndex()))) {
+                in.skipBytes(in.readableBytes());
+                context.writeAndFlush(Unpooled.copiedBuffer(NOT_TLS, US_ASCII))
+                        .addListener(ChannelFutureListener.CLOSE);
+            } else {
+                super.decode(context, in, out);
+            }
         }
 
         @Override
@@ -255,15 +301,27 @@ final class HttpsServer implements AutoCloseable {
     }
 
     private void limitBuffers() {
-        if (buffers.metric().usedDirectMemory() + buffers.metric().usedHeapMemory() > BUFFER_BYTES_MAX
+        if (allObjectBytes > OBJECT_BYTES_MAX) {
+            cutCallerWithMost(client -> client.objectBytes);
+        } else if (!isFreeing
+                && buffers.metric().usedDirectMemory() + buffers.metric().usedHeapMemory() > BUFFER_BYTES_MAX
                 && buffers.pinnedDirectMemory() + buffers.pinnedHeapMemory() > BUFFER_BYTES_MAX) {
-            clients.stream().filter(client -> client.channel.isOpen())
-                    .collect(Collectors.groupingBy(client -> client.address, Collectors.summingInt(Client::weight)))
-                    .entrySet().stream().max(Map.Entry.comparingByValue()).map(Map.Entry::getKey).ifPresent(busiest -> {
-                        warnings.accept("too many stalled HTTPS transfers: those of " + busiest + " were ended");
-                        cut(client -> client.address.equals(busiest));
-                    });
+            cutCallerWithMost(
+                    clients.stream().anyMatch(client -> client.stalled() > 0) ? Client::stalled : Client::weight);
         }
+    }
+
+    private void cutCallerWithMost(ToLongFunction<Client> share) {
+        isFreeing = true;
+        loop.schedule(() -> isFreeing = false, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        clients.stream().filter(client -> client.channel.isOpen())
+                .collect(Collectors.groupingBy(client -> client.address, Collectors.summingLong(share)))
+                .entrySet().stream().max(Map.Entry.comparingByValue()).map(Map.Entry::getKey).ifPresent(busiest -> {
+                    warnings.accept("too many stalled HTTPS transfers: those of "
+                            + Objects.requireNonNullElse(callers.at(busiest).name(), busiest.toString())
+                            + " were ended");
+                    cut(client -> client.address.equals(busiest) && share.applyAsLong(client) > 0);
+                });
     }
 
     private void cut(Predicate<Client> which) {
@@ -281,7 +339,8 @@ final class HttpsServer implements AutoCloseable {
                     client.forgetIfDone();
                     if (failure == null) {
                         Channel channel = new NioSocketChannel(socket);
-                        channel.config().setAllocator(buffers).setAutoRead(false);
+                        channel.config().setAllocator(buffers).setAutoRead(false).setOption(ChannelOption.SO_SNDBUF,
+                                SEND_BUFFER_BYTES);
                         loop.register(channel).addListener(_ -> onSuccess.accept(channel));
                     } else {
                         String problem = site.host() + " cannot reach its service at " + target + ": "

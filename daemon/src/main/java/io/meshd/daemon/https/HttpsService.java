@@ -176,7 +176,7 @@ public final class HttpsService implements AutoCloseable {
                 ? "no administrator has this host as a member: run `meshd invite` or `meshd join` first"
                 : "it is no name of this host: use " + self.name() + " in its place, or run `meshd name add " + name
                         + " " + self.name()
-                        + "` on an administrator"));
+                        + "` on an administrator. If it has moved, use --remove of `meshd expose --https` or `meshd cert`"));
     }
 
     private static String ownProblem(String cause) {

@@ -8,6 +8,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpClientCodec;
@@ -28,6 +29,7 @@ import io.netty.handler.codec.http2.DefaultHttp2ResetFrame;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.util.ReferenceCountUtil;
+import java.util.Queue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +43,8 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
 
     /** A reset would destroy an early answer, so the rest of an unwanted request is read for this long. */
     private static final long LINGER_SECONDS = 5;
+    /** For a service to read the end of a request whose caller has left. */
+    private static final long REST_SECONDS = 120;
 
     private final HttpsConnection connection;
     private final Channel caller;
@@ -103,6 +107,10 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
     boolean takesMore() {
         return isClosed
                 || (service != null && service.isWritable() && (!isRequestWhole || response == Response.UPGRADED));
+    }
+
+    boolean isStalled() {
+        return !caller.isWritable() || (service != null && !service.isWritable());
     }
 
     /** Takes a part of the request, or bytes of a WebSocket. */
@@ -262,11 +270,30 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
         caller.closeFuture().addListener(_ -> linger.cancel(false));
     }
 
-    /** Ends the connection to the service. */
-    void close() {
+    /** After an early answer, a caller leaves as soon as it has sent all. The service must still get {@code rest}. */
+    void callerLeft(Queue<Object> rest) {
+        Channel open = service;
+        if (isClosed || open == null || response != Response.ENDED
+                || !(isRequestWhole || rest.stream().anyMatch(LastHttpContent.class::isInstance))) {
+            close();
+            return;
+        }
+        Future<?> deadline = open.eventLoop().schedule(this::close, REST_SECONDS, TimeUnit.SECONDS);
+        open.closeFuture().addListener(_ -> deadline.cancel(false));
+        while (!isRequestWhole) {
+            pass(rest.remove());
+        }
+    }
+
+    /** Ends the connection to the service. That of the caller is not idle until it has taken the response. */
+    private void close() {
         isClosed = true;
-        connection.ended(this);
+        written.addListener(_ -> connection.ended(this));
         if (service != null) {
+            if (service.isActive() && !service.isWritable()) {
+                // The kernel would keep the broken request for as long as the service does not read.
+                service.config().setOption(ChannelOption.SO_LINGER, 0);
+            }
             service.close();
         }
     }

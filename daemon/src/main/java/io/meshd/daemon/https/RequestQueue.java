@@ -23,17 +23,39 @@ final class RequestQueue extends ChannelInboundHandlerAdapter {
     private final Queue<Object> waiting = new ArrayDeque<>();
     private @Nullable ProxyExchange exchange;
     private boolean isDraining;
+    /** Frames that wait in Netty. */
+    private int expected;
+    private long waitingBytes;
+    private long headBytes;
+    private long countedBytes;
 
     RequestQueue(HttpsConnection connection, Channel channel) {
         this.connection = connection;
         this.channel = channel;
     }
 
+    void expectFrame() {
+        expected++;
+        count();
+    }
+
+    private void count() {
+        long now = channel.isActive() ? (long) expected * DecodedSizes.PART_BYTES + waitingBytes + headBytes : 0;
+        connection.count(now - countedBytes);
+        countedBytes = now;
+    }
+
+    private void add(Object message) {
+        waiting.add(message);
+        waitingBytes += DecodedSizes.of(message);
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        waiting.add(message);
+        expected = Math.max(0, expected - 1);
+        add(message);
         if (message instanceof FullHttpRequest whole) {
-            waiting.add(new DefaultLastHttpContent(whole.content().retain()));
+            add(new DefaultLastHttpContent(whole.content().retain()));
         }
         drain();
     }
@@ -47,12 +69,15 @@ final class RequestQueue extends ChannelInboundHandlerAdapter {
         while (channel.isActive() && !waiting.isEmpty()
                 && (exchange == null || exchange.isOver() || exchange.takesMore())) {
             Object message = waiting.remove();
+            long bytes = DecodedSizes.of(message);
+            waitingBytes -= bytes;
             if (exchange != null && !exchange.isOver()) {
                 exchange.pass(message);
                 continue;
             }
             try {
                 if (message instanceof HttpRequest request) {
+                    headBytes = bytes;
                     exchange = new ProxyExchange(connection, channel, request, this::drain);
                     exchange.begin();
                 }
@@ -61,6 +86,7 @@ final class RequestQueue extends ChannelInboundHandlerAdapter {
             }
         }
         isDraining = false;
+        count();
         channel.config().setAutoRead(waiting.isEmpty());
     }
 
@@ -82,11 +108,12 @@ final class RequestQueue extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
+        if (exchange != null) {
+            exchange.callerLeft(waiting);
+        }
         waiting.forEach(ReferenceCountUtil::release);
         waiting.clear();
-        if (exchange != null) {
-            exchange.close();
-        }
+        count();
     }
 
     @Override

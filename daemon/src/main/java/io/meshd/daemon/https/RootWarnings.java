@@ -36,7 +36,8 @@ final class RootWarnings {
         if (!root.domain().equals(domain)) {
             warnings.add("the certificates of the mesh are for ." + root.domain() + ", but names end in ." + domain
                     + " here: set "
-                    + "names.domain alike on all hosts. For a new domain, then run `meshd cert --new-root` "
+                    + "names.domain alike on all hosts, and unlike that of their other meshes. "
+                    + "For a new domain, then run `meshd cert --new-root` "
                     + "on an administrator");
         }
         if (now.plus(WARNED_BEFORE).isAfter(root.expires()) || now.plus(MeshRoot.BACKDATED).isBefore(root.made())) {

@@ -1,8 +1,16 @@
 package io.meshd.daemon.https;
 
+import static io.netty.handler.codec.http2.Http2Flags.ACK;
+import static io.netty.handler.codec.http2.Http2Flags.END_HEADERS;
+import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
+import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
+import static io.netty.handler.codec.http2.Http2FrameTypes.HEADERS;
+import static io.netty.handler.codec.http2.Http2FrameTypes.PING;
+import static io.netty.handler.codec.http2.Http2FrameTypes.SETTINGS;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.meshd.config.UserspaceConfig;
 import io.meshd.config.ports.HttpsSite;
@@ -30,6 +38,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -38,11 +47,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,7 +74,8 @@ class HttpsServerTest {
 
     private final ServerSocket service = new ServerSocket(0, 50, UserspaceConfig.LOOPBACK);
     private final AtomicReference<InetAddress> peer = new AtomicReference<>(ANNA.toInetAddress());
-    private final HttpsServer server = new HttpsServer(callers("wiki"), _ -> peer.get(), _ -> {});
+    private final BlockingQueue<String> warnings = new LinkedBlockingQueue<>();
+    private final HttpsServer server = new HttpsServer(callers("wiki"), _ -> peer.get(), warnings::add);
     private final SSLContext client = SSLContext.getInstance("TLS");
     private final List<Socket> open = new ArrayList<>();
     private final List<ServedSite> sites;
@@ -254,6 +269,70 @@ class HttpsServerTest {
     }
 
     @Test
+    void anUploadArrivesWholeAlthoughItsAnswerCameFirst() throws IOException {
+        Socket caller = postByHttp2(1);
+        Socket far = answer("HTTP/1.1 202 Accepted|Content-Length: 5||taken");
+        read(caller, "taken");
+
+        // Small frames grow as chunks, so they fill all buffers within one window.
+        caller.getOutputStream().write((frame(DATA, 0, 1, "xxxx").repeat(120_000) + frame(DATA, END_STREAM, 1, "")
+                + frame(PING, 0, 0, "received")).getBytes(ISO_8859_1));
+        read(caller, "received");
+
+        assertThat(
+                new String(far.getInputStream().readAllBytes(), ISO_8859_1).chars().filter(one -> one == 'x').count())
+                .isEqualTo(480_000);
+    }
+
+    @Test
+    void tinyFramesCannotFillTheHeap() throws IOException, InterruptedException {
+        Socket caller = postByHttp2(1, 3, 5);
+        assertEndedAlone(() -> caller.getOutputStream().write((frame(DATA, 0, 1, "x") + frame(DATA, 0, 3, "x")
+                + frame(DATA, 0, 5, "x")).repeat(500_000).getBytes(ISO_8859_1)));
+    }
+
+    @Test
+    void tinyHeadersCannotFillTheHeap() throws IOException, InterruptedException {
+        assertEndedAlone(() -> {
+            for (int i = 0; i < 40; i++) {
+                call(GET + "a:b|".repeat(20_000));
+            }
+        });
+    }
+
+    private void assertEndedAlone(ThrowingCallable flood) throws IOException, InterruptedException {
+        peer.set(NAS.toInetAddress());
+        Socket other = call("GET / HTTP/1.1|");
+        peer.set(ANNA.toInetAddress());
+
+        Throwable _ = catchThrowable(flood);
+
+        assertThat(warnings.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).contains("anna were ended");
+        assertThat(read(send(other, "|"), "||")).startsWith("HTTP/1.1 400");
+    }
+
+    /** Begins a POST on each of these streams. */
+    private Socket postByHttp2(int... streams) throws IOException {
+        SSLSocket socket = (SSLSocket) kept(client.getSocketFactory()
+                .createSocket(new Socket(UserspaceConfig.LOOPBACK, port), "wiki.mesh", port, true));
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setApplicationProtocols(new String[]{"h2"});
+        socket.setSSLParameters(parameters);
+        send(socket, "PRI * HTTP/2.0||SM||" + frame(SETTINGS, 0, 0, "") + frame(SETTINGS, ACK, 0, ""));
+        for (int stream : streams) {
+            // POST, https, / and :authority from the static table of RFC 7541.
+            send(socket, frame(HEADERS, END_HEADERS, stream, "\203\207\204\1\11wiki.mesh"));
+        }
+        return socket;
+    }
+
+    private static String frame(int type, int flags, int stream, String payload) {
+        return new String(
+                ByteBuffer.allocate(9).putInt((payload.length() << 8) | type).put((byte) flags).putInt(stream).array(),
+                ISO_8859_1) + payload;
+    }
+
+    @Test
     void aWebSocketCarriesBytesUntilItsRuleEnds() throws IOException {
         Socket caller = call(GET + "Connection: Upgrade|Upgrade: websocket||");
         Socket far = answer("HTTP/1.1 101 OK|Connection: Upgrade|Upgrade: websocket|Sec-WebSocket-Accept: a||hello");
@@ -281,6 +360,12 @@ class HttpsServerTest {
         call(GET + "|");
 
         assertThat(head()).startsWith(GET);
+    }
+
+    @Test
+    void plainHttpIsToldOfHttps() throws IOException {
+        assertThat(read(send(kept(new Socket(UserspaceConfig.LOOPBACK, port)), GET + "|"), "<end>")).contains("400",
+                "https://");
     }
 
     @Test
