@@ -33,8 +33,10 @@ back_to_old() {
 
 # A numbered line each 50 ms, in both directions. The receivers note when each arrives.
 begin_transfers() {
-    local send='for ((i = 1; ; i++)); do [ ! -e stop ] || break; printf "%d %01000d\n" $i 0; sleep 0.05; done; echo end'
-    local take='while read -r number _; do echo $number $EPOCHREALTIME; done >taken'
+    # In emulation, a process for each pause and a system call for each byte would starve the daemon.
+    local send='exec 3<> <(:); for ((i = 1; ; i++)); do
+        [ ! -e stop ] || break; printf "%d %01000d\n" $i 0; read -t 0.05 -u 3; done; echo end'
+    local take='stdbuf -oL cut -d " " -f 1 | while read -r number; do echo $number $EPOCHREALTIME; done >taken'
     on alpha "rm -f stop taken"
     on beta "rm -f stop taken"
     soon "alpha reaches beta" 120 on alpha "ssh -o ConnectTimeout=5 beta.mesh true"
@@ -80,7 +82,12 @@ make_host_system bookworm
 fetch_dependencies "$old"
 start_hosts
 serve
-[[ -z $is_machine ]] || start_machine beta "$machine" amd64
+if [[ -n $is_machine ]]; then
+    start_machine beta "$machine" amd64
+    # The second compiler would keep an emulated core busy for as long as the test runs.
+    on beta "printf '[Service]\nEnvironment=JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1\n' |
+        install -Dm 644 /dev/stdin /etc/systemd/system/meshd.service.d/emulation.conf"
+fi
 step "alpha installs the release" on alpha "$install MESHD_NO_CACHE=1 sh"
 back_to_old
 step "beta adds the repository" on beta "curl -fsSL $url/key.asc >/etc/apt/keyrings/meshd.asc &&
@@ -92,6 +99,7 @@ soon "beta joins" 200 on beta "meshd join $(grep -o 'meshd://[^ ]*' <<<"$output"
 echo "== as usual"
 begin_transfers
 step "apt upgrade ends in its session" on alpha "ssh -tt beta.mesh '$upgrade' </dev/null"
+[[ $output != *'runs on'* ]] || fails "the package has not restarted the service: $output"
 step "beta has the release" is_new
 soon "and runs it" 60 runs_new
 end_transfers
