@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hosts join by reusable invitations. {@code -Dmeshd.fleet.hosts=20} lets twenty of them come at once. */
@@ -127,6 +128,7 @@ class FleetIT {
     }
 
     @Test
+    @Tag("nightly")
     void hostsJoinAtOnceAtTwoAdministratorsAndOneTooManyIsRefused() {
         MeshdHost alpha = mesh.found("alpha");
         MeshdHost beta = mesh.join(alpha, "beta");

@@ -52,6 +52,7 @@ class GatewayIT extends GatewayLab {
     @CsvSource({"none, nft flush ruleset", "nftables, nft flush chain inet filter forward", "ufw, ufw reload",
             "docker, iptables -F DOCKER-USER; iptables -A DOCKER-USER -j RETURN", "firewalld, firewall-cmd --reload"})
     @Needs({"dbus-daemon", "firewalld", "python3", "ufw"})
+    @Tag("nightly")
     void phoneIsReachedAndAllIsRestored(String name, String reload) throws IOException {
         firewall(name);
         connect();
@@ -112,6 +113,7 @@ class GatewayIT extends GatewayLab {
 
     @ParameterizedTest
     @CsvSource({"prerouting, -350, daddr", "forward, 7, daddr", "postrouting, 300, daddr", "forward, 7, saddr"})
+    @Tag("nightly")
     void unknownFirewallIsFoundInAnyHook(String hook, int priority, String end) {
         connect();
         claim(LAN);

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * ASCII.
  */
 @EnabledIf(value = "io.meshd.daemon.it.PackageIT#hasPackages", disabledReason = "needs what `mvn package` leaves")
+@Tag("nightly")
 class LocaleIT {
     /** The script is a file, because Java encodes the arguments of a program in the locale of this test. */
     private static final String SCRIPT = """

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Devices are members of the mesh. The phone is wireguard-go, set up by wg-quick from the printed configuration. */
@@ -74,6 +75,7 @@ class MemberDeviceIT {
     }
 
     @Test
+    @Tag("nightly")
     void phoneOfAnAdministratorKeepsItsRightsWithANewKeyUntilItExpires() throws IOException {
         type(alpha, "peer add early");
         alpha.up();
@@ -117,6 +119,7 @@ class MemberDeviceIT {
     }
 
     @Test
+    @Tag("nightly")
     void administratorRenamesAndRemovesThePhoneOfAHostThatIsOff() throws IOException {
         alpha.up();
         join();

@@ -35,12 +35,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Types docs/office.md on seven hosts behind NATs, with a LAN and two devices, and scans each pair of them. */
 @NeedsLab
 @InSteps
 @Needs({"miniupnpd", "wg", "wireguard-go"})
+@Tag("nightly")
 class OfficeIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(20);

@@ -99,6 +99,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aTheftWithoutATimeListsWhatEndsAndBringsNoOverruledRuleBack() {
         MeshdHost nas = office.member("nas");
         String recovery = office.addAdministrator(nas, "nas");
@@ -155,6 +156,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void anInvitationForAMemberSetsItsTimeUnlessThatWasDecidedLater() {
         MeshdHost carl = office.member("carl");
         type(carl, "join " + office.invite("--name carl --for 7d"));
@@ -175,6 +177,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void trustSaysThatItEndsAnExpiryOrChangesNothing() throws IOException {
         MeshdHost eve = office.member("eve", "--group", "root");
         type(hq, "trust eve --add --expires 2s");
@@ -203,6 +206,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void removalsSayWhatEndsAndASecondInvitationKeepsItsRules() {
         office.member("nas");
         type(hq, "policy apply --yes " + office.file("a.toml", """
@@ -236,6 +240,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aStaleCopyOfTheFileOpensNothingAndAGuestTokenGivesNoFormerRules() {
         MeshdHost carl = office.member("carl");
         type(hq, "allow carl hq tcp/22,tcp/443 --yes");
@@ -259,6 +264,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aRemovedDeviceAndAWithdrawnNetworkDoNotReturnByOldFiles() {
         MeshdHost anna = office.member("anna", "--group", "staff");
         office.inLan("192.168.50.30");
@@ -288,6 +294,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aWithdrawnNetworkIsClosedAlsoForAMemberThatHasApprovedIt() {
         MeshdHost anna = office.member("anna");
         MeshdHost nas = office.member("nas");
@@ -308,6 +315,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void anAdministratorWithdrawsANetworkThatItIsIn() {
         MeshdHost bob = office.member("bob");
         MeshdHost nas = office.member("nas");
@@ -344,6 +352,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aHostKeepsItsOwnNetworkAtAWithdrawalAndANewInvitation() {
         MeshdHost srv = office.member("srv", "--prefix", "10.42.1.0/24");
         type(srv, "claim 192.168.70.0/24");
@@ -365,6 +374,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void twoDevicesOfOneNameAreToldApart() {
         MeshdHost nas = office.member("nas");
         office.addAdministrator(nas, "nas");
@@ -381,6 +391,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aNewOfferDoesNotBringAWithdrawnNetworkBack() {
         MeshdHost anna = office.member("anna");
         MeshdHost bob = office.member("bob");
@@ -398,6 +409,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aDeviceThatItsHostHasUntrustedDoesNotReturnAndItsSuccessorEndsWithIt() {
         MeshdHost bob = office.member("bob");
         type(hq, "allow hq bob icmp --yes");
@@ -418,6 +430,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aDeviceThatAStolenAdministratorHasAddedReachesNothing() {
         MeshdHost bob = office.member("bob");
         type(hq, "allow hq bob icmp --yes");
@@ -444,6 +457,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aFileMeansTheHostThatHadANameWhenItWasWritten() {
         office.member("anna", "--group", "staff");
         office.member("carl");
@@ -461,6 +475,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void testsAndMessagesKnowNetworksAndTheInternet() {
         MeshdHost anna = office.member("anna", "--group", "staff");
         office.inLan("192.168.50.30");
