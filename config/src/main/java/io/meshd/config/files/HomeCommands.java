@@ -14,17 +14,17 @@ public final class HomeCommands {
      * Matches a meshd command for this home. Commands for other hosts are marked in the message: they follow "there: ",
      * "Run on NAME: " or "and: ", or precede " there" or " on NAME".
      */
-    private static final String OWN = "meshd (?=(?:admin|claim|config|decisions|doctor|down|export|expose|forward"
+    private static final String OWN = "meshd (?=(?:admin|cert|claim|config|decisions|doctor|down|export|expose|forward"
             + "|identity|invite|proxy"
             + "|join(?=` again| LINE)|leave|log|netcheck|peer|peers|plan|reload|routes|service(?= allow)|snapshot"
-            + "|status|trust|untrust|up|why)\\b(?! --home))"
+            + "|status|trust|untrust|up|wake|why)\\b(?! --home))"
             + "(?![^`\",]*[`\"](?: prints)? (?:there|on) )(?![^`\",]*[`\"](?: prints)? there\\b)";
     private static final Pattern ANYWHERE = Pattern
             .compile("(?<!there: )(?<!and: )(?<!\\bon [a-z0-9._-]{1,63}: )(?<![\\w/])" + OWN);
     private static final Pattern IN_QUOTES = Pattern.compile("(?<=`)" + OWN);
     /** Matches commands that read the configuration, unless the message already contains {@code -c}. */
     private static final Pattern CONFIGURED = Pattern
-            .compile("(?:claim|config|doctor|export|identity|join|leave|peer|plan|service|trust|untrust|up)\\b"
+            .compile("(?:cert|claim|config|doctor|export|identity|join|leave|peer|plan|service|trust|untrust|up)\\b"
                     + "(?![^`]* -c )");
 
     private final String program;

@@ -123,6 +123,7 @@ public final class ConfiguredPorts implements AutoCloseable {
     /** Also exposes these ports of the daemon's own web server. */
     public synchronized void exposeHttps(List<PortForward> ports) {
         https = ports;
+        exposer.httpsPorts = ports.stream().map(one -> one.port().number()).toList();
         want();
     }
 
@@ -185,13 +186,21 @@ public final class ConfiguredPorts implements AutoCloseable {
                     case Forwarded(PortForward forward, var _) -> "forward " + forward.port();
                     case Exposed port -> "expose " + port.forward.port();
                 } + ": " + e.getMessage() + ". The daemon keeps trying"
-                        + (opener == null ? "; as root, `meshd expose` names a program that has the port" : ""));
+                        + advice(e));
             }
         }
         problems.stream().filter(problem -> !found.contains(problem)).forEach(log::resolved);
         found.stream().filter(problem -> !problems.contains(problem)).forEach(log::warning);
         problems = found;
         status = new StatusReport.Userspace(proxyPort, forwarded, exposed);
+    }
+
+    private String advice(IOException failure) {
+        // Java looks for IPv6 only once.
+        if (String.valueOf(failure.getMessage()).contains("family unavailable")) {
+            return "; restart it if IPv6 was off at its start";
+        }
+        return opener == null ? "; as root, `meshd expose` names a program that has the port" : "";
     }
 
     /** What programs have written still arrives. */

@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,8 @@ final class PortExposer {
 
     final MeshListener listener;
     final Splicer splicer = new Splicer();
+    /** The ports of this host's sites. */
+    volatile List<Integer> httpsPorts = List.of();
     private final HostDialer dialer = new HostDialer();
     private final IntPredicate isProxy;
     private final EventLog log;
@@ -61,6 +64,8 @@ final class PortExposer {
                 () -> dialer.connect(forward.target(), HostDialer::direct, (socket, address) -> {
                     if (isItself(forward, address)) {
                         throw new SocketException("that is this port itself");
+                    } else if (httpsPorts.contains(forward.target().port()) && listener.addresses().contains(address)) {
+                        throw new SocketException("that site would take each caller for this host");
                     } else if (clients != null) {
                         clients.add(socket, address, peer);
                     }
@@ -80,7 +85,8 @@ final class PortExposer {
     private boolean admits(PortForward forward, InetAddress client) {
         boolean isAdmitted = listener.admits(client);
         if (!isAdmitted) {
-            tell(forward, "refused a client that did not come through the mesh, such as a container or a neighbour");
+            tell(forward, "refused a client that did not come through the mesh, such as a neighbour or a container "
+                    + "with a network of its own. It must connect to the service itself");
         }
         return isAdmitted;
     }

@@ -71,6 +71,9 @@ class NetworksIT {
         await(SOON, () -> log(alpha), () -> assertSucceeds(desk.ping(inOffice)));
         assertThat(nas.pings(inDesk)).as("alpha is no router").isFalse();
 
+        alpha.meshd("expose", "8080", OFFICE).orThrow();
+        assertThat(alpha.meshd("expose", "--https", "alpha", "8080").err()).contains("to another mesh", "forge");
+
         // Changes in one network must not affect the other.
         Process pings = alpha.host().start("pings.log", "ping", "-n", "-i", "0.2", "-W", "1", inNas);
         assertThat(alpha.meshd("peers", OFFICE).orThrow().out()).contains("desk").doesNotContain("nas");

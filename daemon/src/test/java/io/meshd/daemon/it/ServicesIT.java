@@ -59,6 +59,14 @@ class ServicesIT {
         assertThat(attempt(nas, "meshd expose 81 127.0.0.1:3000").err()).contains("forge");
         assertThat(attempt(nas, "meshd expose --https nas:8443 3000").err()).contains("taken by nginx (pid",
                 "cert nas");
+        nas.host().nft(
+                "table ip published { chain out { type nat hook output priority 0; tcp dport 82 redirect to 8443; }; }");
+        assertThat(type(nas, "meshd expose --https nas:82 192.0.2.1:80 2>&1")).contains("rule redirects",
+                "not at loopback");
+        assertThat(attempt(nas, "meshd expose 81 0.0.0.0:3000").err()).contains("use localhost:3000");
+        type(nas, "meshd expose 81 " + nas.overlay(false) + ":443");
+        assertFails(attempt(laptop, CURL + "https://wiki.mesh:81"));
+        assertThat(LabMesh.warnings(nas, "each caller for this host")).hasSize(1);
         type(nas, "meshd expose --remove 8080; meshd expose --https nas 8080");
     }
 
@@ -122,5 +130,6 @@ class ServicesIT {
         assertThat(LabMesh.warnings(laptop, "former root")).isEmpty();
         assertThat(type(laptop, "meshd down >&2; meshd cert --trust --remove >&2; certutil -L -d .pki/nssdb"))
                 .doesNotContain("meshd");
+        assertThat(type(laptop, "meshd leave --yes >&2; meshd expose")).as("for the next mesh").doesNotContain("3000");
     }
 }

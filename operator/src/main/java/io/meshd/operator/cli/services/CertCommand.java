@@ -122,7 +122,8 @@ public final class CertCommand implements Command {
         } else if (!root.domain().equals(domain)) {
             throw CommandException.failed("the root of the mesh is for ." + root.domain() + ", but its names end in ."
                     + domain
-                    + " here: names.domain must be the same on all hosts. After a change, run `meshd cert "
+                    + " here: names.domain must be the same on all hosts, and differ from that of their other meshes. "
+                    + "After a change, run `meshd cert "
                     + "--new-root` on an administrator");
         }
         return root;
@@ -141,8 +142,9 @@ public final class CertCommand implements Command {
             throw e;
         }
         MeshRoot present = report.decodedRoot();
-        // After a theft, the former root must go also before there is a new one.
-        boolean removes = invocation.has(REMOVE) || (present == null && !report.formerRoots().isEmpty());
+        // After a theft, the former root must go also before there is a new one that fits.
+        boolean removes = invocation.has(REMOVE) || (!report.formerRoots().isEmpty()
+                && (present == null || !present.domain().equals(invocation.config().names().domain())));
         MeshRoot root = removes ? null : checked(invocation, present);
         if (root != null) {
             warnOfReach(invocation, root);
@@ -152,7 +154,7 @@ public final class CertCommand implements Command {
         // The daemon then updates its warnings.
         CertificatesReport _ = CertifiedNames.report(invocation);
         if (removes && !invocation.has(REMOVE)) {
-            throw CommandException.failed(NO_ROOT);
+            MeshRoot _ = checked(invocation, present);
         }
         invocation.note(invocation.has(SYSTEM)
                 ? "programs notice this at their next start"

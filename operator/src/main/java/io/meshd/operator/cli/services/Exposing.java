@@ -8,6 +8,7 @@ import io.meshd.config.files.PidFile;
 import io.meshd.config.ports.HttpsSite;
 import io.meshd.config.ports.PortForward;
 import io.meshd.identity.HostPort;
+import io.meshd.identity.IpAddress;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.trust.ServiceCommand;
@@ -17,6 +18,10 @@ import io.meshd.operator.control.NotRunningException;
 import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.doctor.Processes;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -24,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The checks of {@code meshd expose}, and its option {@code --https}. */
 public final class Exposing {
+
+    private static final int CONNECT_MILLIS = 200;
 
     private Exposing() {}
 
@@ -52,6 +59,7 @@ public final class Exposing {
                 name + (front.length == 1 ? "" : ":" + front[1]) + "=" + invocation.argument(1), HttpsSite::parse);
         wanted.add(site);
         requireUnshared(invocation, site.forward(), true);
+        requireAddress(site.forward());
         CertifiedNames.requirePossible(wanted, config.services().certificates(), config.userspace().expose());
         requireFree(invocation, config, site.forward(),
                 "choose another port, as in `meshd expose --https " + name + ":PORT " + site.target()
@@ -86,8 +94,11 @@ public final class Exposing {
 
     private static void warnIfOpen(Invocation invocation, Config config, HttpsSite site)
             throws CommandException, ControlException, IOException {
-        if (site.forward().isLocal()
-                && holder(invocation, config, new PortForward.Port(false, site.target().port())) != null) {
+        if (!site.forward().isLocal()) {
+            invocation
+                    .warn("the service of " + site.name() + " is not at loopback: whoever else reaches " + site.target()
+                            + " can skip its rules and forge names");
+        } else if (holder(invocation, config, new PortForward.Port(false, site.target().port())) != null) {
             invocation.warn("the service of " + site.name() + " listens at more than loopback, where callers can skip "
                     + "its rules and forge their names: let it listen at 127.0.0.1");
         }
@@ -98,8 +109,22 @@ public final class Exposing {
             throws CommandException, ConfigException, ControlException, IOException {
         CertifiedNames.requirePossible(config.services().https(), List.of(), List.of(given));
         requireUnshared(invocation, given, false);
+        requireAddress(given);
+        if (!given.isLocal()) {
+            invocation
+                    .note(given.target().host() + " takes each caller for this host, and gives it this host's rights");
+        }
         requireFree(invocation, config, given,
                 "peers reach that program already. For another service, choose another PORT");
+    }
+
+    /** Servers and {@code docker ps} print the address at which they listen. */
+    private static void requireAddress(PortForward given) throws CommandException {
+        IpAddress address = given.target().address();
+        if (address != null && address.toInetAddress().isAnyLocalAddress()) {
+            throw CommandException
+                    .failed(address + " is no address to connect to: use localhost:" + given.target().port());
+        }
     }
 
     /** The members of another mesh could give themselves any name at a service that trusts the headers. */
@@ -143,6 +168,22 @@ public final class Exposing {
                             ? "relay.listen_tcp"
                             : holder.isEmpty() ? "another program" : isDaemon ? "meshd itself" : holder)
                     + ": " + advice);
+        }
+        if (holder == null && !isOwn && !port.isUdp() && !config.tun().userspace()
+                && addresses(invocation).stream().anyMatch(address -> answers(address, port.number()))) {
+            invocation.warn("a firewall rule redirects " + port
+                    + " of this host's mesh addresses, as for a port that Docker or "
+                    + "Kubernetes publishes. Peers will reach that instead: choose another port");
+        }
+    }
+
+    private static boolean answers(String withLength, int port) {
+        try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+            socket.connect(new InetSocketAddress(InetAddress.ofLiteral(withLength.replaceFirst("/.*", "")), port),
+                    CONNECT_MILLIS);
+            return true;
+        } catch (IOException _) {
+            return false;
         }
     }
 

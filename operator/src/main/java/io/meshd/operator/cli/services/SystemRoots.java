@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 record SystemRoots(Path directory, String updater, @Nullable String keytool) implements RootStore {
 
     private static final String SUFFIX = ".crt";
+    /** Of an empty file for a root that the stores may still have, because the updater has not ended well. */
+    private static final String PENDING = ".removing";
     private static final String OF_DEBIAN = "/usr/local/share/ca-certificates";
     private static final String JAVA_OF_DEBIAN = "/etc/ssl/certs/java/cacerts";
     /** Fedora, Arch, SUSE and Debian. */
@@ -37,8 +39,8 @@ record SystemRoots(Path directory, String updater, @Nullable String keytool) imp
     public List<String> names() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> String.valueOf(file.getFileName()))
-                    .filter(name -> name.startsWith(PREFIX) && name.endsWith(SUFFIX))
-                    .map(name -> name.substring(0, name.length() - SUFFIX.length())).toList();
+                    .filter(name -> name.startsWith(PREFIX) && (name.endsWith(SUFFIX) || name.endsWith(PENDING)))
+                    .map(name -> name.substring(0, name.lastIndexOf('.'))).distinct().toList();
         }
     }
 
@@ -57,8 +59,10 @@ record SystemRoots(Path directory, String updater, @Nullable String keytool) imp
                 && java(keytool, "-list").contains(alias)) {
             java(keytool, "-delete", "-alias", alias);
         }
-        Files.delete(directory.resolve(name + SUFFIX));
+        AtomicFile.write(directory.resolve(name + PENDING), "", Access.PUBLIC);
+        Files.deleteIfExists(directory.resolve(name + SUFFIX));
         RootStore.run(isDebian ? List.of(updater, "--fresh") : List.of(updater), "");
+        Files.delete(directory.resolve(name + PENDING));
     }
 
     private static String java(String keytool, String... arguments) throws IOException, InterruptedException {
