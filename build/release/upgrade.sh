@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Upgrades 0.2.0 to a release by `apt upgrade`, in an ssh session through the mesh, beside two transfers: as usual, with a
 # broken configuration, and with a session that dies. Then goes back to 0.2.0. Needs a clone with its history.
-# Usage: build/release/upgrade.sh RELEASE [machine]; with "machine", beta is a virtual machine in place of a container
+# Usage: build/release/upgrade.sh RELEASE [machine]; with "machine", beta is a virtual machine in place of a container.
+# CASES in the environment selects from: usual broken killed
 set -euo pipefail
 . "$(dirname "$0")/steps.sh"
 old=$folder/meshd_0.2.0_amd64.deb
@@ -71,6 +72,45 @@ holds_back() {
     step "the old daemon still runs" test "$(pid)" = "$before"
 }
 
+case_usual() {
+    step "apt upgrade ends in its session" on alpha "ssh -tt beta.mesh '$upgrade' </dev/null"
+    [[ $output != *'runs on'* ]] || fails "the package has not restarted the service: $output"
+    step "beta has the release" is_new
+    soon "and runs it" 60 runs_new
+}
+
+case_broken() {
+    before=$(pid)
+    on beta "touch /etc/meshd/meshd.toml; cp /etc/meshd/meshd.toml good.toml; echo nonsense >>/etc/meshd/meshd.toml"
+    step "apt upgrade ends in its session" on alpha "ssh -tt beta.mesh '$upgrade' </dev/null"
+    step "and says what is wrong" grep -qz 'meshd.toml.*the earlier version runs on' <<<"$output"
+    step "the old daemon runs on" test "$(pid)" = "$before"
+    holds_back "a valid setting that was never applied" node.listen_port \
+        "grep -v '^listen_port' good.toml | sed 's/^\[node\]/&\nlisten_port = 51820/' >/etc/meshd/meshd.toml"
+    holds_back "a setting that only the new version knows" 'unknown key' \
+        "sed '/^\[nat\]/d' good.toml | cat - <(printf '[nat]\ndht = \"never\"\n') >/etc/meshd/meshd.toml"
+    on beta "cp good.toml /etc/meshd/meshd.toml"
+    holds_back "a broken further network" office/meshd.toml \
+        "mkdir -p /etc/meshd/networks/office && echo nonsense >/etc/meshd/networks/office/meshd.toml"
+    holds_back "a missing key" 'key of this host is gone' "rm -r /etc/meshd/networks && mv /var/lib/meshd/identity ."
+    holds_back "an untried change of the unit" own.conf \
+        "mv identity /var/lib/meshd && install -Dm 644 /dev/null /etc/systemd/system/meshd.service.d/own.conf"
+    step "it lets the owner mend that" on alpha "ssh -n beta.mesh 'cp good.toml /etc/meshd/meshd.toml && systemctl restart meshd'"
+    soon "beta runs the release" 60 runs_new
+}
+
+case_killed() {
+    on alpha "exec ssh -tt -o SetEnv=DOOMED=1 beta.mesh '$upgrade' </dev/null" >"$work/session" 2>&1 &
+    for _ in $(seq 3000); do
+        ! grep -q 'Unpacking meshd' "$work/session" || break
+        sleep 0.1
+    done
+    step "the session dies while dpkg unpacks" on alpha "pkill -KILL -f '^ssh .*DOOMED'"
+    step "before it was done" test -z "$(grep 'Setting up meshd' "$work/session" || true)"
+    soon "beta has the release" 900 is_new
+    soon "and runs it" 300 runs_new
+}
+
 [[ -e $old ]] || with_progress "building 0.2.0" build_old
 if [[ -n $is_machine ]]; then
     hosts=alpha
@@ -96,47 +136,11 @@ step "beta adds the repository" on beta "curl -fsSL $url/key.asc >/etc/apt/keyri
 step "alpha invites" on alpha "meshd invite"
 soon "beta joins" 200 on beta "meshd join $(grep -o 'meshd://[^ ]*' <<<"$output" | head -n 1)"
 
-echo "== as usual"
-begin_transfers
-step "apt upgrade ends in its session" on alpha "ssh -tt beta.mesh '$upgrade' </dev/null"
-[[ $output != *'runs on'* ]] || fails "the package has not restarted the service: $output"
-step "beta has the release" is_new
-soon "and runs it" 60 runs_new
-end_transfers
-
-echo "== with a broken configuration"
-back_to_old
-begin_transfers
-before=$(pid)
-on beta "touch /etc/meshd/meshd.toml; cp /etc/meshd/meshd.toml good.toml; echo nonsense >>/etc/meshd/meshd.toml"
-step "apt upgrade ends in its session" on alpha "ssh -tt beta.mesh '$upgrade' </dev/null"
-step "and says what is wrong" grep -qz 'meshd.toml.*the earlier version runs on' <<<"$output"
-step "the old daemon runs on" test "$(pid)" = "$before"
-holds_back "a valid setting that was never applied" node.listen_port \
-    "grep -v '^listen_port' good.toml | sed 's/^\[node\]/&\nlisten_port = 51820/' >/etc/meshd/meshd.toml"
-holds_back "a setting that only the new version knows" 'unknown key' \
-    "sed '/^\[nat\]/d' good.toml | cat - <(printf '[nat]\ndht = \"never\"\n') >/etc/meshd/meshd.toml"
-on beta "cp good.toml /etc/meshd/meshd.toml"
-holds_back "a broken further network" office/meshd.toml \
-    "mkdir -p /etc/meshd/networks/office && echo nonsense >/etc/meshd/networks/office/meshd.toml"
-holds_back "a missing key" 'key of this host is gone' "rm -r /etc/meshd/networks && mv /var/lib/meshd/identity ."
-holds_back "an untried change of the unit" own.conf \
-    "mv identity /var/lib/meshd && install -Dm 644 /dev/null /etc/systemd/system/meshd.service.d/own.conf"
-step "it lets the owner mend that" on alpha "ssh -n beta.mesh 'cp good.toml /etc/meshd/meshd.toml && systemctl restart meshd'"
-soon "beta runs the release" 60 runs_new
-end_transfers
-
-echo "== with a session that dies"
-back_to_old
-begin_transfers
-on alpha "exec ssh -tt -o SetEnv=DOOMED=1 beta.mesh '$upgrade' </dev/null" >"$work/session" 2>&1 &
-for _ in $(seq 3000); do
-    ! grep -q 'Unpacking meshd' "$work/session" || break
-    sleep 0.1
+for case in ${CASES:-usual broken killed}; do
+    echo "== $case"
+    ! is_new >/dev/null || back_to_old
+    begin_transfers
+    "case_$case"
+    end_transfers
 done
-step "the session dies while dpkg unpacks" on alpha "pkill -KILL -f '^ssh .*DOOMED'"
-step "before it was done" test -z "$(grep 'Setting up meshd' "$work/session" || true)"
-soon "beta has the release" 900 is_new
-soon "and runs it" 300 runs_new
-end_transfers
 echo passed
