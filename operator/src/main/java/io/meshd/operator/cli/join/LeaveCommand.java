@@ -67,7 +67,8 @@ public final class LeaveCommand implements Command {
     public CommandSpec spec() {
         return CommandSpec.of("leave", "Leave the mesh, so that this host can join another one.")
                 .saying("The command tells the peers that this host is gone, stops the daemon, and removes the",
-                        "trust in all hosts, the settings that `meshd join` writes, and what the daemon remembers",
+                        "trust in all hosts, claims, exposed ports, the exit node, the settings of `meshd join`,",
+                        "and what the daemon remembers",
                         "of the mesh. Open invitations of this host end.",
                         "",
                         "The key of this host, its name, WireGuard devices without an expiry and further networks stay; the",

@@ -62,12 +62,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Leaving {
     private static final int MARK_BYTES_MAX = 1 << 21;
-    /** What {@code join}, {@code claim}, {@code forward}, {@code expose} and {@code cert} write, as table and key. */
+    /** What {@code join}, {@code claim}, {@code exit}, {@code forward}, {@code expose} and {@code cert} write, as table and key. */
     private static final List<List<String>> SETTINGS = List.of(List.of("node", "network_id"),
             List.of("node", "prefixes"), List.of("tun", "address"), List.of("tun", "prefix_len"),
             List.of("tun", "addresses"), List.of("tun", "derive_from"), List.of("userspace", "forward"),
             List.of("userspace", "expose"), List.of("userspace", "all_users"), List.of("services", "https"),
-            List.of("services", "certificates"));
+            List.of("services", "certificates"), List.of("gateway", "forward"), List.of("gateway", "masquerade"),
+            List.of("gateway", "exit"));
     /** What the daemon remembers of a mesh. */
     private static final List<String> MEMORIES = List.of("known_peers.json", "known_peers", "invitations.json",
             "introduced", "last_trusted", "recovery", "renewed_keys", InternetAccess.BOOT_FILE,

@@ -74,6 +74,24 @@ final class LeaveCommandTest {
     }
 
     @Test
+    void theNextMeshGetsNoOfferAndTheInternetStaysOpen() throws IOException {
+        String peer = shell.run("identity", "show", "--json").done().json().get("peer_id").asText();
+        Files.writeString(home.config(), """
+                [gateway]
+                forward = ["192.168.50.0/24"]
+                masquerade = ["192.168.50.0/24"]
+                exit = "%s"
+                [services]
+                https = ["wiki=3000"]
+                certificates = ["wiki"]
+                """.formatted(peer));
+
+        leave(shell, "--yes").done();
+
+        assertThat(home.config()).content().doesNotContain("=");
+    }
+
+    @Test
     void canBeRepeatedAndSaysWhenThereIsNoMesh() throws IOException {
         leave(shell, "--yes").done();
 
