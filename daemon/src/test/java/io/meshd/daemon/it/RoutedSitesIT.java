@@ -56,6 +56,8 @@ class RoutedSitesIT {
         await(SOON, () -> assertThat(type(beta, ofTunnel)).as("a longer route of the host").contains("dev other"));
         type(beta, "ip link delete other");
 
+        assertThat(beta.meshd("doctor").out()).doesNotContain("is inside the mesh");
+
         beta.kill9();
         beta.up();
         await(SOON, () -> assertSucceeds(beta.ping(address)));

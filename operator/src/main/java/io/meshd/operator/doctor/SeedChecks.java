@@ -115,11 +115,12 @@ final class SeedChecks {
         }
     }
 
+    /** A LAN behind a peer does not count, because tunnels ignore its route. */
     private boolean isInMesh(IpAddress address) {
         Prefix v4 = subject.config().tun().deriveFrom().v4();
         Prefix v6 = subject.config().tun().deriveFrom().v6();
         return Stream.concat(Stream.of(v4, v6).filter(range -> range != null),
-                subject.peers().stream().flatMap(peer -> peer.prefixes().stream()))
+                subject.peers().stream().flatMap(peer -> peer.prefixes().stream()).filter(Prefix.host(address)::equals))
                 .anyMatch(prefix -> prefix.contains(address) && prefix.length() > localLength(address));
     }
 
