@@ -62,7 +62,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Leaving {
     private static final int MARK_BYTES_MAX = 1 << 21;
-    /** What {@code join}, {@code claim}, {@code exit}, {@code forward}, {@code expose} and {@code cert} write, as table and key. */
+    /** What commands write for one mesh, as table and key. */
     private static final List<List<String>> SETTINGS = List.of(List.of("node", "network_id"),
             List.of("node", "prefixes"), List.of("tun", "address"), List.of("tun", "prefix_len"),
             List.of("tun", "addresses"), List.of("tun", "derive_from"), List.of("userspace", "forward"),
