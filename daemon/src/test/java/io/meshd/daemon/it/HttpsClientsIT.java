@@ -159,10 +159,8 @@ class HttpsClientsIT {
                                         forgery.alternative.isEmpty()
                                                 ? ""
                                                 : "-addext subjectAltName=" + forgery.alternative));
-                servers.append(
-                        "server { listen %1$d ssl; ssl_certificate %2$s/%1$d.crt; ssl_certificate_key "
-                                + "%2$s/%1$d.key; return 204; }"
-                                        .formatted(port, folder));
+                servers.append(("server { listen %1$d ssl; ssl_certificate %2$s/%1$d.crt; "
+                        + "ssl_certificate_key %2$s/%1$d.key; return 204; }").formatted(port, folder));
                 urls.add("https://" + forgery.host + ":" + port + "/");
             }
         }
