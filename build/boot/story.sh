@@ -218,7 +218,7 @@ second_boot() {
     step "is purged" dpkg -P meshd
     step "leaves no process" has_no_daemon
     step "leaves no link" is_link_gone
-    step "leaves the key even so" test "$(key)" = "$(cat /story/key)"
+    step "leaves no key" test ! -e /var/lib/meshd
     say "passed"
     systemctl poweroff
 }

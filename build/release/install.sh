@@ -77,5 +77,6 @@ for suite in "${suites[@]}"; do
     step "which leaves no rule, route or name" diff <(echo "$before") <(on beta "$network")
     step "no table and no process" on beta "! nft list tables | grep meshd && ! pgrep -f 'io[.]meshd'"
     step "and keeps the key" on beta "test -s /var/lib/meshd/identity"
+    step "until the purge" on beta "apt-get purge -y meshd && ! ls -d /var/lib/meshd && ! ls -A /etc/meshd"
 done
 echo passed

@@ -314,7 +314,7 @@ class PackageIT {
 
     @Test
     @Order(7)
-    void upgradeRemovalAndPurgingLeaveTheKeys() throws IOException {
+    void onlyPurgingDeletesTheKeys() throws IOException {
         String identity = Files.readString(service().tree.file("/var/lib/meshd/identity"));
         long begun = System.nanoTime();
         service().host.run(Duration.ofMinutes(5), service().tree.enter("dpkg", "-i", "/meshd.deb")).orThrow();
@@ -333,23 +333,25 @@ class PackageIT {
         assertKept(identity);
         assertThat(service().tree.file("/usr/lib/meshd")).doesNotExist();
 
-        service().shell("cd /var/lib/meshd; mkdir -p networks/office; cp identity networks/office"
-                + "; touch known_peers.json networks/office/known_peers.json revoked"
-                + " identity.next decisions.unsaved timestamp").orThrow();
-        SystemCommands.Result purged = service().run("dpkg", "-P", "meshd").orThrow();
-        assertThat(purged.out()).contains("rm -r /etc/meshd /var/lib/meshd");
-        assertKept(identity);
-        assertThat(service().shell("cd /var/lib/meshd; find . -type f").out().lines())
-                .contains("./identity", "./networks/office/identity", "./revoked", "./identity.next",
-                        "./decisions.unsaved", "./timestamp")
-                .noneMatch(file -> file.endsWith(".log") || file.endsWith("known_peers.json"));
+        String purge = "set -- purge\n" + Files.readString(ROOT.resolve("packaging/deb/control/postrm"));
+        for (String other : List.of("/usr/local/bin/meshd", "/run/meshd/meshd.pid")) {
+            assertThat(service().shell("mkdir -p /usr/local/bin /run/meshd; echo $$ >" + other + "\n" + purge).out())
+                    .contains("another installation");
+            service().shell("rm " + other).orThrow();
+            assertKept(identity);
+        }
+
+        service().shell("touch /etc/meshd/own.pem").orThrow();
+        service().run("dpkg", "-P", "meshd").orThrow();
+        assertThat(service().tree.file("/var/lib/meshd")).doesNotExist();
+        assertThat(service().shell("ls -A /etc/meshd").out().lines()).containsExactly("own.pem");
     }
 
     /** The user meshd owns the directory, and root purges. */
     @Test
     @Order(8)
     void purgingFollowsNoLinkOfTheDaemonsUser() throws IOException {
-        service().shell("mkdir -p /srv/others/files; touch /srv/others/files/precious; cd /var/lib/meshd"
+        service().shell("mkdir -p /srv/others/files /var/lib/meshd; touch /srv/others/files/precious; cd /var/lib/meshd"
                 + "; rm -rf networks; ln -s /srv/others networks; ln -s /srv/others/files log").orThrow();
         Path script = ROOT.resolve("packaging/deb/control/postrm");
         service().shell("set -- purge\n" + Files.readString(script)).orThrow();
