@@ -1,5 +1,6 @@
 package io.meshd.operator.docs;
 
+import org.commonmark.node.Node;
 import io.meshd.operator.docs.ShellLine.Typed;
 import java.io.IOException;
 import java.io.InputStream;
@@ -68,7 +69,7 @@ final class Site {
     void write(Path folder) throws IOException {
         for (String path : pages.keySet()) {
             // Read the page again, because rendering changes its syntax tree.
-            put(folder.resolve(target(path)), html(Page.of(path)));
+            put(folder.resolve(target(path)), html(path.equals(INDEX) ? front() : Page.of(path)));
         }
         try (InputStream css = Objects.requireNonNull(Site.class.getResourceAsStream("/site/site.css"))) {
             put(folder.resolve("site.css"), new String(css.readAllBytes(), StandardCharsets.UTF_8));
@@ -90,6 +91,21 @@ final class Site {
                 Files.write(copy, Files.readAllBytes(companion));
             }
         }
+    }
+
+    /** Visitors have no checkout, so the commands that install a release replace the README's and their explanation. */
+    private static Page front() {
+        Page page = Page.of(INDEX);
+        Node ofCheckout = firstBlock(page);
+        ofCheckout.insertBefore(firstBlock(Page.of("docs/operations.md")));
+        ofCheckout.getNext().unlink();
+        ofCheckout.unlink();
+        return page;
+    }
+
+    private static Node firstBlock(Page page) {
+        return Stream.iterate(page.node().getFirstChild(), Node::getNext).filter(FencedCodeBlock.class::isInstance)
+                .findFirst().orElseThrow();
     }
 
     private static void put(Path file, String text) throws IOException {

@@ -50,6 +50,12 @@ final class SiteTest {
     }
 
     @Test
+    void theFrontPageInstallsFromTheRelease() {
+        assertThat(FOLDER.resolve("index.html")).content().containsSubsequence("RELEASE_URL/install.sh", "ssh beta.mesh")
+                .doesNotContain("./test", "these two commands");
+    }
+
+    @Test
     void schemasAndExamplesAreWhole() {
         assertThat(FOLDER.resolve("files/docs/schema/common.json")).exists();
         assertThat(FOLDER.resolve("files/docs/examples/embed/client/pom.xml")).exists();
