@@ -10,7 +10,6 @@ import io.meshd.config.files.PidFile;
 import io.meshd.daemon.core.CleanupStack;
 import io.meshd.daemon.core.DaemonContext;
 import io.meshd.daemon.core.Inbox;
-import io.meshd.daemon.core.Overlay;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.core.SystemdNotifier;
 import io.meshd.daemon.host.HostSetup;
@@ -34,7 +33,6 @@ import java.net.BindException;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -230,8 +228,7 @@ final class Daemon {
         private ReadyLine() {}
 
         static String of(Snapshot snapshot, StatusReport.Node node) {
-            String addresses = snapshot.overlays().stream().map(Overlay::toString)
-                    .collect(Collectors.joining(", "));
+            String addresses = String.join(", ", node.addresses());
             String where = node.interfaceName() == null
                     ? "without interface"
                     : "on " + node.interfaceName() + (addresses.isEmpty() ? " without address" : " with " + addresses);

@@ -130,7 +130,7 @@ class StartFailuresIT {
         node.host().run("sysctl", "-qw", "net.ipv6.conf.all.disable_ipv6=1", "net.ipv6.conf.default.disable_ipv6=1")
                 .orThrow();
 
-        node.up();
+        assertThat(node.meshd("up", "--detach").orThrow().out()).contains("10.99.").doesNotContain("fd99:");
 
         assertThat(node.json("status").get("warnings").toString()).contains("IPv6");
         assertThat(node.host().run("ip", "-4", "-o", "addr", "show", "mesh0").orThrow().out())
