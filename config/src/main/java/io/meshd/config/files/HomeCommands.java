@@ -26,8 +26,11 @@ public final class HomeCommands {
     private static final Pattern CONFIGURED = Pattern
             .compile("(?:cert|claim|config|doctor|export|identity|join|leave|peer|plan|service|trust|untrust|up)\\b"
                     + "(?![^`]* -c )");
+    /** Begins a command that names its network itself. */
+    private static final String OF_NETWORK = "`meshd --network ";
 
     private final String program;
+    private final String firstProgram;
     private final String config;
 
     /**
@@ -37,6 +40,7 @@ public final class HomeCommands {
      */
     public HomeCommands(Home home, @Nullable Path config) {
         this.program = home.program() + " ";
+        this.firstProgram = home.first().program();
         this.config = config == null ? "" : "-c " + ShellText.word(config.toString()) + " ";
     }
 
@@ -57,6 +61,6 @@ public final class HomeCommands {
         return own.matcher(text).replaceAll(found -> {
             boolean isConfigured = CONFIGURED.matcher(text).region(found.end(), text.length()).lookingAt();
             return Matcher.quoteReplacement(program + (isConfigured ? config : ""));
-        });
+        }).replace(OF_NETWORK, "`" + firstProgram + " --network ");
     }
 }

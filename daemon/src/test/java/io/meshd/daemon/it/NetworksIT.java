@@ -83,6 +83,7 @@ class NetworksIT {
         await(SOON, () -> log(alpha), () -> assertSucceeds(alpha.ping(inDesk)));
         assertThat(alpha.meshd("reload", OFFICE).orThrow().out()).isNotEmpty();
         assertThat(alpha.meshd("down", OFFICE).orThrow().out()).contains("stopped");
+        assertThat(alpha.meshd("down", OFFICE).err()).contains("the network office is not running");
         assertThat(alpha.json("status").get("networks")).isEmpty();
         assertThat(alpha.host().run("ip", "link", "show", "mesh-office").status()).isNotZero();
         assertThat(desk.json("peers").get("peers").get(0).get("state").asText()).isEqualTo("left");
@@ -97,7 +98,8 @@ class NetworksIT {
 
         // Both networks start again with the daemon.
         alpha.kill9();
-        alpha.up();
+        alpha.meshd("up", "--detach").orThrow();
+        alpha.host().run("ip", "link", "show", "mesh-office").orThrow();
         await(SOON, () -> log(alpha), () -> {
             assertSucceeds(alpha.ping(inNas));
             assertSucceeds(alpha.ping(inDesk));
@@ -112,7 +114,7 @@ class NetworksIT {
         Path config = Files.createDirectories(alpha.host().home().resolve("networks/lab")).resolve("meshd.toml");
         Files.writeString(config, "[tun]\nmtu = 7\n");
 
-        alpha.up();
+        assertThat(alpha.meshd("up", "--detach").orThrow().err()).contains("network lab is not ready");
 
         await(SOON, () -> log(alpha),
                 () -> assertThat(alpha.json("status").get("warnings").toString()).contains("network lab does not"));
@@ -124,6 +126,9 @@ class NetworksIT {
         Files.writeString(config, "[tun]\nmtu = 1300\n");
         assertThat(alpha.meshd("up", "--network", "lab").orThrow().out()).contains("mesh-lab");
         assertThat(alpha.json("status").get("warnings")).isEmpty();
+        alpha.meshd("expose", "--https", "wiki", "8080", "--network", "lab").orThrow();
+        assertThat(alpha.meshd("status", "--home", alpha.host().home().toString()).out())
+                .contains("`meshd --home " + alpha.host().home() + " --network lab invite`");
     }
 
     @Test

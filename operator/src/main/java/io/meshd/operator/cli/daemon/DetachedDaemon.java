@@ -57,10 +57,18 @@ public final class DetachedDaemon {
 
     private DetachedDaemon() {}
 
-    /** Starts the daemon and prints its ready line. */
+    /** Starts the daemon, prints its ready line, and waits for its further networks. */
     static int start(Invocation invocation, Overrides overrides, List<String> arguments)
             throws CommandException, ConfigException, IOException, InterruptedException {
         invocation.line(launch(invocation, invocation.configFile(), overrides, arguments));
+        Home first = invocation.home().first();
+        for (String network : first.networks()) {
+            try {
+                String _ = awaitNetwork(first.network(network));
+            } catch (ControlException | IOException e) {
+                invocation.warn("the network " + network + " is not ready: " + e.getMessage());
+            }
+        }
         return ExitStatus.DONE;
     }
 
@@ -121,6 +129,10 @@ public final class DetachedDaemon {
         if (PidFile.runningPid(network.first()).isEmpty()) {
             String _ = launch(invocation, null, Overrides.NONE, List.of("up"));
         }
+        return awaitNetwork(network);
+    }
+
+    private static String awaitNetwork(Home network) throws ControlException, IOException {
         return new ControlClient(network.first().socket())
                 .report(new ControlRequest.StartNetwork(Objects.requireNonNull(network.network()))).path("ready")
                 .asText();

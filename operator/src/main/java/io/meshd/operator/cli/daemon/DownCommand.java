@@ -51,15 +51,15 @@ public final class DownCommand implements Command {
     public int run(Invocation invocation)
             throws CommandException, ControlException, IOException, InterruptedException {
         OptionalLong pid = PidFile.runningPid(invocation.home());
+        String network = invocation.home().network();
         boolean opens = invocation.has(OPEN);
         if (pid.isPresent()) {
             stop(invocation, pid);
-            String network = invocation.home().network();
             invocation.line(network == null
                     ? "stopped meshd (pid " + pid.getAsLong() + ")"
                     : "stopped the network " + network);
         } else if (!removeRemains(invocation) && !opens) {
-            throw CommandException.failed("meshd is not running"
+            throw CommandException.failed((network == null ? "meshd" : "the network " + network) + " is not running"
                     + (InternetAccess.isClosed() ? "; " + InternetAccess.CLOSED : ""));
         }
         if (opens) {

@@ -1,5 +1,7 @@
 package io.meshd.operator.cli.report;
 
+import io.meshd.config.files.HomeCommands;
+import io.meshd.config.files.Home;
 import io.meshd.identity.Prefix;
 import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.cli.common.LineBreaks;
@@ -73,9 +75,11 @@ final class ReportText {
         }
         report.warnings().forEach(
                 warning -> text.append(paint.in(Colour.YELLOW, "warning: " + warning)).append('\n'));
-        report.networks().forEach(further -> text.append('\n')
-                .append(paint.in(Colour.BOLD, "NETWORK " + further.network())).append('\n')
-                .append(status(further, paint, now)));
+        for (StatusReport further : report.networks()) {
+            String name = Objects.requireNonNull(further.network());
+            text.append('\n').append(paint.in(Colour.BOLD, "NETWORK " + name)).append('\n')
+                    .append(new HomeCommands(Home.system().network(name), null).inResult(status(further, paint, now)));
+        }
         return text.toString();
     }
 
