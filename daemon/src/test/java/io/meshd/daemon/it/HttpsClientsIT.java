@@ -99,7 +99,7 @@ class HttpsClientsIT {
                         + "-Dhttps.proxyPort=1080'; ",
                 List.of(), List.of());
 
-        type(laptop, "meshd cert --trust --system --remove");
+        assertThat(type(laptop, "meshd cert --trust --system --remove 2>&1")).contains("still trust the mesh");
         assertThat(attempt(laptop, "curl -sS https://wiki.mesh").err()).contains("certificate problem");
     }
 

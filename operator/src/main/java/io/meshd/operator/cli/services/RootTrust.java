@@ -102,6 +102,13 @@ final class RootTrust {
                 && noted.removeIf(entry -> entry.user().equals(user) && outdated.contains(entry.root()))) {
             TrustedRoots.write(invocation.home(), noted);
         }
+        if (root == null) {
+            noted.stream().map(TrustedRoots.Entry::user).distinct().filter(other -> !other.equals(user))
+                    .forEach(other -> invocation.note(other.equals(TrustedRoots.SYSTEM)
+                            ? "the system still trusts the mesh: repeat this with --system"
+                            : "the browsers of " + other + " still trust the mesh: repeat this as that user, "
+                                    + "without --system"));
+        }
         return status;
     }
 
