@@ -67,7 +67,7 @@ class PolicyBench {
         for (int round = 0; round <= ROUNDS; round++) {
             for (int i = 0; i < files.size(); i++) {
                 Path file = files.get(i);
-                alpha.meshd("policy", "apply", file.toString(), "--yes").orThrow();
+                alpha.meshd("policy", "apply", file.toString(), "--yes", "--overwrite").orThrow();
                 Waits.await(Duration.ofSeconds(10), () -> assertThat(PortScan.probe(beta.host(), address, "tcp/22"))
                         .isEqualTo(file.equals(open) ? PortScan.Seen.OPEN : PortScan.Seen.REFUSED));
                 LabHost.pause(Duration.ofSeconds(1));
