@@ -33,6 +33,16 @@ public class Supervisor {
         return new StartCommands(new HostView(), home).hasUnit();
     }
 
+    /** Whether the package's unit starts at boot. */
+    public boolean isEnabled() throws IOException, InterruptedException {
+        try {
+            systemctl("is-enabled", "meshd");
+            return true;
+        } catch (CommandException _) {
+            return false;
+        }
+    }
+
     /** Starts the package's unit, now and at each boot. Fails as {@link #restart} does. */
     public void enable() throws CommandException, IOException, InterruptedException {
         systemctl("enable", "--now", "meshd");

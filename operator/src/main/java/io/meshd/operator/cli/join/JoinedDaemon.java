@@ -73,6 +73,10 @@ final class JoinedDaemon {
         long begunNanos = System.nanoTime();
         String line = reloadOrStart();
         startTime = Duration.ofNanos(System.nanoTime() - begunNanos);
+        if (invocation.configFile() == null && supervisor.hasUnit(invocation.home().first())
+                && !supervisor.isEnabled()) {
+            invocation.warn("the service does not start at boot. Run as root: systemctl enable meshd");
+        }
         return line;
     }
 
@@ -87,7 +91,7 @@ final class JoinedDaemon {
         if (pid.isPresent()) {
             try {
                 if (invocation.daemon().ask(ControlRequest.Simple.RELOAD, ReloadReport.class).applied()) {
-                    return "the running daemon (pid " + pid.getAsLong() + ") has joined the network";
+                    return "the running daemon (pid " + pid.getAsLong() + ") has joined the mesh";
                 }
             } catch (NotRunningException _) {
                 // The daemon is starting or ending, so it may not have read the new configuration.

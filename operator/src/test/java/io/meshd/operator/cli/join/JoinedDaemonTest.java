@@ -1,5 +1,6 @@
 package io.meshd.operator.cli.join;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -61,6 +62,11 @@ final class JoinedDaemonTest {
         @Override
         public boolean hasUnit(Home home) {
             return hasUnit;
+        }
+
+        @Override
+        public boolean isEnabled() {
+            return restarted.contains("enabled");
         }
 
         @Override
@@ -169,12 +175,23 @@ final class JoinedDaemonTest {
 
         assertThat(bringUp()).isEqualTo("started the service meshd, now and at each boot");
         assertThat(supervisor.restarted).containsExactly("enabled");
+        assertThat(err.size()).isZero();
 
         supervisor.fault = "Unit meshd.service is masked.";
         assertThatThrownBy(this::bringUp).isInstanceOf(CommandException.class)
                 .hasMessage(
                         "this host has joined, but its daemon does not run: Unit meshd.service is masked. Run as root: "
                                 + "systemctl enable --now meshd");
+    }
+
+    @Test
+    void aServiceThatWasOnlyStartedDrawsAWarning() throws Exception {
+        supervisor.hasUnit = true;
+        supervisor.unit = "meshd.service";
+
+        bringUp();
+
+        assertThat(err.toString(UTF_8)).contains("does not start at boot", "systemctl enable meshd");
     }
 
     @Test
