@@ -156,8 +156,12 @@ final class Leaving {
 
     /** The devices that stay, and that only the rules of the mesh have limited so far. */
     List<String> freedDevices() {
+        return Files.exists(home.hasRules()) ? stayingDevices() : List.of();
+    }
+
+    private List<String> stayingDevices() {
         return entries.stream()
-                .filter(entry -> entry.key() instanceof AuthorizedKey.Stock && Files.exists(home.hasRules())
+                .filter(entry -> entry.key() instanceof AuthorizedKey.Stock
                         && trustFiles.stream().noneMatch(file -> file.toString().equals(entry.source())))
                 .map(entry -> entry.key().name()).toList();
     }
@@ -172,7 +176,7 @@ final class Leaving {
     }
 
     String question() {
-        return "leave the network " + name()
+        return "leave the mesh " + name()
                 + (mesh.members().isEmpty() ? "" : " with " + mesh.text())
                 + (forgetsKey ? ", and delete the key of this host" : "") + "?";
     }
@@ -355,8 +359,7 @@ final class Leaving {
     /** Starts the daemon again if it has other work; else keeps it from starting at boot. */
     private void goOn(boolean wasRunning, String unit, List<String> options)
             throws CommandException, ConfigException, IOException, InterruptedException {
-        boolean isNeeded = !home.networks().isEmpty()
-                || entries.stream().anyMatch(entry -> entry.key() instanceof AuthorizedKey.Stock);
+        boolean isNeeded = !home.networks().isEmpty() || !stayingDevices().isEmpty();
         if (isNeeded && wasRunning) {
             if (unit.isEmpty()) {
                 String _ = UpCommand.launch(invocation, options);

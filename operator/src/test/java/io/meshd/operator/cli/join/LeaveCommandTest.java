@@ -115,7 +115,7 @@ final class LeaveCommandTest {
         Shell.Outcome refused = leave(shell.typing("n\n"));
 
         assertThat(refused.status()).isEqualTo(1);
-        assertThat(refused.err()).contains("leave the network home-net with beta? [y/N]", "nothing was changed");
+        assertThat(refused.err()).contains("leave the mesh home-net with beta? [y/N]", "nothing was changed");
         assertThat(home.operatorTrust().resolve("beta.pub")).exists();
         assertThat(leave(shell.typing("")).status()).isEqualTo(1);
 
