@@ -264,7 +264,7 @@ public final class KeySpecs {
 
     static final KeySpec.One<String> CIPHER = one("tunnel.cipher", ValueType.oneOf(List.of("auto", "chacha20")),
             "auto",
-            "Cipher between meshd hosts. auto: AES-256-GCM if both have processor instructions for it, else "
+            "Cipher between meshd hosts. auto: AES-256-GCM if both have AES instructions and OpenSSL, else "
                     + "ChaCha20-Poly1305. chacha20: always that one.");
 
     static final KeySpec.One<Boolean> KERNEL = one("tunnel.kernel", ValueType.flag(), false,

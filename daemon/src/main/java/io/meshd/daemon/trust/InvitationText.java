@@ -65,7 +65,7 @@ final class InvitationText {
             case EXPIRED -> "the invitation has expired";
             case USED -> "another host has used the invitation";
             case CANCELLED -> "the invitation was cancelled";
-            case FOREIGN -> "the invitation is for another network, or the new host is this one";
+            case FOREIGN -> "the invitation is for another mesh, or the new host is this one";
             case CONFLICT -> "it contradicts the trust here";
             case ALTERED -> "its key is that of an invitation";
             case REVOKED -> "its key was untrusted here";

@@ -222,7 +222,7 @@ class DoctorIT {
 
         List<Finding> now = doctor(alpha);
 
-        found(now, "networks", "warn", "another network than default");
+        found(now, "networks", "warn", "another mesh than default");
         found(now, "prefixes", "warn", "which the trust here does not grant");
         found(now, "sources", "warn", "does not own 192.168.77.1");
         for (String cured : List.of("one-sided-trust", "mtu", "seeds", "nat", "cloned-key", "version")) {

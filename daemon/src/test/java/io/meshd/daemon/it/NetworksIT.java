@@ -127,7 +127,7 @@ class NetworksIT {
         assertThat(alpha.meshd("up", "--network", "lab").orThrow().out()).contains("mesh-lab");
         assertThat(alpha.json("status").get("warnings")).isEmpty();
         alpha.meshd("expose", "--https", "wiki", "8080", "--network", "lab").orThrow();
-        assertThat(alpha.meshd("status", "--home", alpha.host().home().toString()).out())
+        assertThat(alpha.meshd("status").out())
                 .contains("`meshd --home " + alpha.host().home() + " --network lab invite`");
     }
 

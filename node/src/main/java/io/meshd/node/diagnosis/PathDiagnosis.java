@@ -86,7 +86,7 @@ public final class PathDiagnosis {
         boolean hasSession = peer.tunnel.hasSession(nowNanos);
         if (peer.framesOnly) {
             return new Verdict(Cause.OTHER_NETWORK, "No packets are exchanged with " + peer.name() + ".",
-                    "It is in another network or uses another version of the protocol.",
+                    "It is in another mesh or uses another version of the protocol.",
                     "Compare node.network_id and `meshd version` on both hosts.");
         }
         // The session of a peer that has left remains until it expires.

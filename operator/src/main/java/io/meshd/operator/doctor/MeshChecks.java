@@ -214,7 +214,7 @@ final class MeshChecks {
         for (PeersReport.Peer peer : snapshot.peers().peers()) {
             if (snapshot.routes().routes().stream()
                     .anyMatch(route -> route.peer().equals(peer.name()) && OTHER_NETWORK.equals(route.reason()))) {
-                findings.warn(Topic.NETWORKS, peer.name() + " is in another network than " + status.node().networkId(),
+                findings.warn(Topic.NETWORKS, peer.name() + " is in another mesh than " + status.node().networkId(),
                         "set node.network_id = \"" + status.node().networkId()
                                 + "\" on that host, or `meshd untrust` it here");
             }
@@ -237,7 +237,7 @@ final class MeshChecks {
                     + "trusted here",
                     "if one of your hosts cannot connect, run `meshd export` there, then here: meshd trust KEY");
         }
-        findings.passUnlessFound(Topic.NETWORKS, "no peer is in another network");
+        findings.passUnlessFound(Topic.NETWORKS, "no peer is in another mesh");
         findings.passUnlessFound(Topic.PREFIXES, "no peer claims more than it was granted");
         findings.passUnlessFound(Topic.KNOCKS, "no untrusted key tries to connect");
 

@@ -51,7 +51,8 @@ final class SiteTest {
 
     @Test
     void theFrontPageInstallsFromTheRelease() {
-        assertThat(FOLDER.resolve("index.html")).content().containsSubsequence("RELEASE_URL/install.sh", "ssh beta.mesh")
+        assertThat(FOLDER.resolve("index.html")).content()
+                .containsSubsequence("RELEASE_URL/install.sh", "ssh beta.mesh")
                 .doesNotContain("./test", "these two commands");
     }
 

@@ -326,7 +326,7 @@ final class PlantedFaultsTest {
                         HealthyNode.peer(MemberState.ALIVE, PeersReport.Path.NONE,
                                 "It may not trust this host. To change that, run there: meshd trust ID --name alpha"))),
                 warns(Topic.KNOCKS, "3 handshakes", "meshd export", p -> p.up().knocks = 3),
-                warns(Topic.NETWORKS, "beta is in another network than home-net", "node.network_id",
+                warns(Topic.NETWORKS, "beta is in another mesh than home-net", "node.network_id",
                         p -> p.up().routes.set(0, new RoutesReport.Route("10.42.1.0/24", "beta", null,
                                 PathClass.DIRECT, false, "its owner is of another network"))),
                 warns(Topic.PREFIXES, "beta claims 192.168.50.0/24", " approve beta",

@@ -22,7 +22,7 @@ public final class InviteCancelCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return CommandSpec.of("invite cancel", "Withdraw an invitation, so that nobody can use it.")
+        return CommandSpec.of("invite cancel", "Cancel an invitation, so that nobody can use it.")
                 .taking("ID", 1, 1)
                 .saying("ID is the one that `meshd invite list` shows, the name that the invitation grants, or the",
                         "token. If the invitation was used, end the trust in the new host with `meshd untrust NAME`.",

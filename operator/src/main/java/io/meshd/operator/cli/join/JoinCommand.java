@@ -85,7 +85,7 @@ public final class JoinCommand implements Command {
                 .with(CommandSpec.value(NAME, "N",
                         "name of this host; default: node.name, or its hostname"),
                         UserspaceOption.option(),
-                        CommandSpec.flag(FORCE, "leave the configured network, or give up the configured address"),
+                        CommandSpec.flag(FORCE, "replace the configured network ID or address; all trust stays"),
                         CommandSpec.flag(MERGE, "merge the present mesh of this host with that of the inviter"),
                         CommandSpec.flag(NO_INTRODUCER, "trust only the inviter, and follow no administrator"))
                 .example("sudo meshd join meshd://AZ…", "with the invitation")

@@ -120,7 +120,7 @@ final class Joining {
         }
         TrustStore store = Setup.store(home, config, former);
         PresentMesh mesh = PresentMesh.of(store, invocation.environment().clock().instant());
-        // With another network_id, --force leaves the present mesh.
+        // Another network_id ends the traffic with the present mesh.
         if (!options.merge && config.node().networkId().equals(invitation.networkId())) {
             requireOneMesh(home, mesh, invitation);
         }
@@ -212,7 +212,8 @@ final class Joining {
             throw CommandException.failed("this host is in the network " + network + ", but the invitation is for "
                     + invitation.networkId() + ": "
                     + (home.network() == null ? "--network NAME joins that one too, and " : "")
-                    + "--force leaves " + network);
+                    + "`meshd leave` leaves " + network
+                    + ". --force changes only node.network_id, and keeps all trust");
         }
         List<Prefix> owned = config.configuredPrefixes();
         if (!owned.isEmpty() && !has(granted)) {
@@ -222,7 +223,7 @@ final class Joining {
         }
         if (!config.tun().deriveFrom().equals(ranges()) && isConfigured("tun.derive_from")) {
             throw CommandException
-                    .failed("tun.derive_from differs from that of the network in the invitation: --force changes it");
+                    .failed("tun.derive_from differs from that of the mesh in the invitation: --force changes it");
         }
     }
 

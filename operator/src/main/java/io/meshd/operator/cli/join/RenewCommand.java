@@ -65,8 +65,8 @@ public final class RenewCommand implements Command {
                 .saying("Other hosts learn the new key at once; those that are away learn it from others when they",
                         "return. WireGuard devices of this host need a new configuration.",
                         "",
-                        "If somebody has stolen the present key, run `meshd untrust` on an administrator instead: the",
-                        "thief could renew the key, too.")
+                        "If somebody has stolen the present key, run `meshd invite --replace NAME` on an",
+                        "administrator instead: the thief could renew the key, too.")
                 .reporting()
                 .with(AdminCommand.recovery(),
                         CommandSpec.flag(FORCE, "continue even if no other host learns the new key now"))

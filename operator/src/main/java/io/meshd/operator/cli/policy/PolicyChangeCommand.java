@@ -57,7 +57,7 @@ public final class PolicyChangeCommand implements Command {
                 new PolicyChangeCommand(PolicyRequest.Action.ALLOW, CommandSpec
                         .of("allow", "Let a source reach ports of a destination, on all hosts.")
                         .taking("FROM TO PORTS", 3, 3)
-                        .saying("FROM and TO are a host, a device, a group, a name, an address, a network, or all. TO can",
+                        .saying("FROM and TO are a host, a device, a group, a service name, an address, a network, or all. TO can",
                                 "also be internet. PORTS is a list such as tcp/22,udp/5000-5010,icmp, or all. Replies",
                                 "always pass.",
                                 "",
@@ -94,7 +94,7 @@ public final class PolicyChangeCommand implements Command {
                         .example("sudo meshd name forward corp.example 192.168.50.1 192.168.50.2",
                                 "with a second one")),
                 new PolicyChangeCommand(PolicyRequest.Action.NAME_REMOVE, CommandSpec
-                        .of("name remove", "Remove a name or a forwarded domain.").taking("WORD", 1, 1)
+                        .of("name remove", "Remove a service name or a forwarded domain.").taking("WORD", 1, 1)
                         .example("sudo meshd name remove wiki", "a name that no rule uses")
                         .example("sudo meshd name remove corp.example", "a domain")),
                 new PolicyChangeCommand(PolicyRequest.Action.APPLY, CommandSpec

@@ -55,7 +55,7 @@ public final class ApproveCommand implements Command {
                         "this host has withdrawn, and only if no other offer waits.")
                 .reporting()
                 .with(CommandSpec.values(PREFIX, "CIDR", "approve only this network of the offer"),
-                        CommandSpec.flag(REMOVE, "take back the approval of all networks of the host, or of --prefix"))
+                        CommandSpec.flag(REMOVE, "withdraw the approval of all networks of the host, or of --prefix"))
                 .example("sudo meshd approve office", "all hosts can reach the LAN behind office")
                 .example("sudo meshd approve office --remove", "end this access")
                 .example("sudo meshd approve office --json", "also print which networks these are");
