@@ -561,7 +561,7 @@
                   <name>/usr/lib/meshd/libexec</name>
                   <collect>
                     <from>${maven.multiModuleProjectDirectory}/packaging</from>
-                    <includes>make-*,close-internet,after-install</includes>
+                    <includes>make-*,close-internet,after-install,before-removal</includes>
                     <directories>false</directories>
                   </collect>
                   <mode>0755</mode>
@@ -693,7 +693,7 @@
             <data>
               <type>directory</type>
               <src>${maven.multiModuleProjectDirectory}/packaging</src>
-              <includes>make-*,close-internet,after-install</includes>
+              <includes>make-*,close-internet,after-install,before-removal</includes>
               <mapper>
                 <type>perm</type>
                 <prefix>/usr/lib/meshd/libexec</prefix>

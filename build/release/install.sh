@@ -72,10 +72,12 @@ for suite in "${suites[@]}"; do
     refused "a full disk ends the user's upgrade" 'nothing has changed' as_user "curl -fsSL $url/install.sh | sh"
     step "and the program still works" as_user ".local/bin/meshd version"
 
+    step "beta trusts the root of the mesh" on beta "meshd cert beta && meshd cert --trust --system --yes"
     step "beta's daemon is killed" on beta 'kill -KILL $(systemctl show -P MainPID meshd); systemctl stop meshd'
     step "beta removes meshd" on beta "apt-get remove -y meshd"
     step "which leaves no rule, route or name" diff <(echo "$before") <(on beta "$network")
     step "no table and no process" on beta "! nft list tables | grep meshd && ! pgrep -f 'io[.]meshd'"
+    step "and no root" on beta "! ls /etc/ssl/certs /usr/local/share/ca-certificates | grep meshd"
     step "and keeps the key" on beta "test -s /var/lib/meshd/identity"
     step "until the purge" on beta "apt-get purge -y meshd && ! ls -d /var/lib/meshd && ! ls -A /etc/meshd"
 done
