@@ -61,7 +61,7 @@ by_apt() {
     apt_get install --no-remove $again meshd || fail "apt cannot install meshd"
 }
 
-# by_rpm PROGRAM FOLDER
+# by_rpm PROGRAM FOLDER OPTION...
 by_rpm() {
     check_no_archive
     say "adding the repository in $2/meshd.repo, and its key in /etc/pki/rpm-gpg/meshd.asc"
@@ -70,7 +70,9 @@ by_rpm() {
     printf '%s\n' '[meshd]' name=meshd "baseurl=$url/rpm" gpgcheck=1 repo_gpgcheck=1 \
         gpgkey=file:///etc/pki/rpm-gpg/meshd.asc >"$2/meshd.repo"
     run rpm --import /etc/pki/rpm-gpg/meshd.asc
-    run "$1" install -y meshd || fail "$1 cannot install meshd"
+    program=$1
+    shift 2
+    run "$program" install -y "$@" meshd || fail "$program cannot install meshd"
 }
 
 fetch() {
@@ -154,7 +156,8 @@ main() {
         by_apt
     elif has dnf; then
         is_package=1
-        by_rpm dnf /etc/yum.repos.d
+        # Otherwise dnf keeps an older version.
+        by_rpm dnf /etc/yum.repos.d --best --setopt=meshd.metadata_expire=0
     elif has zypper; then
         is_package=1
         by_rpm zypper /etc/zypp/repos.d
