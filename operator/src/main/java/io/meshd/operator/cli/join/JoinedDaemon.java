@@ -131,7 +131,8 @@ final class JoinedDaemon {
         try {
             supervisor.enable();
         } catch (CommandException e) {
-            throw notRunning(e.getMessage() + " Run as root: systemctl enable --now meshd");
+            String first = String.valueOf(e.getMessage()).contains("masked") ? "systemctl unmask meshd && " : "";
+            throw notRunning(e.getMessage() + " Run as root: " + first + "systemctl enable --now meshd");
         }
         awaitListening("meshd");
         return "started the service meshd, now and at each boot";

@@ -181,7 +181,7 @@ final class JoinedDaemonTest {
         assertThatThrownBy(this::bringUp).isInstanceOf(CommandException.class)
                 .hasMessage(
                         "this host has joined, but its daemon does not run: Unit meshd.service is masked. Run as root: "
-                                + "systemctl enable --now meshd");
+                                + "systemctl unmask meshd && systemctl enable --now meshd");
     }
 
     @Test
