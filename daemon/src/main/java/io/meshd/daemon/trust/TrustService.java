@@ -1,8 +1,10 @@
 package io.meshd.daemon.trust;
 
 import io.meshd.config.Config;
+import io.meshd.config.ConfigException;
 import io.meshd.config.IdentityStore;
 import io.meshd.config.Invited;
+import io.meshd.config.RenewedKeys;
 import io.meshd.config.StoredTrust;
 import io.meshd.config.TrustReading;
 import io.meshd.config.TrustStore;
@@ -15,6 +17,7 @@ import io.meshd.daemon.core.Overlay;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.discovery.KnownPeer;
+import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.rendezvous.InvitationSlots;
@@ -52,6 +55,7 @@ import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Roster;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -78,6 +82,8 @@ public final class TrustService implements Part {
     private static final System.Logger LOG = System.getLogger("io.meshd.node");
 
     private static final int TESTS_TOLD_MAX = 3;
+    private static final String FOREIGN_FILES = "the key of this host was replaced, as by a backup: restart the daemon. "
+            + "Until then it neither makes nor applies decisions";
 
     private final Home home;
     private final InstantSource clock;
@@ -318,6 +324,10 @@ public final class TrustService implements Part {
         }
         isWaiting = true;
         isInTrouble = true;
+        if (hasForeignFiles()) {
+            warn(List.of(Warning.of(FOREIGN_FILES)));
+            return null;
+        }
         TrustKeeper.State state;
         try {
             state = keeper.settle(thisHost(), clock.instant());
@@ -334,6 +344,25 @@ public final class TrustService implements Part {
         isInTrouble = disk.isInTrouble() && !state.isWaiting();
         isWaiting = state.isWaiting() || isInTrouble;
         return state.newName();
+    }
+
+    /** Whether the files are another host's now. The keeper would delete its trust files and overwrite its decisions. */
+    private boolean hasForeignFiles() {
+        Snapshot now = snapshot.get();
+        Path file = now.config().node().identityPath();
+        if (!Files.isRegularFile(file)) {
+            return false;
+        }
+        try {
+            Identity stored = IdentityStore.load(file);
+            PublicKey key = stored.publicKey();
+            stored.destroy();
+            PublicKey own = now.identity().publicKey();
+            return !key.equals(own) && !key.equals(RenewedKeys.of(home).read().present(own));
+        } catch (ConfigException | IOException _) {
+            // A damaged key file must not hold up decisions.
+            return false;
+        }
     }
 
     /** A new network or a concurrent change can open what a test forbids. */
@@ -436,6 +465,8 @@ public final class TrustService implements Part {
         if (Files.exists(home.leaving())) {
             throw new ControlException(ControlException.Code.BUSY,
                     "this host is leaving its mesh: run `meshd leave` again");
+        } else if (hasForeignFiles()) {
+            throw new ControlException(ControlException.Code.FAILED, FOREIGN_FILES);
         }
         try {
             return question.run(keeper, keeper.look(thisHost(), clock.instant()));

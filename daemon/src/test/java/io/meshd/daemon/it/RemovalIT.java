@@ -126,4 +126,25 @@ class RemovalIT {
             terminal.destroy();
         }
     }
+
+    /** The installer starts a daemon before the owner unpacks the backup. */
+    @Test
+    void aDaemonWithAnotherKeyLeavesARestoredBackupAlone() {
+        MeshdHost alpha = mesh.found("alpha");
+        MeshdHost beta = mesh.join(alpha, "beta");
+        mesh.awaitMembers("at first", alpha, beta);
+        alpha.meshd("down").orThrow();
+        LabMesh.shell(alpha, "tar -cf backup.tar --remove-files identity authorized_keys state/decisions");
+        alpha.up();
+
+        LabMesh.shell(alpha, "tar -xpf backup.tar");
+
+        mesh.await("alpha warns", LIMIT, () -> LabMesh.warnings(alpha, ""),
+                warnings -> warnings.stream().anyMatch(text -> text.contains("was replaced")));
+        assertThat(alpha.meshd("invite").err()).contains("restart the daemon");
+        alpha.meshd("down").orThrow();
+        LabMesh.shell(alpha, "tar --compare -f backup.tar");
+        alpha.up();
+        mesh.awaitMembers("after the restart", alpha, beta);
+    }
 }
