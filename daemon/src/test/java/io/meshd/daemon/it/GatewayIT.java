@@ -198,5 +198,9 @@ class GatewayIT extends GatewayLab {
         assertThat(state()).isEqualTo(stopped);
         office.up();
         await(SOON, "after the next start", () -> assertSucceeds(alpha.ping(PRINTER)));
+
+        office.kill9();
+        office.meshd("down").orThrow();
+        assertThat(state()).as("without a daemon").isEqualTo(stopped);
     }
 }
