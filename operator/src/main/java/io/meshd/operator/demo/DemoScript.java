@@ -257,7 +257,8 @@ final class DemoScript {
         begin("alpha's router lets this UDP pass again",
                 "Expected: a direct path again within ten seconds, without lost packets.");
         network.restoreDirectPath();
-        boolean back = demoMonitor.until(BACK_WITHIN, this::isDirect);
+        // If a signal was under way just now, the path counts as punched until its next check.
+        boolean back = demoMonitor.until(BACK_WITHIN, () -> demoMonitor.isOf(direct, STRAIGHT));
         double found = demoMonitor.seconds();
         demoMonitor.during(Duration.ofMillis(1_500));
         Flow.Stretch stretch = demoMonitor.stretch(direct);
