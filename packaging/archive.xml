@@ -8,6 +8,12 @@
     <format>tar.gz</format>
   </formats>
   <fileSets>
+    <!-- A folder without an entry of its own would get the umask of whoever unpacks. -->
+    <fileSet>
+      <directory>${packages.folder}/folders</directory>
+      <outputDirectory></outputDirectory>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
     <fileSet>
       <directory>${maven.multiModuleProjectDirectory}/packaging</directory>
       <outputDirectory>bin</outputDirectory>
@@ -51,8 +57,9 @@
       <outputDirectory>native</outputDirectory>
       <includes>
         <include>META-INF/native/*_${netty.arch}.so</include>
-        <include>com/sun/jna/linux-${jna.arch}/*.so</include>
+        <include>com/sun/jna/linux-${jna.arch}/**</include>
       </includes>
+      <directoryMode>0755</directoryMode>
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>

@@ -83,7 +83,7 @@ make_control() {
     cp packaging/deb/all/* "$out/control-all/"
 }
 
-mkdir -p "$out"
+mkdir -p "$out"/folders/{bin,libexec,lib/{systemd/system,sysusers.d},native/{META-INF/native,com/sun/jna},share/polkit-1/rules.d}
 make_runtime
 make_share
 make_control

@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import org.junit.jupiter.api.io.TempDir;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -310,6 +311,14 @@ class PackageIT {
         // may write there.
         assertThat(container().tree.file("/opt/a folder/cache/lock")).exists();
         assertThat(container().shell("ls -A /tmp /home/one").orThrow().out()).isEqualTo("/home/one:\nm\n\n/tmp:\n");
+    }
+
+    @Test
+    @Order(6)
+    void archiveIsReadableAfterAStrictUmask(@TempDir Path folder) {
+        assertThat(SystemCommands.run(List.of("sh", "-ec", "umask 077; tar -C \"$0\" -xzf \"$1\"; find \"$0\"/* ! -perm -o+r",
+                folder.toString(), files("daemon/target/dist", ".tar.gz").getFirst().toString())).orThrow().out())
+                .isEmpty();
     }
 
     @Test
