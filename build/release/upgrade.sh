@@ -68,7 +68,7 @@ holds_back() {
     # Each would take minutes in emulation.
     [[ -z $is_machine ]] || return 0
     step "with $1" on beta "$3 && MESHD_NO_CACHE=1 dpkg-reconfigure meshd"
-    grep -qz "$2.*the earlier version runs on" <<<"$output" || fails "the package does not say why: $output"
+    [[ $output == *"$2"* && $output == *'the earlier version runs on'* ]] || fails "the package does not say why: $output"
     step "the old daemon still runs" test "$(pid)" = "$before"
 }
 
@@ -92,7 +92,10 @@ case_broken() {
     on beta "cp good.toml /etc/meshd/meshd.toml"
     holds_back "a broken further network" office/meshd.toml \
         "mkdir -p /etc/meshd/networks/office && echo nonsense >/etc/meshd/networks/office/meshd.toml"
-    holds_back "a missing key" 'key of this host is gone' "rm -r /etc/meshd/networks && mv /var/lib/meshd/identity ."
+    holds_back "a daemon that does not answer" 'has not said whether' "rm -r /etc/meshd/networks && mkdir /run/meshd/away &&
+        mv /run/meshd/*.sock /run/meshd/away"
+    holds_back "a missing key" 'key of this host is gone' "mv /run/meshd/away/* /run/meshd && mv /var/lib/meshd/identity ."
+    holds_back "another key" 'settings that it has not tried' "meshd identity init"
     holds_back "an untried change of the unit" own.conf \
         "mv identity /var/lib/meshd && install -Dm 644 /dev/null /etc/systemd/system/meshd.service.d/own.conf"
     step "it lets the owner mend that" on alpha "ssh -n beta.mesh 'cp good.toml /etc/meshd/meshd.toml && systemctl restart meshd'"
