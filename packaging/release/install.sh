@@ -51,7 +51,8 @@ by_apt() {
         for file in $list $keyring; do
             cp -p "$work/${file##*/}" "$file" 2>/dev/null || rm "$file"
         done
-        fail "apt cannot read the repository, or refuses its signature; nothing has changed"
+        fail "apt cannot read the repository, or refuses its signature; nothing has changed." \
+            "Check the clock; behind a proxy, use 'sudo -E sh'"
     fi
     # Apt takes a package whose unpacking was interrupted for the newest version.
     again=$(dpkg-query -W -f '${Status}' meshd 2>/dev/null | sed -n 's/.*reinstreq.*/--reinstall/p')
@@ -83,7 +84,7 @@ fetch() {
     fi
 }
 
-# by_archive PREFIX: unpacks into PREFIX/lib, and links the command into PREFIX/bin.
+# by_archive PREFIX PAGE: unpacks into PREFIX/lib, and links the command into PREFIX/bin.
 by_archive() {
     name=meshd-$version-linux-$machine
     has gpgv || fail "the signature needs gpgv: install GnuPG"
@@ -97,15 +98,16 @@ by_archive() {
     key | grep -v '^[-=]' | base64 -d >"$work/key.gpg"
     if ! run gpgv --homedir "$work" --keyring "$work/key.gpg" "$work/SHA256SUMS.asc" "$work/SHA256SUMS" \
         || ! (cd "$work" && grep " $name.tar.gz\$" SHA256SUMS | sha256sum -c); then
-        fail "the archive is not the one that was signed; nothing has changed"
+        fail "the archive is not the one that was signed, or the clock is wrong; nothing has changed"
     fi
     run tar -xzf "$work/$name.tar.gz" --no-same-owner -C "$work" || fail "cannot unpack into $1/lib; nothing has changed"
+    run "$work/$name/bin/meshd" version || fail "meshd cannot run from $1/lib, as with noexec; nothing has changed"
     # A daemon that runs keeps the files that it has open.
     [ ! -e "$1/lib/meshd" ] || mv "$1/lib/meshd" "$work/old"
     mv "$work/$name" "$1/lib/meshd"
     run ln -sf "$1/lib/meshd/bin/meshd" "$1/bin/meshd"
     meshd=$1/bin/meshd
-    say "installed $meshd without a service; see $url/operations.html#other-distributions"
+    say "installed $meshd without a service; see $url/$2"
     [ ! -e "$work/old" ] || say "a daemon that runs keeps the earlier version until you restart it"
 }
 
@@ -150,7 +152,7 @@ main() {
         say "without root, this host runs in user space"
         options=--userspace
         export HOME="${HOME:-$(getent passwd "$(id -u)" | cut -d: -f6)}"
-        by_archive "$HOME/.local"
+        by_archive "$HOME/.local" userspace.html
     elif has apt-get && has dpkg; then
         is_package=1
         by_apt
@@ -162,7 +164,7 @@ main() {
         is_package=1
         by_rpm zypper /etc/zypp/repos.d
     else
-        by_archive /usr/local
+        by_archive /usr/local operations.html#other-distributions
     fi
 
     # Other users can read the arguments of a command, so the token goes by its input.
@@ -173,7 +175,7 @@ main() {
         run systemctl enable --now meshd
         say "unless this host is in a mesh already, run 'sudo meshd invite' here, or 'sudo meshd join TOKEN'"
     else
-        say "installed; 'meshd help' lists the commands"
+        say "installed; '$meshd help' lists the commands"
     fi
 }
 
