@@ -1,5 +1,6 @@
 # Two services, each with its own name in the mesh, and with no port on the host. See docs/operations.md#container.
 # MESHD_IMAGE names the image, and the file "invitation" has the line of `meshd invite --uses 2`.
+# After the loss of a volume, it needs that of `meshd invite --replace wiki`.
 x-meshd: &meshd
   image: ${MESHD_IMAGE:?the image of meshd}
   restart: unless-stopped

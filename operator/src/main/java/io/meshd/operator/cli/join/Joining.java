@@ -396,11 +396,11 @@ final class Joining {
         Founders founders = Founders.decode(welcome.founders());
         switch (verdict) {
             case Admission.Fits(AuthorizedKey.Member entry) -> {
-                Path written = write(entry, founders);
+                Path _ = write(entry, founders);
                 inviterName = entry.name();
                 if (invitation.inviterPrefixes().stream().anyMatch(Prefix::isDefaultRoute)) {
-                    invocation.note(inviterName + " offers a default route. Only you can grant that: add it to "
-                            + written);
+                    invocation.note(inviterName + " offers a default route. Only you can grant that, by `meshd exit " + inviterName
+                            + "`");
                 }
                 offered(entry, answer.inviterAt());
             }

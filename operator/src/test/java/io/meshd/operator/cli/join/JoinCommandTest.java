@@ -480,8 +480,7 @@ final class JoinCommandTest {
                 NOW.plusSeconds(60).getEpochSecond(), List.of(PLACE));
         Shell.Outcome outcome = shell.run("join", InvitationToken.issue(alpha, guest, offer).text()).done();
         assertThat(trust("alpha")).contains("\nprefix=\"10.42.0.0/24\",introducer,");
-        assertThat(outcome.err()).contains("alpha offers a default route. Only you can grant that: add it to ",
-                "alpha.pub");
+        assertThat(outcome.err()).contains("alpha offers a default route. Only you can grant that", " exit alpha`");
     }
 
     @Test
