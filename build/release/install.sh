@@ -72,6 +72,10 @@ for suite in "${suites[@]}"; do
     refused "a full disk ends the user's upgrade" 'nothing has changed' as_user "curl -fsSL $url/install.sh | sh"
     step "and the program still works" as_user ".local/bin/meshd version"
 
+    step "beta restarts on a read-only disk" on beta "mount -o bind,ro /var/lib/meshd{,} && systemctl restart meshd"
+    soon "and answers" 60 on alpha "ssh -o ConnectTimeout=5 beta.mesh true"
+    on beta "systemctl stop meshd && umount /var/lib/meshd && systemctl start meshd"
+
     step "beta trusts the root of the mesh" on beta "meshd cert beta && meshd cert --trust --system --yes"
     step "beta's daemon is killed" on beta 'kill -KILL $(systemctl show -P MainPID meshd); systemctl stop meshd'
     step "beta removes meshd" on beta "apt-get remove -y meshd"

@@ -53,10 +53,15 @@ public final class UserspaceOption {
     private static void requireWritableHome(Invocation invocation) throws CommandException, IOException {
         Home home = invocation.home();
         if (home.equals(Home.system()) && invocation.configFile() == null && !Files.isWritable(home.state())
-                && !Owner.ofThisProcess().isRoot()) {
+                && !Owner.ofThisProcess().isRoot() && !isOwn(home.state())) {
             throw CommandException.failed(home.state() + ": permission denied: run as root, or add --userspace "
                     + "for a host of your own, which needs no rights");
         }
+    }
+
+    /** The service must also start on a disk that has become read-only. */
+    private static boolean isOwn(Path directory) throws IOException {
+        return Files.isDirectory(directory) && Owner.of(directory).uid() == Owner.ofThisProcess().uid();
     }
 
     /** Changes the configuration if the option was given. */
