@@ -316,8 +316,10 @@ class PackageIT {
     @Test
     @Order(6)
     void archiveIsReadableAfterAStrictUmask(@TempDir Path folder) {
-        assertThat(SystemCommands.run(List.of("sh", "-ec", "umask 077; tar -C \"$0\" -xzf \"$1\"; find \"$0\"/* ! -perm -o+r",
-                folder.toString(), files("daemon/target/dist", ".tar.gz").getFirst().toString())).orThrow().out())
+        assertThat(SystemCommands
+                .run(List.of("sh", "-ec", "umask 077; tar -C \"$0\" -xzf \"$1\"; find \"$0\"/* ! -perm -o+r",
+                        folder.toString(), files("daemon/target/dist", ".tar.gz").getFirst().toString()))
+                .orThrow().out())
                 .isEmpty();
     }
 

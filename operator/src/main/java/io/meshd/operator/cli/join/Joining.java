@@ -348,14 +348,13 @@ final class Joining {
      * Writes the file of a host of the mesh. If this host follows the inviter, the file is the daemon's, so that
      * decisions about that host apply here.
      */
-    private Path write(AuthorizedKey.Member entry, @Nullable Founders founders) throws IOException {
+    private void write(AuthorizedKey.Member entry, @Nullable Founders founders) throws IOException {
         Path directory = introducer ? home.admittedTrust() : home.operatorTrust();
         Path file = directory.resolve(entry.name() + GivenKeys.PUB);
         AtomicFile.makeDirectory(directory, home.access());
         AtomicFile.write(file, new TrustFile(new TrustEntry(entry, file.toString()),
                 introducer ? FileOrigin.of(invitation.inviter(), invitation.inviterName(), entry) : null,
                 introducer ? founders : null).text(), Access.PUBLIC);
-        return file;
     }
 
     private Trust.Self self(List<Prefix> granted) {
@@ -396,11 +395,12 @@ final class Joining {
         Founders founders = Founders.decode(welcome.founders());
         switch (verdict) {
             case Admission.Fits(AuthorizedKey.Member entry) -> {
-                Path _ = write(entry, founders);
+                write(entry, founders);
                 inviterName = entry.name();
                 if (invitation.inviterPrefixes().stream().anyMatch(Prefix::isDefaultRoute)) {
-                    invocation.note(inviterName + " offers a default route. Only you can grant that, by `meshd exit " + inviterName
-                            + "`");
+                    invocation.note(
+                            inviterName + " offers a default route. Only you can grant that, by `" + home.program()
+                                    + " exit " + inviterName + "`");
                 }
                 offered(entry, answer.inviterAt());
             }
@@ -426,7 +426,7 @@ final class Joining {
                 Admission.Naming.KEYED, prefixes, contact.relay(), false, seed), Instant.MAX);
         if (verdict instanceof Admission.Fits(AuthorizedKey.Member entry) && introducer
                 && !Revocations.of(home).read().containsKey(contact.key())) {
-            Path _ = write(entry, null);
+            write(entry, null);
         } else if (TrustFiles.member(trusted, contact.key()) == null) {
             invocation.note("this host reaches " + inviterName + " only through " + contact.name()
                     + ", which it does not trust. To change that, run: "
