@@ -109,7 +109,10 @@ public final class EventLog implements Part {
                 String text = name(peer) + " does not trust this host any more";
                 if (administrators.isEmpty() || administrators.contains(peer)) {
                     Warning warning = Warning.of(Warning.Kind.DISTRUSTED, text,
-                            "to join again, ask for a new invitation");
+                            administrators.isEmpty()
+                                    ? "if it has left for good, run `meshd untrust " + name(peer)
+                                            + "`; else ask for its trust or a new invitation"
+                                    : "to join again, ask for a new invitation");
                     exchange(removedBy.put(peer.tunnelKey(), warning), warning);
                 } else {
                     // A member says this when it leaves the mesh.

@@ -59,7 +59,7 @@ class LeaveIT {
         assertThat(left).contains("alpha", "gamma");
         assertThat(beta.meshd("daemon", "status").status()).isEqualTo(1);
         await(LIMIT, () -> assertThat(alpha.json("status").get("warnings").toString())
-                .contains("beta does not trust this host any more"));
+                .contains("beta does not trust this host any more", "untrust beta"));
         assertThat(beta.meshd("leave").orThrow().out()).isEqualTo("this host is in no mesh\n");
 
         join(beta, delta);
