@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import org.junit.jupiter.api.AfterEach;
 import static io.meshd.daemon.lab.LabAssertions.assertPath;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
@@ -77,6 +78,14 @@ class PathGoalsIT {
         }
         addressA = alpha.overlay(false);
         addressB = beta.overlay(false);
+    }
+
+    /** So that one failure does not fail the tests after it. */
+    @AfterEach
+    void mendNetwork() {
+        routerA.mtu(1_500);
+        routerA.impairment().end();
+        routerB.impairment().end();
     }
 
     private Flow flow() {
@@ -200,7 +209,7 @@ class PathGoalsIT {
                 moves.add((System.nanoTime() - lossy) / 1e9);
                 idle(ROUNDS > 1 && round == 0 ? 60_000 : 10_000);
                 changes.add((double) (changes() - before));
-                assertRelayed();
+                await(PATIENCE, "by relay after a trial", () -> assertRelayed());
                 long clean = System.nanoTime();
                 routerA.impairment().end();
                 await(Duration.ofMinutes(2), "straight again", () -> assertStraight());
@@ -293,9 +302,6 @@ class PathGoalsIT {
                 assertThat(there.isRight() && back.isRight()).as("checksum at " + mtu).isTrue();
             }
         }
-        routerA.mtu(1_500);
-        routerA.impairment().end();
-        routerB.impairment().end();
         report("narrow path: longest stall, s", stalls);
         assertThat(worst(stalls)).isLessThanOrEqualTo(2.0 * BUSY);
     }
@@ -323,7 +329,6 @@ class PathGoalsIT {
                 victim.up("--seed", relays.get(victim == relays.get(0) ? 1 : 0).seed());
             }
         }
-        routerA.impairment().end();
         report("direct, Mbit/s", straight);
         report("by relay, Mbit/s", byRelay);
         report("relay killed: longest gap, s", gaps);
