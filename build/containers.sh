@@ -20,12 +20,12 @@ make_host_system() {
             echo StrictHostKeyChecking accept-new >config'
 }
 
-# fetch_dependencies PACKAGE.deb [NAME...]: puts what it needs into apt's cache, because the hosts have no way to Debian's archive.
+# fetch_dependencies PACKAGE.deb: puts what it needs into apt's cache, because the hosts have no way to Debian's archive.
 fetch_dependencies() {
     cp "$1" "$system/root/"
     cp /etc/resolv.conf "$system/etc/resolv.conf"
     in_system "$system" apt-get update -q >"$folder/apt.log"
-    in_system "$system" apt-get install -y -q --download-only "/root/$(basename "$1")" "${@:2}" >>"$folder/apt.log"
+    in_system "$system" apt-get install -y -q --download-only "/root/$(basename "$1")" >>"$folder/apt.log"
     rm -f "$system"/var/cache/apt/archives/meshd_*
     echo 'nameserver 192.168.64.254' >"$system/etc/resolv.conf"
 }

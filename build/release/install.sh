@@ -52,12 +52,10 @@ as_user() { on alpha "id user >/dev/null 2>&1 || useradd -m user; runuser --logi
 for suite in "${suites[@]}"; do
     echo "== $suite"
     make_host_system "$suite"
-    # Debian 13 lacks gpgv, which the archive needs.
-    fetch_dependencies "$release"/apt/pool/meshd_*_amd64.deb gpgv
+    fetch_dependencies "$release"/apt/pool/meshd_*_amd64.deb
     start_hosts
     serve
     step "there is no Java" on alpha '! command -v java && ! test -e /usr/lib/jvm'
-    step "alpha has gpgv" on alpha 'command -v gpgv || apt-get install -y gpgv'
     before=$(on beta "$network")
     changed_files
     from_nothing_to_a_ping

@@ -84,10 +84,20 @@ fetch() {
     fi
 }
 
+# Debian 13 has only sqv.
+is_signed() {
+    key | grep -v '^[-=]' | base64 -d >"$work/key.gpg"
+    if has gpgv; then
+        run gpgv --homedir "$work" --keyring "$work/key.gpg" "$1.asc" "$1"
+    else
+        run sqv --keyring "$work/key.gpg" --signature-file "$1.asc" "$1"
+    fi
+}
+
 # by_archive PREFIX PAGE: unpacks into PREFIX/lib, and links the command into PREFIX/bin.
 by_archive() {
     name=meshd-$version-linux-$machine
-    has gpgv || fail "the signature needs gpgv: install GnuPG"
+    has gpgv || has sqv || fail "the signature needs gpgv or sqv: install GnuPG"
     # On the disk of the program, so that the old one stays until the new one is whole.
     mkdir -p "$1/lib" "$1/bin"
     rmdir "$work"
@@ -95,9 +105,7 @@ by_archive() {
     for file in SHA256SUMS SHA256SUMS.asc "$name.tar.gz"; do
         fetch "$file" || fail "cannot download into $1/lib; nothing has changed"
     done
-    key | grep -v '^[-=]' | base64 -d >"$work/key.gpg"
-    if ! run gpgv --homedir "$work" --keyring "$work/key.gpg" "$work/SHA256SUMS.asc" "$work/SHA256SUMS" \
-        || ! (cd "$work" && grep " $name.tar.gz\$" SHA256SUMS | sha256sum -c); then
+    if ! is_signed "$work/SHA256SUMS" || ! (cd "$work" && grep " $name.tar.gz\$" SHA256SUMS | sha256sum -c); then
         fail "the archive is not the one that was signed, or the clock is wrong; nothing has changed"
     fi
     run tar -xzf "$work/$name.tar.gz" --no-same-owner -C "$work" || fail "cannot unpack into $1/lib; nothing has changed"
