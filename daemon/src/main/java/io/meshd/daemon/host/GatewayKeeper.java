@@ -64,6 +64,8 @@ final class GatewayKeeper implements Part {
     private volatile @Nullable Snapshot last;
     /** Whether this host has rules or settings of this class, perhaps from a daemon that was killed. */
     private volatile boolean isUsed;
+    /** News still arrive then, among them that of the own table's removal. They must start no work. */
+    private volatile boolean isClosed;
 
     // Used only by the thread.
     private boolean isTicking;
@@ -180,6 +182,9 @@ final class GatewayKeeper implements Part {
     }
 
     private void keep() {
+        if (isClosed) {
+            return;
+        }
         // In this order, a change in between is noticed next time.
         boolean hasNews = isDue;
         isDue = false;
@@ -295,7 +300,7 @@ final class GatewayKeeper implements Part {
 
     /** Restores everything, and ends the thread. */
     void close() throws InterruptedException {
-        wanted = Wanted.NOTHING;
+        isClosed = true;
         run(this::end);
         // The thread drops what it has not begun when it is shut down.
         if (!settle(TimeUnit.SECONDS.toMillis(CLOSE_SECONDS_MAX))) {

@@ -196,6 +196,7 @@ class GatewayIT extends GatewayLab {
         office.meshd("down").orThrow();
 
         assertThat(state()).isEqualTo(stopped);
+        assertThat(office.host().log("state/meshd.log")).contains("forwards packets").doesNotContain("cannot restore");
         office.up();
         await(SOON, "after the next start", () -> assertSucceeds(alpha.ping(PRINTER)));
 
