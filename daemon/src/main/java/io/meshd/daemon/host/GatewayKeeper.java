@@ -64,7 +64,7 @@ final class GatewayKeeper implements Part {
     private volatile @Nullable Snapshot last;
     /** Whether this host has rules or settings of this class, perhaps from a daemon that was killed. */
     private volatile boolean isUsed;
-    /** News still arrive then, among them that of the own table's removal. They must start no work. */
+    /** Changes are still reported after {@link #close}, such as the removal of the own table. They start no work. */
     private volatile boolean isClosed;
 
     // Used only by the thread.

@@ -1,6 +1,5 @@
 package io.meshd.operator.docs;
 
-import org.commonmark.node.Node;
 import io.meshd.operator.docs.ShellLine.Typed;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,6 +22,7 @@ import org.commonmark.node.Heading;
 import org.commonmark.node.HtmlBlock;
 import org.commonmark.node.Image;
 import org.commonmark.node.Link;
+import org.commonmark.node.Node;
 import org.commonmark.renderer.html.HtmlRenderer;
 
 /**

@@ -213,7 +213,7 @@ final class Joining {
                     + invitation.networkId() + ": "
                     + (home.network() == null ? "--network NAME joins that one too, and " : "")
                     + "`meshd leave` leaves " + network
-                    + ". --force changes only node.network_id, and keeps all trust");
+                    + ". --force changes node.network_id, but keeps all trust");
         }
         List<Prefix> owned = config.configuredPrefixes();
         if (!owned.isEmpty() && !has(granted)) {

@@ -57,9 +57,9 @@ public final class PolicyChangeCommand implements Command {
                 new PolicyChangeCommand(PolicyRequest.Action.ALLOW, CommandSpec
                         .of("allow", "Let a source reach ports of a destination, on all hosts.")
                         .taking("FROM TO PORTS", 3, 3)
-                        .saying("FROM and TO are a host, a device, a group, a service name, an address, a network, or all. TO can",
-                                "also be internet. PORTS is a list such as tcp/22,udp/5000-5010,icmp, or all. Replies",
-                                "always pass.",
+                        .saying("FROM and TO are a host, a device, a group, a service name, an address, a network, or all.",
+                                "TO can also be internet. PORTS is a list such as tcp/22,udp/5000-5010,icmp, or all.",
+                                "Replies always pass.",
                                 "",
                                 "A mesh without rules is open. The first rule closes everything else, so it asks first.")
                         .example("sudo meshd allow staff wiki tcp/443", "the group staff opens the wiki")

@@ -1,7 +1,7 @@
 package io.meshd.operator.cli.report;
 
-import io.meshd.config.files.HomeCommands;
 import io.meshd.config.files.Home;
+import io.meshd.config.files.HomeCommands;
 import io.meshd.identity.Prefix;
 import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.cli.common.LineBreaks;
