@@ -362,6 +362,15 @@ final class HttpsServer implements AutoCloseable {
 
     @Override
     public void close() {
+        if (loop.isShuttingDown()) {
+            return;
+        }
+        // An event loop that ends may leave its sockets open.
+        List<Channel> listening = List.copyOf(listeners.values());
+        loop.submit(() -> {
+            listening.forEach(Channel::close);
+            cut(_ -> true);
+        }).awaitUninterruptibly(1, TimeUnit.SECONDS);
         loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
     }
 }

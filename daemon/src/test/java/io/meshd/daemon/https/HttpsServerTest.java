@@ -363,6 +363,17 @@ class HttpsServerTest {
     }
 
     @Test
+    void closingEndsBothSidesOfARequest() throws IOException {
+        Socket caller = call(GET + "|");
+        head();
+
+        server.close();
+
+        assertThat(read(caller, "<end>")).isEqualTo("<end>");
+        assertThat(read(open.getLast(), "<end>")).isEqualTo("<end>");
+    }
+
+    @Test
     void plainHttpIsToldOfHttps() throws IOException {
         assertThat(read(send(kept(new Socket(UserspaceConfig.LOOPBACK, port)), GET + "|"), "<end>")).contains("400",
                 "https://");
