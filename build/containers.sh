@@ -25,7 +25,7 @@ fetch_dependencies() {
     cp "$1" "$system/root/"
     cp /etc/resolv.conf "$system/etc/resolv.conf"
     in_system "$system" apt-get update -q >"$folder/apt.log"
-    in_system "$system" apt-get install -y -q --download-only "/root/$(basename "$1")" >>"$folder/apt.log"
+    in_system "$system" apt-get install -y -q --download-only ~root/"$(basename "$1")" >>"$folder/apt.log"
     rm -f "$system"/var/cache/apt/archives/meshd_*
     echo 'nameserver 192.168.64.254' >"$system/etc/resolv.conf"
 }
