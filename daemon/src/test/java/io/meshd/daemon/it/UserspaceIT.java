@@ -269,8 +269,7 @@ class UserspaceIT {
         type("meshd down");
         asWith("mount --bind /dev/null /usr/bin/setsid", NOBODY, "meshd up --detach").orThrow();
         String pid = "$(cat .local/state/meshd/run/meshd.pid)";
-        type("kill -INT " + pid + "; kill -TSTP " + pid);
-        assertThat(type(CURL + "--retry 5 --retry-all-errors db; meshd status"))
+        assertThat(type("kill -INT " + pid + "; kill -TSTP " + pid + "; " + CURL + "db; meshd status"))
                 .contains("db sees", "in user space");
     }
 
