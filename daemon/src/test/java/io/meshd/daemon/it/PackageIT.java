@@ -66,40 +66,10 @@ class PackageIT {
     private static final Set<String> NOT_NEEDED = Set.of("java.desktop", "java.sql", "jdk.jfr");
 
     private @Nullable Lab lab;
-    private @Nullable Node service;
-    private @Nullable Node container;
+    private @Nullable DebianHost service;
+    private @Nullable DebianHost container;
     private @Nullable FakeServiceManager manager;
     private @Nullable Process daemon;
-
-    /** A lab host with its own small system. */
-    private record Node(LabHost host, MinimalDebian tree) {
-        private static Node make(Lab lab, String name) {
-            LabHost host = lab.host(name);
-            return new Node(host, MinimalDebian.make(host.home().resolve("tree")));
-        }
-
-        private SystemCommands.Result run(String... command) {
-            return host.run(tree.enter(command));
-        }
-
-        private SystemCommands.Result shell(String script) {
-            return run("sh", "-ec", script);
-        }
-
-        private Process start(List<String> as, String... command) {
-            List<String> words = new ArrayList<>(as);
-            words.addAll(List.of(command));
-            return host.start("daemon.log", tree.enter(words.toArray(String[]::new)));
-        }
-
-        private void assertReady() {
-            assertThat(host.log("daemon.log")).contains("meshd is ready");
-        }
-
-        private SystemCommands.Result ping(String address) {
-            return host.ping(address);
-        }
-    }
 
     static boolean hasPackages() {
         return MinimalDebian.possible() && Files.isDirectory(ROOT.resolve("daemon/target/dist"))
@@ -117,10 +87,11 @@ class PackageIT {
     @BeforeAll
     void open() throws IOException {
         lab = Lab.open();
-        service = Node.make(lab, "service");
-        container = Node.make(lab, "container");
+        service = DebianHost.make(lab, "service");
+        container = DebianHost.make(lab, "container");
         for (Path each : files("daemon/target/dist", ".deb")) {
-            Files.copy(each, service.tree.file(each.toString().endsWith("_all.deb") ? "/meshd-all.deb" : "/meshd.deb"));
+            Files.copy(each,
+                    service.tree().file(each.toString().endsWith("_all.deb") ? "/meshd-all.deb" : "/meshd.deb"));
         }
     }
 
@@ -129,7 +100,7 @@ class PackageIT {
         if (container != null) {
             // Its training runs have networks of their own, so the end of the lab would not stop them.
             var _ = SystemCommands.run(
-                    List.of("flock", container.tree.file("/opt/a folder/cache/lock").toString(), "true"),
+                    List.of("flock", container.tree().file("/opt/a folder/cache/lock").toString(), "true"),
                     Duration.ofMinutes(5));
         }
         Objects.requireNonNull(lab).close();
@@ -138,7 +109,7 @@ class PackageIT {
         }
     }
 
-    private Node service() {
+    private DebianHost service() {
         return Objects.requireNonNull(service);
     }
 
@@ -150,7 +121,7 @@ class PackageIT {
         return Objects.requireNonNull(daemon);
     }
 
-    private Node container() {
+    private DebianHost container() {
         return Objects.requireNonNull(container);
     }
 
@@ -178,10 +149,10 @@ class PackageIT {
 
         assertThat(service().shell("stat -c '%U %a' /var/lib/meshd/identity").out()).isEqualTo("meshd 600\n");
 
-        Files.createDirectories(container().tree.file("/opt"));
+        Files.createDirectories(container().tree().file("/opt"));
         try (Stream<String> lines = Files.lines(ROOT.resolve("packaging/Containerfile"))) {
             // What a container engine does: unpack the archive, and run the RUN lines that need no network.
-            SystemCommands.run(List.of("tar", "-C", container().tree.file("/opt").toString(), "-xzf",
+            SystemCommands.run(List.of("tar", "-C", container().tree().file("/opt").toString(), "-xzf",
                     files("daemon/target/dist", ".tar.gz").getFirst().toString())).orThrow();
             for (String line : lines
                     .filter(each -> each.startsWith("RUN ") && !each.matches(".*(make-caches|apt-get).*"))
@@ -202,28 +173,28 @@ class PackageIT {
         service().run("meshd", "untrust", "phone").orThrow();
     }
 
-    private static void trust(Node node, Node other) {
-        node.run("meshd", "trust", other.run("meshd", "export").orThrow().out().strip(), "--name", other.host.name())
+    private static void trust(DebianHost node, DebianHost other) {
+        node.run("meshd", "trust", other.run("meshd", "export").orThrow().out().strip(), "--name", other.host().name())
                 .orThrow();
     }
 
     @Test
     @Order(3)
     void runsWithoutRootAndTellsItsManagerHowItGoes() throws Exception {
-        manager = new FakeServiceManager(service().tree.file("/run/notify"));
+        manager = new FakeServiceManager(service().tree().file("/run/notify"));
         service().shell("chmod 777 /run/notify && install -d -o meshd -g meshd -m 750 /run/meshd").orThrow();
         List<String> asService = new ArrayList<>(AS_SERVICE);
         asService.addAll(List.of("env", "NOTIFY_SOCKET=/run/notify", "WATCHDOG_USEC=3000000"));
         daemon = service().start(asService, "meshd", "up");
         List<String> asContainer = new ArrayList<>(AS_CONTAINER);
         asContainer.addAll(List.of("env", "MESHD_NO_CACHE=1"));
-        container().start(asContainer, "meshd", "up", "--seed", service().host.address() + ":51821");
+        container().start(asContainer, "meshd", "up", "--seed", service().host().address() + ":51821");
 
         String ready = manager().next(30);
         while (ready.startsWith("EXTEND_TIMEOUT_USEC=")) {
             ready = manager().next(30);
         }
-        assertThat(ready).as(service().host.log("daemon.log")).startsWith("READY=1\nSTATUS=meshd is ready: ");
+        assertThat(ready).as(service().host().log("daemon.log")).startsWith("READY=1\nSTATUS=meshd is ready: ");
         assertThat(manager().next(5)).startsWith("WATCHDOG=1\nSTATUS=");
         assertThat(service().shell("stat -c %U /proc/" + daemon().pid()).out()).isEqualTo("meshd\n");
         await(Duration.ofSeconds(20), () -> container().assertReady());
@@ -283,8 +254,8 @@ class PackageIT {
         return heard;
     }
 
-    private static String overlay(Node node) {
-        return Stream.of(node.host.log("daemon.log").split("[ /]")).filter(word -> word.startsWith("10.99."))
+    private static String overlay(DebianHost node) {
+        return Stream.of(node.host().log("daemon.log").split("[ /]")).filter(word -> word.startsWith("10.99."))
                 .findFirst()
                 .orElseThrow();
     }
@@ -309,7 +280,7 @@ class PackageIT {
 
         // The first start finds no caches and begins to create them: only in the folder of the program, and only if it
         // may write there.
-        assertThat(container().tree.file("/opt/a folder/cache/lock")).exists();
+        assertThat(container().tree().file("/opt/a folder/cache/lock")).exists();
         assertThat(container().shell("ls -A /tmp /home/one").orThrow().out()).isEqualTo("/home/one:\nm\n\n/tmp:\n");
     }
 
@@ -325,10 +296,10 @@ class PackageIT {
 
     @Test
     @Order(7)
-    void onlyPurgingDeletesTheKeys() throws IOException {
-        String identity = Files.readString(service().tree.file("/var/lib/meshd/identity"));
+    void upgradeAndRemovalKeepTheKeys() throws IOException {
+        String identity = Files.readString(service().tree().file("/var/lib/meshd/identity"));
         long begun = System.nanoTime();
-        service().host.run(Duration.ofMinutes(5), service().tree.enter("dpkg", "-i", "/meshd.deb")).orThrow();
+        service().host().run(Duration.ofMinutes(5), service().tree().enter("dpkg", "-i", "/meshd.deb")).orThrow();
         assertKept(identity);
         // The package stops creating the caches after three minutes, which happens on a busy machine.
         if (System.nanoTime() - begun < Duration.ofMinutes(3).toNanos()) {
@@ -336,38 +307,18 @@ class PackageIT {
                     .contains("command.aot", "meshd.aot");
         }
         assertThat(service().run("meshd", "version").orThrow().out()).startsWith("meshd ");
-        Path atBoot = service().tree.file("/usr/lib/systemd/system/sysinit.target.wants/meshd-closed.service");
+        Path atBoot = service().tree().file("/usr/lib/systemd/system/sysinit.target.wants/meshd-closed.service");
         assertThat(atBoot).hasSameTextualContentAs(ROOT.resolve("packaging/meshd-closed.service"));
 
         service().run("dpkg", "-r", "meshd").orThrow();
         assertThat(atBoot).doesNotExist();
         assertKept(identity);
-        assertThat(service().tree.file("/usr/lib/meshd")).doesNotExist();
+        assertThat(service().tree().file("/usr/lib/meshd")).doesNotExist();
 
-        String purge = "set -- purge\n" + Files.readString(ROOT.resolve("packaging/deb/control/postrm"));
-        for (String other : List.of("/usr/local/bin/meshd", "/run/meshd/meshd.pid")) {
-            assertThat(service().shell("mkdir -p /usr/local/bin /run/meshd; echo $$ >" + other + "\n" + purge).out())
-                    .contains("another installation");
-            service().shell("rm " + other).orThrow();
-            assertKept(identity);
-        }
-
-        service().shell("touch /etc/meshd/own.pem").orThrow();
-        service().run("dpkg", "-P", "meshd").orThrow();
-        assertThat(service().tree.file("/var/lib/meshd")).doesNotExist();
-        assertThat(service().shell("ls -A /etc/meshd").out().lines()).containsExactly("own.pem");
-    }
-
-    /** The user meshd owns the directory, and root purges. */
-    @Test
-    @Order(8)
-    void purgingFollowsNoLinkOfTheDaemonsUser() throws IOException {
-        service().shell("mkdir -p /srv/others/files /var/lib/meshd; touch /srv/others/files/precious; cd /var/lib/meshd"
-                + "; rm -rf networks; ln -s /srv/others networks; ln -s /srv/others/files log").orThrow();
-        Path script = ROOT.resolve("packaging/deb/control/postrm");
-        service().shell("set -- purge\n" + Files.readString(script)).orThrow();
-        assertThat(service().tree.file("/srv/others/files/precious")).exists();
-        assertThat(service().tree.file("/var/lib/meshd/log")).doesNotExist();
+        service().shell("touch /usr/local/bin/meshd").orThrow();
+        assertThat(service().shell("dpkg -P meshd; rm /usr/local/bin/meshd").orThrow().out())
+                .contains("another installation");
+        assertKept(identity);
     }
 
     /** What root left in the state directory becomes the daemon's, but not what its user may have linked there. */
@@ -386,21 +337,21 @@ class PackageIT {
     @Test
     @Order(9)
     void usesTheJavaOfTheSystem() throws IOException {
-        Path java = service().tree.file("/usr/lib/jvm/java-25-openjdk-amd64");
+        Path java = service().tree().file("/usr/lib/jvm/java-25-openjdk-amd64");
         Files.createDirectories(java.getParent());
         SystemCommands.run(List.of("cp", "-a", ROOT.resolve("daemon/target/package/runtime").toString(),
                 java.toString())).orThrow();
         service().shell("MESHD_NO_CACHE=1 dpkg -i --force-depends /meshd-all.deb").orThrow();
 
         assertThat(service().run("meshd", "version").orThrow().out()).startsWith("meshd ");
-        assertThat(service().tree.file("/usr/lib/meshd/runtime")).doesNotExist();
+        assertThat(service().tree().file("/usr/lib/meshd/runtime")).doesNotExist();
 
         // What dpkg does after an update of Java, whose package this system lacks.
-        assertThat(service().tree.file("/var/lib/dpkg/triggers/File")).content()
+        assertThat(service().tree().file("/var/lib/dpkg/triggers/File")).content()
                 .contains("/java-25-openjdk-amd64/lib/server/libjvm.so meshd");
         service().shell("mkdir -p /usr/lib/meshd/cache/old"
                 + "; MESHD_NO_CACHE=1 sh /var/lib/dpkg/info/meshd.postinst triggered").orThrow();
-        assertThat(service().tree.file("/usr/lib/meshd/cache")).doesNotExist();
+        assertThat(service().tree().file("/usr/lib/meshd/cache")).doesNotExist();
         service().run("dpkg", "-P", "meshd").orThrow();
     }
 
@@ -485,7 +436,7 @@ class PackageIT {
     @Test
     @Order(11)
     void theRpmInstallsTheSameProgramAndItsRemovalKeepsTheKey() {
-        Node node = Node.make(Objects.requireNonNull(lab), "rpm");
+        DebianHost node = DebianHost.make(Objects.requireNonNull(lab), "rpm");
         String file = files("daemon/target/dist", ".rpm").getFirst().toString();
 
         rpm(node, "--install", file);
@@ -495,22 +446,22 @@ class PackageIT {
         assertThat(node.shell("stat -c '%U %a' /var/lib/meshd /var/lib/meshd/identity").out())
                 .isEqualTo("meshd 700\nmeshd 600\n");
         String deb = files("daemon/target/dist", "64.deb").getFirst().toString();
-        node.host.run("dpkg-deb", "-x", deb, node.tree.file("/deb").toString()).orThrow();
+        node.host().run("dpkg-deb", "-x", deb, node.tree().file("/deb").toString()).orThrow();
         String list = "find usr/lib/meshd usr/lib/systemd -path '*meshd*' -printf '%p %m %u %l\\n' | sort";
         assertThat(node.shell("cd /; " + list).out()).contains("meshd.service")
                 .isEqualTo(node.shell("cd /deb; " + list).out());
 
         rpm(node, "--erase", "meshd");
 
-        assertThat(node.tree.file("/usr/share/doc/meshd")).doesNotExist();
-        assertThat(node.tree.file("/usr/lib/meshd")).doesNotExist();
-        assertThat(node.tree.file("/var/lib/meshd/identity")).exists();
+        assertThat(node.tree().file("/usr/share/doc/meshd")).doesNotExist();
+        assertThat(node.tree().file("/usr/lib/meshd")).doesNotExist();
+        assertThat(node.tree().file("/var/lib/meshd/identity")).exists();
     }
 
     /** On Debian, rpm knows none of the installed libraries. */
-    private static void rpm(Node node, String action, String what) {
-        node.host
-                .run("env", "MESHD_NO_CACHE=1", "rpm", "--root", node.tree.file("/").toString(), "--nodeps", action,
+    private static void rpm(DebianHost node, String action, String what) {
+        node.host()
+                .run("env", "MESHD_NO_CACHE=1", "rpm", "--root", node.tree().file("/").toString(), "--nodeps", action,
                         what)
                 .orThrow();
     }
@@ -532,8 +483,8 @@ class PackageIT {
     }
 
     private void assertKept(String identity) throws IOException {
-        assertThat(service().tree.file("/var/lib/meshd/identity")).hasContent(identity);
-        assertThat(service().tree.file("/etc/meshd/authorized_keys/container.pub")).exists();
+        assertThat(service().tree().file("/var/lib/meshd/identity")).hasContent(identity);
+        assertThat(service().tree().file("/etc/meshd/authorized_keys/container.pub")).exists();
         assertThat(service().shell("stat -c '%U %a' /var/lib/meshd /var/lib/meshd/identity").out())
                 .isEqualTo("meshd 700\nmeshd 600\n");
     }

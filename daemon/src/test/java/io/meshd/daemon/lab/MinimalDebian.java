@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  */
 public final class MinimalDebian {
     /** Packages in addition to the essential ones that every system with logins has. */
-    private static final List<String> BESIDES = List.of("passwd", "libstdc++6", "zlib1g");
+    private static final List<String> BESIDES = List.of("mount", "passwd", "libstdc++6", "zlib1g");
     private static final List<String> MERGED = List.of("bin", "sbin", "lib", "lib64");
     /** Files that scripts create during the installation, so that no package lists them. */
     private static final List<String> SET_UP = List.of("etc/passwd", "etc/group", "etc/shadow", "etc/gshadow",
