@@ -47,6 +47,7 @@
     <!-- 4.2.19 and later lack their native artifacts. -->
     <netty.version>4.2.18.Final</netty.version>
     <commons-cli.version>1.11.0</commons-cli.version>
+    <commons-compress.version>1.28.0</commons-compress.version>
     <commonmark.version>0.29.0</commonmark.version>
     <json-schema.version>2.0.8</json-schema.version>
     <prometheus.version>1.10.0</prometheus.version>
@@ -223,6 +224,11 @@
         <groupId>commons-cli</groupId>
         <artifactId>commons-cli</artifactId>
         <version>${commons-cli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-compress</artifactId>
+        <version>${commons-compress.version}</version>
       </dependency>
       <dependency>
         <groupId>org.webjars.npm</groupId>

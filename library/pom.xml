@@ -132,12 +132,14 @@
             <configuration>
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <artifactSet>
-                <!-- The terminal, the plots and QR codes serve commands that a program never runs. -->
+                <!-- The terminal, the plots, QR codes and tar serve commands that a program never runs. -->
                 <excludes>
                   <exclude>net.java.dev.jna:*</exclude>
                   <exclude>org.jline:*</exclude>
                   <exclude>org.webjars.npm:*</exclude>
                   <exclude>com.google.zxing:*</exclude>
+                  <exclude>org.apache.commons:*</exclude>
+                  <exclude>commons-io:*</exclude>
                   <exclude>org.jspecify:*</exclude>
                 </excludes>
               </artifactSet>

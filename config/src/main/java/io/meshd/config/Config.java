@@ -1,6 +1,7 @@
 package io.meshd.config;
 
 import io.meshd.config.files.Home;
+import io.meshd.config.files.InterfaceName;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.NodeName;

@@ -15,6 +15,7 @@ import io.meshd.identity.FileText;
 import io.meshd.identity.Parsed;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -78,6 +79,14 @@ public final class ConfigLoader {
         return read(file, text(file, content));
     }
 
+    /** Checks the content of a configuration that is not on the disk yet. */
+    public Config parse(byte[] content) throws ConfigException, IOException {
+        if (content.length > FILE_MAX_BYTES) {
+            throw new ConfigException(List.of(Problem.of(file(), "expected at most " + FILE_MAX_BYTES + " bytes")));
+        }
+        return parse(file(), text(file(), content), new ArrayList<>());
+    }
+
     /** Reads the text of a configuration like {@link #load}, to edit it. */
     public static String text(Path file) throws ConfigException, IOException {
         return text(file, content(file));
@@ -108,6 +117,10 @@ public final class ConfigLoader {
                 problems.add(Problem.of(file, e));
             }
         }
+        return parse(file, text, problems);
+    }
+
+    private Config parse(@Nullable Path file, String text, List<Problem> problems) throws ConfigException {
         JsonNode document = JsonNodeFactory.instance.objectNode();
         KeyLines lines = KeyLines.scan("");
         try {
@@ -120,12 +133,24 @@ public final class ConfigLoader {
             throw new ConfigException(problems);
         }
         ConfigDraft draft = new ConfigDraft(file, lines);
-        Config config = new ConfigReader(draft, document, home, overrides, SystemName.read()).read(file);
+        Config config = new ConfigReader(draft, document, home, overrides, defaultName(document)).read(file);
         problems.addAll(draft.problems());
         if (!problems.isEmpty()) {
             throw new ConfigException(problems, config);
         }
         return config;
+    }
+
+    /** Reads no files if the configuration has a name. */
+    private String defaultName(JsonNode document) {
+        JsonNode node = document.path(KeySpecs.NODE);
+        String identity = node.path(KeySpecs.IDENTITY_PATH.name()).asText(home.identity().toString());
+        try {
+            return node.has(KeySpecs.NAME.name()) ? SystemName.read() : DefaultName.of(home, Path.of(identity.strip()));
+        } catch (InvalidPathException _) {
+            // The reader of that setting reports it.
+            return SystemName.read();
+        }
     }
 
     /** Leaves out the line and the parser's quotations from it, because they may contain a secret. */

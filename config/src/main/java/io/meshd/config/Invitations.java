@@ -64,7 +64,7 @@ public final class Invitations {
     private @Nullable IOException unread;
 
     private Invitations(Home home) {
-        this.file = home.state().resolve("invitations.json");
+        this.file = home.invitations();
         this.revocations = Revocations.of(home);
     }
 

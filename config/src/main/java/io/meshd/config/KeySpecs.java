@@ -1,5 +1,6 @@
 package io.meshd.config;
 
+import io.meshd.config.files.InterfaceName;
 import io.meshd.config.ports.HttpsSite;
 import io.meshd.config.ports.PortForward;
 import io.meshd.identity.Expiry;
@@ -60,7 +61,7 @@ public final class KeySpecs {
                     text -> text.chars().anyMatch(Character::isLetterOrDigit) && SecretText.hide(text).equals(text)
                             ? Parsed.valid(NodeName.fit(text))
                             : Parsed.invalid("")),
-            "the hostname, adapted to that rule", "\"alpha\"", "Name of this host.");
+            "the name that it has in its mesh, else the hostname", "\"alpha\"", "Name of this host.");
     static final KeySpec.One<String> NETWORK_ID = one("node.network_id",
             ValueType.name("1 to 63 of a-z 0-9 . _ -", NetworkId::isValid), "default",
             "ID of the mesh. Hosts with another ID are refused.")

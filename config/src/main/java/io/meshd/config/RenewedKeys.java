@@ -46,10 +46,15 @@ public final class RenewedKeys {
 
     /** Everything that is known. Lines that cannot be understood are left out. */
     public KeySuccession read() throws IOException {
+        return parse(lines());
+    }
+
+    /** Does the same for the lines of such a file. */
+    public static KeySuccession parse(List<String> lines) {
         Map<PublicKey, KeyRenewal> renewals = new LinkedHashMap<>();
         Set<PublicKey> introducers = new LinkedHashSet<>();
         Map<PublicKey, Long> refused = new LinkedHashMap<>();
-        for (String line : lines()) {
+        for (String line : lines) {
             String[] words = line.strip().split(" ", -1);
             PublicKey key = words.length == 3 && words[0].equals(REFUSED) ? PublicKey.ofPeerId(words[1]) : null;
             KeyRenewal renewal = key == null ? renewal(words[0]) : null;

@@ -2,6 +2,7 @@ package io.meshd.config;
 
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
+import io.meshd.config.files.InterfaceName;
 import io.meshd.config.files.StrictModes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
+import io.meshd.config.files.InterfaceName;
 import io.meshd.config.files.Owner;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Identity;

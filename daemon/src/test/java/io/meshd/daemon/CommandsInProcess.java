@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * daemon.
  */
 public final class CommandsInProcess {
-    private static final Set<String> COMMANDS = Set.of("identity", "export", "trust");
+    private static final Set<String> COMMANDS = Set.of("identity", "export", "trust", "backup");
     /** Without a daemon they look at the host, or change it. */
     private static final Set<String> COMMANDS_WITH_DAEMON = Set.of("status", "peers", "routes", "sessions", "counters",
             "snapshot", "why", "ping", "reload", "plan", "untrust", "invite", "netcheck", "peer", "down",

@@ -175,6 +175,13 @@ public final class TrustMemory {
                 .map(key -> TunnelKey.of(key.bytes())).collect(Collectors.toSet());
     }
 
+    /** The names of the trust entries and of the host itself when a daemon wrote this text. */
+    public static Map<PublicKey, String> seenNames(String text) {
+        return text.lines().filter(line -> line.startsWith(SEEN + " "))
+                .map(line -> TrustText.facts(line.substring(SEEN.length()))).filter(Objects::nonNull)
+                .collect(Collectors.toMap(Facts::key, Facts::name, (first, _) -> first));
+    }
+
     /** The keys that had a trust entry when a daemon wrote this text. */
     public static Set<PublicKey> seenKeys(String text) {
         return text.lines().filter(line -> line.startsWith(SEEN + " "))

@@ -2,6 +2,7 @@ package io.meshd.config.files;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -105,6 +107,25 @@ sealed class Directory implements Closeable permits SecureDirectory {
 
     void replace(Path name, Path target) throws IOException {
         FilePlatform.replace(path.resolve(name), path.resolve(target));
+    }
+
+    /** Reads the beginning of a file by a path that may leave this directory. */
+    byte[] readAsOwner(Path target, int maxBytes) throws IOException {
+        return beginning(path.resolve(target), maxBytes);
+    }
+
+    static byte[] beginning(Path file, int maxBytes) throws IOException {
+        // Reading a pipe could block forever.
+        if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
+            throw new IOException("it is not a regular file");
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            return in.readNBytes(maxBytes);
+        }
+    }
+
+    void setModified(Path name, FileTime time) throws IOException {
+        Files.setLastModifiedTime(path.resolve(name), time);
     }
 
     /** Returns false if the file did not exist. */

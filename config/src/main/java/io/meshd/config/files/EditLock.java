@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * holds it, or was killed. The kernel releases the lock when the process ends.
  */
 public final class EditLock implements AutoCloseable {
+    /** Enough for dozens of commands of a provisioning tool. */
+    public static final Duration PATIENCE = Duration.ofMinutes(2);
+
     private static final Path NAME = Path.of(".meshd.lock");
     private static final long LOOK_MILLIS = 20;
     private static final Set<OpenOption> OURS = Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE,

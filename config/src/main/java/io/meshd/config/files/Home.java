@@ -178,4 +178,27 @@ public record Home(@Nullable Path directory, @Nullable String network, Path conf
     public Path certificates() {
         return state.resolve("certs");
     }
+
+    /** The file with the invitations of this host. */
+    public Path invitations() {
+        return state.resolve("invitations.json");
+    }
+
+    /** The file with the ephemeral hosts, while there are any. */
+    public Path tickets() {
+        return state.resolve("tickets");
+    }
+
+    /** Exists while {@code meshd restore} replaces the files of all networks. */
+    public Path restoring() {
+        return first().state.resolve("restoring");
+    }
+
+    /** Refuses files that may be partly those of a backup. A daemon would take the missing ones for removed hosts. */
+    public void requireNoRestore() throws FileException {
+        if (Files.exists(restoring())) {
+            throw new FileException("a restore of this host has not finished: if it was interrupted, run "
+                    + "`meshd restore FILE` again");
+        }
+    }
 }

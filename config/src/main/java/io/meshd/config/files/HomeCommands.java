@@ -14,8 +14,8 @@ public final class HomeCommands {
      * Matches a meshd command for this home. Commands for other hosts are marked in the message: they follow "there: ",
      * "Run on NAME: " or "and: ", or precede " there" or " on NAME".
      */
-    private static final String OWN = "meshd (?=(?:admin|cert|claim|config|decisions|doctor|down|export|expose|forward"
-            + "|identity|invite|proxy"
+    private static final String OWN = "meshd (?=(?:admin|backup|cert|claim|config|decisions|doctor|down|export|expose"
+            + "|forward|identity|invite|proxy|restore"
             + "|join(?=` again| LINE)|leave|log|netcheck|peer|peers|plan|reload|routes|service(?= allow)|snapshot"
             + "|status|trust|untrust|up|wake|why)\\b(?! --home))"
             + "(?![^`\",]*[`\"](?: prints)? (?:there|on) )(?![^`\",]*[`\"](?: prints)? there\\b)";
@@ -60,7 +60,8 @@ public final class HomeCommands {
         }
         return own.matcher(text).replaceAll(found -> {
             boolean isConfigured = CONFIGURED.matcher(text).region(found.end(), text.length()).lookingAt();
-            return Matcher.quoteReplacement(program + (isConfigured ? config : ""));
+            boolean isForAll = text.startsWith("backup", found.end()) || text.startsWith("restore", found.end());
+            return Matcher.quoteReplacement((isForAll ? firstProgram + " " : program) + (isConfigured ? config : ""));
         }).replace(OF_NETWORK, "`" + firstProgram + " --network ");
     }
 }

@@ -13,6 +13,7 @@ import java.nio.file.SecureDirectoryStream;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
@@ -224,6 +225,21 @@ final class SecureDirectory extends Directory {
     @Override
     void replace(Path name, Path target) throws IOException {
         directoryStream.move(name, directoryStream, target);
+    }
+
+    @Override
+    byte[] readAsOwner(Path target, int maxBytes) throws IOException {
+        Path file = open.path().resolve(target);
+        return FileUser.as(open.owner(), () -> beginning(file, maxBytes));
+    }
+
+    @Override
+    void setModified(Path name, FileTime time) throws IOException {
+        PosixFileAttributeView file = view(directoryStream, name);
+        FileUser.as(open.owner(), () -> {
+            file.setTimes(time, null, null);
+            return true;
+        });
     }
 
     @Override

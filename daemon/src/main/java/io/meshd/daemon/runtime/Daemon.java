@@ -111,6 +111,7 @@ final class Daemon {
     }
 
     private RunningDaemon start() throws CommandException, ConfigException, IOException {
+        context.home().requireNoRestore();
         Snapshot snapshot = context.sources().load();
         Config config = snapshot.config();
         if (shared == null) {
@@ -124,6 +125,8 @@ final class Daemon {
         context.log().follow(snapshot);
         PidFile pidFile = PidFile.acquire(context.home());
         cleanup.add(pidFile::close);
+        // A restore that has begun meanwhile has found no daemon to stop.
+        context.home().requireNoRestore();
         context.state().begin();
         LinuxHost.checkPrivileges(config);
         NetworkTables netlink = NetworkTables.open();

@@ -11,6 +11,7 @@ import io.meshd.daemon.log.LogOutput;
 import io.meshd.daemon.trust.JoinCalls;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
+import io.meshd.operator.backup.PendingRestore;
 import io.meshd.operator.cli.DaemonSignal;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.ExitStatus;
@@ -21,6 +22,10 @@ import io.meshd.operator.control.ControlException;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.invitation.InvitationToken;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -54,6 +59,7 @@ public final class DaemonRunner implements NodeRunner {
             throws CommandException, ConfigException, IOException, InterruptedException {
         SystemdNotifier notifier = SystemdNotifier.of(environment, ProcessHandle.current().pid());
         notifier.starting(new StartProgress(ProcessHandle.current()));
+        List<String> restored = PendingRestore.finish(home, config.file(), Instant.now());
         Daemon daemon = new Daemon(home, config, InstantSource.system(), log, notifier, new Inbox());
         // Logs the exceptions that nothing else in a thread has caught.
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> diagnostics().log(System.Logger.Level.ERROR,
@@ -76,6 +82,7 @@ public final class DaemonRunner implements NodeRunner {
             daemon.run(line -> {
                 ready.accept(line);
                 notifier.ready(line);
+                restored.forEach(note -> diagnostics().log(System.Logger.Level.WARNING, "{0}", note));
                 if (ignored.contains(DaemonSignal.HUP)) {
                     diagnostics().log(System.Logger.Level.INFO,
                             "SIGHUP is ignored, probably because of nohup: use `meshd reload`");
@@ -105,6 +112,19 @@ public final class DaemonRunner implements NodeRunner {
     @Override
     public List<Prefix> hostNetworks(Collection<IpAddress> own) {
         return networksBeside(own);
+    }
+
+    @Override
+    public void ignoreHangup() {
+        boolean _ = Signals.on(DaemonSignal.HUP.name(), () -> {});
+    }
+
+    @Override
+    public void protectOutput() throws IOException {
+        Path output = Path.of("/proc/self/fd/1");
+        if (Files.isRegularFile(output)) {
+            Files.setPosixFilePermissions(output, PosixFilePermissions.fromString("rw-------"));
+        }
     }
 
     static List<Prefix> networksBeside(Collection<IpAddress> own) {

@@ -32,7 +32,7 @@ final class TicketFile {
     private @Nullable List<String> lines;
 
     TicketFile(Home home) {
-        this.file = home.state().resolve("tickets");
+        this.file = home.tickets();
     }
 
     /** Adds the saved tickets that are valid. Returns whether there was a file. */

@@ -46,6 +46,7 @@ class DocumentsIT {
     private static final String SHARED = "Two gateways for one network";
     private static final String SAME = "Networks with the same addresses";
     private static final Page OPERATIONS = Page.of("docs/operations.md");
+    private static final Page BACKUP = Page.of("docs/backup.md");
     private static final Page TRUST = Page.of("docs/trust.md");
     private static final String NEW_KEY = "Changing a host's key";
     private static final String KEYS = "Exchange keys";
@@ -64,7 +65,8 @@ class DocumentsIT {
     private final List<Walkthrough> walkthroughs = new ArrayList<>();
 
     DocumentsIT() {
-        readers.put("two hosts by invitation, then devices, logs, operations", DocumentsIT::operate);
+        readers.put("two hosts by invitation, then devices, logs, operations", (_, typed) -> operate(typed));
+        readers.put("a backup, restored under another hostname", (_, typed) -> backUpAndRestore(typed));
         readers.put("a LAN", (_, typed) -> lan(typed));
         readers.put("a new key", (_, typed) -> newKey(typed));
         readers.put("a public host, behind home routers", DocumentsIT::internet);
@@ -146,7 +148,7 @@ class DocumentsIT {
         }
     }
 
-    private static void operate(Lab lab, Walkthrough typed) throws IOException {
+    private static void operate(Walkthrough typed) {
         start(typed, "alpha");
         typed.follow(README, "Run"::equals);
 
@@ -156,22 +158,25 @@ class DocumentsIT {
         assertThat(typed.type("alpha", "cat router.conf").out()).contains("Endpoint = vpn.example:51821");
 
         typed.amongFaults().follow(Page.of("docs/monitoring/logs.md"));
-        typed.follow(OPERATIONS, heading -> !Set.of(PACKAGE, NETWORKS, "Restore", "Remove").contains(heading));
-
-        String before = typed.type("alpha", "meshd identity fingerprint").out();
-        typed.type("alpha", "meshd down");
-        Path home = lab.host("alpha").home();
-        for (Path lost : List.of(home.resolve("identity"), home.resolve("authorized_keys/beta.pub"))) {
-            Files.delete(lost);
-        }
-        typed.follow(OPERATIONS, "Restore"::equals);
-        assertThat(typed.type("alpha", "meshd identity fingerprint").out()).isEqualTo(before);
-        typed.patiently(PATIENCE).type("alpha", "meshd ping -c 1 beta");
+        typed.follow(OPERATIONS, heading -> !Set.of(PACKAGE, NETWORKS, "Remove").contains(heading));
 
         typed.assertNoWarnings();
         typed.type("beta", "meshd down");
         typed.follow(OPERATIONS, "Remove"::equals);
         assertThat(typed.host("alpha").host().run("ip", "link", "show", "mesh0").status()).isNotZero();
+    }
+
+    private static void backUpAndRestore(Walkthrough typed) {
+        start(typed, "alpha", "nova");
+        assertThat(typed.type("alpha", "meshd invite").err()).containsOnlyOnce("meshd backup FILE");
+        typed.type("beta", "meshd join meshd://…");
+        assertThat(typed.type("alpha", "meshd doctor").out()).containsPattern("WARN +backup");
+
+        typed.patiently(PATIENCE).follow(BACKUP, Set.of("Back up a host", "Restore a host")::contains);
+
+        assertThat(typed.host("nova").json("status").get("name").asText()).isEqualTo("alpha");
+        assertThat(typed.type("nova", "meshd doctor").out()).containsPattern("PASS +backup +the last backup");
+        assertThat(typed.type("nova", "meshd invite").err()).doesNotContain("backup");
     }
 
     private static void joinWhileTheServiceRuns(Lab lab, Walkthrough typed) throws IOException {

@@ -47,6 +47,7 @@ class WarningsEndIT {
         for (MeshdHost host : List.of(alpha, beta)) {
             host.meshd("join", LabMesh.invite(vps, host.name())).orThrow();
         }
+        vps.backUp();
         alpha.host().start("ping.log", "ping", "-q", "-i", "0.05", beta.overlay(false));
         await(NOTICED, () -> assertThat(complaints(alpha)).isEmpty());
         NetworkImpairment line = router.impairment();

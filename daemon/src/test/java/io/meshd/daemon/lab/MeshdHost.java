@@ -147,6 +147,11 @@ public final class MeshdHost {
         return meshd("export").orThrow().out().strip();
     }
 
+    /** Makes the backup that {@code doctor} asks of an only administrator. */
+    public void backUp() {
+        meshd("backup", "--force", host.home().resolve("backup.tar.gz").toString()).orThrow();
+    }
+
     /** Trusts another host under its name. */
     public void trust(MeshdHost other, String... options) {
         List<String> arguments = new ArrayList<>(List.of("trust", other.publicKeyLine(), "--name", other.name()));

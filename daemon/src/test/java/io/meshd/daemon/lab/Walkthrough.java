@@ -109,6 +109,7 @@ public final class Walkthrough {
     public void assertNoWarnings() {
         for (MeshdHost host : hosts.values().stream()
                 .filter(host -> host.isRunning() && !host.json("peers").get("peers").isEmpty()).toList()) {
+            host.backUp();
             Waits.await(Duration.ofSeconds(10), host.name(), () -> {
                 assertThat(host.json("status").get("warnings")).isEmpty();
                 assertThat(shell(host.name(), "meshd doctor").out().lines()

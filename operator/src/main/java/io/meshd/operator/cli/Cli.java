@@ -27,15 +27,12 @@ import io.meshd.operator.control.NotRunningException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.time.Duration;
 import java.util.List;
 import org.apache.commons.cli.CommandLine;
 
 /** Runs one command line. Prints each error, and turns it into an exit status. */
 public final class Cli {
     private static final String TRACE_VARIABLE = "MESHD_TRACE";
-    /** Enough for dozens of commands of a provisioning tool. */
-    private static final Duration EDIT_PATIENCE = Duration.ofMinutes(2);
 
     private final CommandTable table;
     private final CommandEnvironment environment;
@@ -124,7 +121,10 @@ public final class Cli {
         CommandLine line = CommandLines.parse(command.spec(), command.rewrite(split.after(found.words())));
         Invocation invocation = new Invocation(command.spec(), line, environment);
         commands = invocation.commands();
-        try (EditLock _ = command.edits(invocation) ? EditLock.acquire(invocation.home(), EDIT_PATIENCE) : null) {
+        try (EditLock _ = command.edits(invocation) ? EditLock.acquire(invocation.home(), EditLock.PATIENCE) : null) {
+            if (command.edits(invocation)) {
+                invocation.home().requireNoRestore();
+            }
             return command.run(invocation);
         } catch (NotRunningException _) {
             throw CommandException.failed(NotRunning.message(invocation.home(), invocation.configFile()));

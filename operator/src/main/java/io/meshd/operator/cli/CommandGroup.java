@@ -30,6 +30,7 @@ record CommandGroup(String title, List<String> daily, List<String> others) {
             new CommandGroup("Without root", List.of(), List.of("proxy", "forward", "connect")),
             new CommandGroup("The key of this host", List.of(), List.of("identity init", "identity show",
                     "identity fingerprint", "identity export", "identity renew")),
+            new CommandGroup("Backup", List.of(), List.of("backup", "restore")),
             new CommandGroup("Configuration and daemon", List.of(), List.of("config init", "config validate",
                     "config show", "daemon start", "daemon run", "daemon status", "completion", "version")));
 

@@ -1,5 +1,7 @@
 package io.meshd.operator.cli;
 
+import io.meshd.operator.cli.backup.BackupCommand;
+import io.meshd.operator.cli.backup.RestoreCommand;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.cli.daemon.ConfigInitCommand;
@@ -8,6 +10,7 @@ import io.meshd.operator.cli.daemon.ConfigValidateCommand;
 import io.meshd.operator.cli.daemon.DownCommand;
 import io.meshd.operator.cli.daemon.PlanCommand;
 import io.meshd.operator.cli.daemon.ReloadCommand;
+import io.meshd.operator.cli.daemon.Supervisor;
 import io.meshd.operator.cli.daemon.UpCommand;
 import io.meshd.operator.cli.join.DhtCommand;
 import io.meshd.operator.cli.join.IdentityCommand;
@@ -94,6 +97,8 @@ final class Commands {
         commands.addAll(PolicyListCommand.commands());
         commands.addAll(IdentityCommand.commands());
         commands.add(new RenewCommand());
+        commands.add(new BackupCommand(runner));
+        commands.add(new RestoreCommand(runner, new Supervisor()));
         commands.add(new ConfigInitCommand());
         commands.add(new ConfigValidateCommand());
         commands.add(new ConfigShowCommand());

@@ -23,6 +23,11 @@ public record AdministratorsReport(List<Administrator> administrators, List<Prop
         return administrators.stream().anyMatch(Administrator::isThisHost);
     }
 
+    /** Whether the host that answers is the only administrator. */
+    public boolean hasOnlyThisHost() {
+        return administrators.size() == 1 && includesThisHost();
+    }
+
     /** An administrator, and whether it is this host. */
     public record Administrator(String name, String peerId, boolean isThisHost) {}
 

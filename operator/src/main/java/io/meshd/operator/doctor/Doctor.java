@@ -8,6 +8,7 @@ import io.meshd.config.files.Home;
 import io.meshd.config.files.PidFile;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Parsed;
+import io.meshd.operator.backup.HostBackup;
 import io.meshd.operator.control.NetcheckReport;
 import io.meshd.operator.control.SessionsReport;
 import io.meshd.operator.control.SnapshotReport;
@@ -41,8 +42,9 @@ public final class Doctor {
      *
      * @param snapshot its state and that of its peers
      * @param netcheck how it sees the network; null if it did not report that
+     * @param isOnlyAdministrator whether no other host can decide for its mesh
      */
-    public record Mesh(SnapshotReport snapshot, @Nullable NetcheckReport netcheck) {}
+    public record Mesh(SnapshotReport snapshot, @Nullable NetcheckReport netcheck, boolean isOnlyAdministrator) {}
 
     /**
      * Describes why no daemon answers.
@@ -103,7 +105,27 @@ public final class Doctor {
                 Files.exists(home.revoked()), findings).run();
         new ReachChecks(mesh.snapshot, mesh.netcheck, subject == null || subject.config().policy().allowRelay(),
                 findings).run();
+        backup(mesh, findings);
         return findings.inOrder();
+    }
+
+    private void backup(Mesh mesh, Findings findings) {
+        if (!mesh.isOnlyAdministrator || mesh.snapshot.peers().peers().isEmpty()) {
+            findings.pass(Topic.BACKUP, "no peer depends on this host as its only administrator");
+            return;
+        }
+        try {
+            String last = HostBackup.last(home, mesh.snapshot.status().node().peerId());
+            if (last == null) {
+                findings.warn(Topic.BACKUP,
+                        "this host is the only administrator of its mesh, and its key has no backup",
+                        "meshd backup FILE, or add a second administrator: meshd admin add NAME");
+            } else {
+                findings.pass(Topic.BACKUP, "the last backup was made at " + last);
+            }
+        } catch (IOException _) {
+            findings.unseen(Topic.BACKUP, "the time of the last backup");
+        }
     }
 
     /** Null if there is no readable configuration, which the checks need. */

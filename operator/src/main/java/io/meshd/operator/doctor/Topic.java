@@ -115,6 +115,8 @@ public enum Topic {
     PORT_MAPPING,
     /** Paths carry packets of 1280 bytes. */
     PATH_MTU,
+    /** The mesh's only administrator has a backup with its present key. */
+    BACKUP,
     /** The daemon reports no other warnings. */
     WARNINGS;
 

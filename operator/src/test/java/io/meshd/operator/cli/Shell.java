@@ -149,7 +149,7 @@ public final class Shell {
     }
 
     /** Makes all later commands use this disk. */
-    Shell onDisk(CrashingDisk disk) {
+    public Shell onDisk(CrashingDisk disk) {
         workingDirectory = disk.path(directory);
         return this;
     }

@@ -49,7 +49,8 @@ final class Site {
                 "docs/examples/certificates/README.md", "docs/userspace.md", "docs/relays.md",
                 "docs/devices.md",
                 "docs/gateways.md");
-        group("Run", "docs/operations.md", "docs/web.md", "docs/history.md", "docs/monitoring/README.md",
+        group("Run", "docs/operations.md", "docs/backup.md", "docs/web.md", "docs/history.md",
+                "docs/monitoring/README.md",
                 "docs/monitoring/logs.md",
                 "docs/troubleshooting.md");
         group("Look up", "docs/cli.md", "docs/configuration.md", "authorized_keys.example/README.md",

@@ -43,6 +43,7 @@ final class HealthyNode {
     Instant now = NOW;
     /** What the daemon reports, if it is running. */
     boolean running;
+    boolean isOnlyAdministrator;
     String version = VERSION;
     String peerId;
     int port = 51821;
@@ -158,7 +159,7 @@ final class HealthyNode {
     List<Check> examine() {
         Doctor doctor = new Doctor(host, home, new ConfigLoader(home, null, Overrides.NONE), VERSION, now);
         return running
-                ? doctor.examine(new Doctor.Mesh(snapshot(), netcheck))
+                ? doctor.examine(new Doctor.Mesh(snapshot(), netcheck, isOnlyAdministrator))
                 : doctor.examine(new Doctor.Silence("not running", "meshd up", false));
     }
 

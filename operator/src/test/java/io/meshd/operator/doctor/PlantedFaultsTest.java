@@ -390,6 +390,7 @@ final class PlantedFaultsTest {
                                 "192.0.2.1", "100.64.7.7:51821", false, false, 3600L)), List.of(), List.of(), 1420)),
                 warns(Topic.PATH_MTU, "the path to beta carries only 1200 bytes", "tracepath 203.0.113.9",
                         p -> p.up().netcheck = HealthyNode.look(true, List.of(), List.of(), List.of(), 1200)),
+                warns(Topic.BACKUP, "only administrator", " backup FILE", p -> p.up().isOnlyAdministrator = true),
                 warns(Topic.WARNINGS, "the interface was removed", " status",
                         p -> p.up().warnings.add(Warning.of("the interface was removed by somebody else"))));
     }

@@ -69,6 +69,12 @@ public interface NodeRunner {
         return List.of();
     }
 
+    /** Lets this process continue when its terminal closes, as that of an ssh session through the mesh may. */
+    default void ignoreHangup() {}
+
+    /** If the shell has redirected the output of this process to a file, lets only the owner read that file. */
+    default void protectOutput() throws IOException {}
+
     /**
      * How to contact an inviter.
      *

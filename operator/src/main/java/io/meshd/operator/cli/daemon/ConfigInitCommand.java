@@ -1,12 +1,11 @@
 package io.meshd.operator.cli.daemon;
 
 import io.meshd.config.ConfigTemplate;
+import io.meshd.config.DefaultName;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
-import io.meshd.config.files.SystemName;
 import io.meshd.identity.IpAddress;
-import io.meshd.identity.NodeName;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
@@ -34,7 +33,7 @@ public final class ConfigInitCommand implements Command {
         return CommandSpec.of("config init", "Write a configuration file that lists and explains every key.")
                 .saying("Here --network sets the ID that all hosts of the mesh share. In all other commands, it",
                         "selects a further network by its name on this host.")
-                .with(CommandSpec.value(NAME, "N", "name of this host in the mesh; default: its hostname"),
+                .with(CommandSpec.value(NAME, "N", "name of this host in the mesh; default: its present name"),
                         CommandSpec.value(NETWORK, "ID",
                                 "ID of the mesh, written to node.network_id; default: \"default\""),
                         CommandSpec.value(ADDRESS, "IP", "address in the mesh; default: derived from the key"),
@@ -67,7 +66,7 @@ public final class ConfigInitCommand implements Command {
             throw CommandException.failed(file + " already exists: --force replaces it");
         }
         AtomicFile.makeDirectory(file.toAbsolutePath().resolve("..").normalize(), home.access());
-        AtomicFile.write(file, ConfigTemplate.text(name == null ? NodeName.fit(SystemName.read()) : name,
+        AtomicFile.write(file, ConfigTemplate.text(name == null ? DefaultName.of(home, home.identity()) : name,
                 network == null ? "default" : network, address, length, home.identity()), Access.PUBLIC);
         invocation.line("wrote " + file);
         return ExitStatus.DONE;

@@ -50,7 +50,7 @@ public final class UserspaceOption {
     }
 
     /** Offers the option to a user who could not set up the system's host. */
-    private static void requireWritableHome(Invocation invocation) throws CommandException, IOException {
+    public static void requireWritableHome(Invocation invocation) throws CommandException, IOException {
         Home home = invocation.home();
         if (home.equals(Home.system()) && invocation.configFile() == null && !Files.isWritable(home.state())
                 && !Owner.ofThisProcess().isRoot() && !isOwn(home.state())) {

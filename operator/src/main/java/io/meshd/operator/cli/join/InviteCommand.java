@@ -22,7 +22,9 @@ import io.meshd.operator.cli.trust.PolicyNotes;
 import io.meshd.operator.cli.trust.TrustFiles;
 import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.Delivery;
+import io.meshd.operator.control.InvitationsReport;
 import io.meshd.operator.control.InviteReport;
 import io.meshd.operator.control.InviteRequest;
 import io.meshd.trust.TrustText;
@@ -158,6 +160,11 @@ public final class InviteCommand implements Command {
             invocation.warn("this host is no administrator, so the new host will reach this host only. To admit it to "
                     + "the mesh, invite it on " + AdminCommand.names(administrators));
         }
+        if (administrators != null && administrators.hasOnlyThisHost() && isFirst(invocation)) {
+            invocation.note(
+                    "this host is the mesh's only administrator: run `meshd backup FILE`, or add a second one with "
+                            + "`meshd admin add NAME`");
+        }
         if (name != null) {
             tellPlace(invocation, name, request);
         }
@@ -188,6 +195,11 @@ public final class InviteCommand implements Command {
             new MeetingCommands(invocation).awaitAnswer();
         }
         return ExitStatus.DONE;
+    }
+
+    private static boolean isFirst(Invocation invocation) throws CommandException, ControlException, IOException {
+        return invocation.daemon().ask(ControlRequest.Simple.INVITATIONS, InvitationsReport.class).invitations()
+                .size() == 1;
     }
 
     /** How long each host of an invitation stays. */

@@ -12,6 +12,8 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.LineBreaks;
 import io.meshd.operator.cli.common.TextTable;
 import io.meshd.operator.cli.common.Version;
+import io.meshd.operator.cli.trust.AdminCommand;
+import io.meshd.operator.control.AdministratorsReport;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.NetcheckReport;
@@ -77,8 +79,10 @@ public final class DoctorCommand implements Command {
         Doctor doctor = doctor(invocation, invocation.loader(Overrides.NONE));
         try {
             SnapshotReport snapshot = invocation.daemon().ask(ControlRequest.Simple.SNAPSHOT, SnapshotReport.class);
+            AdministratorsReport administrators = AdminCommand.administrators(invocation);
             return doctor(invocation, invocation.usedLoader())
-                    .examine(new Doctor.Mesh(snapshot, netcheck(invocation)));
+                    .examine(new Doctor.Mesh(snapshot, netcheck(invocation),
+                            administrators != null && administrators.hasOnlyThisHost()));
         } catch (NotRunningException _) {
             return doctor.examine(new Doctor.Silence("not running, so the mesh was not checked",
                     doctor.start(), false));

@@ -1,5 +1,6 @@
 package io.meshd.operator.cli.trust;
 
+import io.meshd.config.ConfigEdit;
 import io.meshd.config.ConfigException;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.NodeName;
@@ -15,7 +16,10 @@ import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.DecisionsReport;
 import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.DevicesReport;
+import io.meshd.operator.control.ReloadReport;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +46,7 @@ public final class RenameCommand implements Command {
     }
 
     @Override
-    public int run(Invocation invocation) throws CommandException, ConfigException, IOException {
+    public int run(Invocation invocation) throws CommandException, ConfigException, ControlException, IOException {
         boolean asJson = invocation.isJson();
         DeviceMembership mesh = new DeviceMembership(invocation);
         TrustFiles files = DeviceFiles.following(invocation, mesh);
@@ -58,17 +62,23 @@ public final class RenameCommand implements Command {
         boolean isDone = present == null && files.entries().stream().anyMatch(entry -> entry.key().name().equals(name));
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
         boolean isAdministrator = administrators != null && administrators.includesThisHost();
+        if (isAdministrator && present == null && former.equals(invocation.config().node().name())) {
+            if (files.names().contains(name) || mesh.named(name) != null) {
+                throw taken(name);
+            }
+            return renameThisHost(invocation, former, name);
+        }
         if (administrators != null && !former.equals(name) && administrators.administrators().stream()
                 .anyMatch(one -> one.name().equals(former) || one.name().equals(invocation.argument(0)))) {
-            throw CommandException.failed(former + " is an administrator, which decides itself about its name: set "
-                    + "node.name there, and run `meshd reload`");
+            throw CommandException.failed(former + " is an administrator, which decides itself about its name: run "
+                    + "`meshd rename " + former + " " + name + "` there");
         }
         DevicesReport.Device device = mesh.meant(former, present == null ? List.of() : List.of(present));
         boolean isDevice = device != null || (present != null && present.key() instanceof AuthorizedKey.Stock);
         DevicesReport.Device namesake = mesh.named(name);
         if ((present != null || isDevice) && !former.equals(name)
                 && ((namesake != null && !namesake.equals(device)) || (isDevice && files.names().contains(name)))) {
-            throw CommandException.failed("the name " + name + " is already used: choose another one");
+            throw taken(name);
         }
         if (present == null && !isDone && device == null && namesake == null) {
             throw EphemeralPeers.withoutFile(invocation, former,
@@ -99,6 +109,36 @@ public final class RenameCommand implements Command {
         Delivery delivery = isAdministrator ? decisions.await() : null;
         if (asJson) {
             invocation.json(new Renamed(former, name, isAdministrator, delivery));
+        }
+        return ExitStatus.DONE;
+    }
+
+    private static CommandException taken(String name) {
+        return CommandException.failed("the name " + name + " is already used: choose another one");
+    }
+
+    /** The daemon of an administrator host signs the name in its configuration. */
+    private static int renameThisHost(Invocation invocation, String former, String name)
+            throws CommandException, ConfigException, ControlException, IOException {
+        Path file = invocation.usedLoader().file();
+        ConfigEdit edit = new ConfigEdit().set("node", "name", "\"" + name + "\"");
+        String edited = edit.apply(Files.exists(file) ? edit.text(file, "run `meshd reload`") : "");
+        if (edited == null) {
+            throw CommandException.failed(file + " has a form that this command cannot edit: "
+                    + String.join(", ", edit.lines()) + ", and run `meshd reload`");
+        }
+        invocation.writeConfig(edited);
+        if (!invocation.daemon().ask(ControlRequest.Simple.RELOAD, ReloadReport.class).applied()) {
+            throw CommandException.failed("the new name is in " + file + ", but other changes there need a restart "
+                    + "of the daemon: see `meshd plan`");
+        }
+        if (!invocation.isJson()) {
+            invocation.line(former + " is " + name + " now");
+        }
+        new PolicyNotes(invocation).tellOtherMeaning(name);
+        Delivery delivery = new MeshDecisions(invocation).await();
+        if (invocation.isJson()) {
+            invocation.json(new Renamed(former, name, true, delivery));
         }
         return ExitStatus.DONE;
     }

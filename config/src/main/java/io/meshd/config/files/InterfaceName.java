@@ -1,4 +1,4 @@
-package io.meshd.config;
+package io.meshd.config.files;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -9,7 +9,7 @@ import java.nio.file.Path;
  * Checks names of interfaces: whether the kernel accepts them, and whether an interface other than a TUN device has
  * them.
  */
-final class InterfaceName {
+public final class InterfaceName {
     private static final int BYTES_MAX = 15;
     private static final Path CLASS_NET = Path.of("/sys/class/net");
     private static final int IFF_TUN = 0x0001;
@@ -20,24 +20,24 @@ final class InterfaceName {
      * Whether the kernel accepts the name (dev_valid_name). A percent sign is refused, because it would make the name a
      * template.
      */
-    static boolean isValid(String name) {
+    public static boolean isValid(String name) {
         int length = name.getBytes(StandardCharsets.UTF_8).length;
         return length >= 1 && length <= BYTES_MAX && !name.equals(".") && !name.equals("..")
                 && name.chars().noneMatch(c -> c == '/' || c == ':' || c == '%' || c <= ' ' || c == 0x7f);
     }
 
     /** The default interface name of a further network. */
-    static String ofNetwork(String network) {
+    public static String ofNetwork(String network) {
         String name = "mesh-" + network;
         return name.substring(0, Math.min(name.length(), BYTES_MAX));
     }
 
     /** Whether an interface with this name exists that is not a TUN device. */
-    static boolean isTakenByAnother(String name) {
+    public static boolean isTakenByAnother(String name) {
         return isTakenByAnother(CLASS_NET, name);
     }
 
-    static boolean isTakenByAnother(Path classNet, String name) {
+    public static boolean isTakenByAnother(Path classNet, String name) {
         Path device = classNet.resolve(name);
         if (!Files.exists(device)) {
             return false;

@@ -1,0 +1,119 @@
+package io.meshd.operator.backup;
+
+import io.meshd.config.files.FileCopy;
+import io.meshd.config.files.FileException;
+import io.meshd.config.files.Home;
+import io.meshd.identity.NodeName;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Reads the files of a host from the disk. */
+final class HomeReader {
+    final HostFiles host = new HostFiles();
+    /** What was found at each path in the host's directories, also if it could not be read. */
+    final Map<Path, BackupPath> found = new TreeMap<>();
+
+    private HomeReader() {}
+
+    /** Reads a directory that is laid out as the root file system. */
+    static HomeReader ofRoot(Path root) throws IOException {
+        HomeReader reader = new HomeReader();
+        reader.directory(root.resolve(BackupPath.ETC), BackupPath.ETC);
+        reader.directory(root.resolve(BackupPath.LIB), BackupPath.LIB);
+        return reader;
+    }
+
+    /** Reads all networks of a home, and the files that they name. */
+    static HomeReader of(Home first, Path config) throws IOException {
+        HomeReader reader = first.directory() == null ? ofRoot(Path.of("/")) : new HomeReader();
+        if (first.directory() != null) {
+            reader.network(first, "");
+            for (Path network : FileCopy.list(first.config().resolveSibling(BackupPath.NETWORKS))) {
+                if (NodeName.isValid(network.getFileName().toString()) && Files.isDirectory(network)) {
+                    reader.network(first, network.getFileName().toString());
+                }
+            }
+        }
+        if (!config.equals(first.config())) {
+            reader.found.remove(first.config());
+            reader.entry(config, BackupPath.config(""));
+        }
+        for (NamedFile named : NamedFile.all(reader.host)) {
+            try {
+                reader.host.add(named.copy(), named.read(first, config));
+            } catch (IOException e) {
+                reader.host.addUnread(named.copy(), failure(named.in(first, config), e));
+            }
+        }
+        return reader;
+    }
+
+    /** Takes only meshd's own files from a home in one directory, which may be a user's home directory too. */
+    private void network(Home first, String network) throws IOException {
+        Home home = BackupPath.home(first, network);
+        String below = network.isEmpty() ? "" : "/" + BackupPath.NETWORKS + "/" + network;
+        directory(home.config().resolveSibling(BackupPath.EXTRA), BackupPath.ETC + below);
+        directory(home.state(), BackupPath.LIB + below);
+        entry(home.config(), BackupPath.config(network));
+        for (String key : BackupPath.KEYS) {
+            entry(home.identity().resolveSibling(key), BackupPath.state(network, key));
+        }
+        entry(home.operatorTrust(), new BackupPath(network, false, BackupPath.TRUST));
+        // The package's daemon can change only the files in its own directory.
+        host.trust(network).forEach((path, entry) -> {
+            if (!path.isState() && host.isAdmitted(path, entry)) {
+                host.files.put(BackupPath.state(network, path.name()), host.files.remove(path));
+                String name = BackupPath.TRUST + "/" + entry.pskFile();
+                SavedFile secret = host.files.get(new BackupPath(network, false, name));
+                if (secret != null) {
+                    host.files.put(BackupPath.state(network, name), secret);
+                }
+            }
+        });
+    }
+
+    private void directory(Path folder, String name) throws IOException {
+        for (Path file : FileCopy.list(folder)) {
+            BackupPath path = BackupPath.parse(name + "/" + file.getFileName());
+            if (path != null && !path.isLeftOut()) {
+                entry(file, path);
+            }
+        }
+    }
+
+    private void entry(Path file, BackupPath path) throws IOException {
+        try {
+            if (!path.isPortable()) {
+                throw new FileException("its path is too long or has unusual characters: rename it");
+            }
+            if (!Files.isDirectory(file)) {
+                host.add(path, new SavedFile(FileCopy.read(file, SavedFile.BYTES_MAX + 1),
+                        Files.getLastModifiedTime(file).toInstant(), FileCopy.isPublic(file)));
+                found.put(file, path);
+            } else if (Files.isSymbolicLink(file) && !path.isEssential()) {
+                throw new FileException("it is a link to a directory");
+            } else {
+                directory(file, path.toString());
+            }
+        } catch (IOException e) {
+            if (!(e instanceof NoSuchFileException) || Files.isSymbolicLink(file)) {
+                host.addUnread(path, failure(file, e));
+                found.put(file, path);
+            }
+        }
+    }
+
+    private static String failure(Path file, IOException e) {
+        return "cannot read " + file + ": " + switch (e) {
+            case NoSuchFileException _ when Files.isSymbolicLink(file) -> "it is a link to a file that does not exist";
+            case NoSuchFileException _ -> "it does not exist";
+            case AccessDeniedException _ -> "permission denied";
+            default -> FileException.line(e);
+        };
+    }
+}

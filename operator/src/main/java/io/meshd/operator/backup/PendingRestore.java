@@ -1,0 +1,64 @@
+package io.meshd.operator.backup;
+
+import io.meshd.config.files.Access;
+import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.FileException;
+import io.meshd.config.files.Home;
+import io.meshd.config.files.Owner;
+import io.meshd.config.files.PidFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A checked backup that the next start of the daemon restores. A command cannot do that in a container, which ends with
+ * its daemon.
+ */
+public final class PendingRestore {
+    private PendingRestore() {}
+
+    static Path file(Home first) {
+        return first.state().resolve("restoring.tar.gz");
+    }
+
+    /** Whether the state belongs to this user. Root must not restore what another user may have left there. */
+    static boolean isPossible(Home first) throws IOException {
+        return !Files.exists(first.state()) || Owner.of(first.state()).uid() == Owner.ofThisProcess().uid();
+    }
+
+    /** Leaves a backup for the next start. Returns false if the daemon is that of another user. */
+    public static boolean leave(Home first, HostFiles backup) throws IOException {
+        if (!isPossible(first)) {
+            return false;
+        }
+        AtomicFile.writeWithoutReserve(file(first), BackupArchive.write(backup), Access.SECRET);
+        return true;
+    }
+
+    /** Restores the backup that was left, if there is one. Returns lines for the log. */
+    public static List<String> finish(Home first, Path config, Instant now) throws IOException, InterruptedException {
+        if (!Files.exists(file(first)) || !isPossible(first)) {
+            return List.of();
+        }
+        try (HostLock _ = new HostLock(first)) {
+            if (!Files.exists(file(first)) || PidFile.runningPid(first).isPresent()) {
+                return List.of();
+            }
+            HostFiles backup = BackupArchive.readStored(file(first));
+            Restoration restoration = new Restoration(first, config, backup);
+            try {
+                restoration.begin();
+                return Stream.concat(Stream.of("restored " + backup.describe()), restoration.finish(now).stream())
+                        .toList();
+            } catch (IOException e) {
+                if (!restoration.cancel()) {
+                    throw e;
+                }
+                return List.of("the backup was not restored: " + FileException.line(e));
+            }
+        }
+    }
+}

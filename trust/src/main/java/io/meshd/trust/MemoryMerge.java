@@ -1,0 +1,70 @@
+package io.meshd.trust;
+
+import io.meshd.identity.Identity;
+import io.meshd.identity.PublicKey;
+import io.meshd.trust.replay.Roster;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Compares and combines two texts of a {@link TrustMemory}: that of a backup, and that of the host now. */
+public final class MemoryMerge {
+    private static final String LOG = "log ";
+    private static final String ENTRY = "entry ";
+
+    private MemoryMerge() {}
+
+    /** Returns the backup's text with the decisions that it lacks, as if a member had sent them. */
+    public static String withLaterDecisions(String backup, String present) {
+        Set<String> known = lastWords(backup, ENTRY);
+        return backup + present.lines().filter(line -> line.startsWith(LOG) || line.startsWith("distrust ")
+                || (line.startsWith(ENTRY) && !known.contains(lastWord(line))))
+                .collect(Collectors.joining("\n", "\n", "\n"));
+    }
+
+    /** Forgets the trust entries of these keys, so that their missing files do not count as an edit of the operator. */
+    public static String withoutSeen(String text, Set<PublicKey> keys) {
+        return text.lines().filter(line -> Collections.disjoint(TrustMemory.seenKeys(line), keys))
+                .collect(Collectors.joining("\n", "", "\n"));
+    }
+
+    public static boolean shareDecisions(String backup, String present) {
+        return !Collections.disjoint(lastWords(backup, ENTRY), lastWords(present, ENTRY));
+    }
+
+    /** Whether one log has both keys. */
+    public static boolean areInOneMesh(Identity identity, String text, PublicKey one, PublicKey other) {
+        return new TrustMemory(identity, text, "").logs().stream()
+                .anyMatch(log -> log.roster().host(one) != null && log.roster().host(other) != null);
+    }
+
+    /** Whether the host now follows a log that the backup does not know. */
+    public static boolean followsAnotherLog(String backup, String present) {
+        return !lastWords(backup, LOG).containsAll(lastWords(present, "anchor "));
+    }
+
+    /**
+     * Returns the keys that a restore must not trust again.
+     *
+     * @param untrusted the host's list of untrusted keys. Those whose trust files were merely lost may return
+     */
+    public static Set<PublicKey> removed(Identity identity, String present, Set<PublicKey> untrusted) {
+        TrustMemory memory = new TrustMemory(identity, present, "");
+        Set<PublicKey> removed = new HashSet<>(untrusted);
+        removed.removeIf(memory.missing::contains);
+        memory.logs().stream().flatMap(log -> log.roster().hosts().stream())
+                .filter(host -> host.state() == Roster.State.REMOVED && !memory.seen.containsKey(host.key()))
+                .forEach(host -> removed.addAll(host.keys()));
+        return removed;
+    }
+
+    private static Set<String> lastWords(String text, String beginning) {
+        return text.lines().filter(line -> line.startsWith(beginning)).map(MemoryMerge::lastWord)
+                .collect(Collectors.toSet());
+    }
+
+    private static String lastWord(String line) {
+        return line.substring(line.lastIndexOf(' ') + 1);
+    }
+}
