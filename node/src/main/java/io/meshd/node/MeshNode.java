@@ -438,7 +438,12 @@ public final class MeshNode {
 
     /** Opens a session with a peer before a packet needs it. */
     public void connect(long nowNanos, PublicKey peer) {
-        act(nowNanos, () -> outbox.connect(peer, null));
+        connect(nowNanos, peer, null);
+    }
+
+    /** The same, at an address where the peer may be, unless that is null. */
+    public void connect(long nowNanos, PublicKey peer, @Nullable Endpoint at) {
+        act(nowNanos, () -> outbox.connect(peer, at));
     }
 
     /** Whether a peer has said that it has the same decisions. Only administrators also hear when it enforces them. */
@@ -464,6 +469,11 @@ public final class MeshNode {
     /** Whether a peer has said that it does not follow the administrators of this node. */
     public boolean ignoresDecisions(PublicKey peer) {
         return logs.isIgnoredBy(peer);
+    }
+
+    /** Whether a peer has said that it has only a log which this node has replaced by a successor. */
+    public boolean followsFormerLog(PublicKey peer) {
+        return logs.hasOnlyUnfollowed(peer);
     }
 
     /** Sets what this node tells and asks hosts of versions without a log. */

@@ -33,17 +33,21 @@ public final class CertificateCommands {
     private final Identity identity;
     private final LocalTrust local;
     private final PolicyCommands policy;
+    private final LogChoice logs;
 
     public CertificateCommands(TrustKeeper keeper, LocalTrust local) {
         this.identity = keeper.identity;
         this.local = local;
+        this.logs = keeper.meshes.choice;
         this.policy = new PolicyCommands(keeper, local);
     }
 
     /** That of the mesh whose names this host uses. */
     RootChoice choice() {
         LoggedMesh mesh = policy.ruling();
-        return mesh == null ? RootChoice.NONE : RootChoice.of(mesh.replay());
+        return mesh == null
+                ? RootChoice.NONE
+                : RootChoice.of(mesh.replay()).after(logs.relatives(mesh).map(LoggedMesh::replay));
     }
 
     /** Makes a root for this host's domain. */

@@ -126,7 +126,7 @@ final class FileOutput {
         if (origin == null) {
             // The operator trusts it as an administrator, so the other administrators can end that.
             return entry.introducer() && !presentKeys.containsKey(key) && meshes.all().stream()
-                    .anyMatch(mesh -> mesh.wasAdministrator(key) && mesh.roster().is(key, Roster.State.REMOVED))
+                    .anyMatch(mesh -> mesh.roster().is(key, Roster.State.REMOVED) && wasAdministrator(mesh, key))
                             ? "the administrators removed it"
                             : null;
         }
@@ -152,6 +152,11 @@ final class FileOutput {
             }
         }
         return entry.introducer() || isAwaited(origin) ? null : "no administrator of this host admits it";
+    }
+
+    private boolean wasAdministrator(Mesh mesh, PublicKey key) {
+        return mesh.wasAdministrator(key) || (mesh instanceof LoggedMesh log && meshes.choice.isChosen(log)
+                && meshes.choice.relatives(log).anyMatch(former -> former.wasAdministrator(key)));
     }
 
     /** Whether the decisions that support a file may still come. */
@@ -233,11 +238,13 @@ final class FileOutput {
                 decided.prefixes().stream().filter(prefix -> !leftOut.contains(prefix)
                         && (before.prefixes().contains(prefix) || !written.prefixes().contains(prefix))),
                 before.prefixes().stream().filter(prefix -> !written.prefixes().contains(prefix))).distinct().toList();
+        // After a move, no file may lead back to the former log, in case this host loses its memory.
+        boolean hasMoved = anchor != null && meshes.awaitsMark(anchor, former);
         AuthorizedKey.Member entry = new AuthorizedKey.Member(name, decided.key(), prefixes,
                 before.traffic().within(prefixes), before.relay() == written.relay() ? decided.relay() : before.relay(),
                 // The mark of the inviter, by which this host follows the log, outlasts its file.
-                former == null
-                        ? memory.anchors.stream().anyMatch(one -> one.key().equals(decided.key()))
+                former == null || hasMoved
+                        ? meshes.isAnchor(decided.key())
                         : before.introducer(),
                 Objects.equals(Facts.of(before).expires(), written.expires())
                         && !Objects.equals(written.expires(), decided.expires())
@@ -255,7 +262,7 @@ final class FileOutput {
         TrustFile file = new TrustFile(new TrustEntry(entry, present == null ? "" : present.entry().source()),
                 new FileOrigin(host.by(), name(host.by()), isNamedHere ? decided : decided.named(name), leftOut,
                         anchor),
-                former == null ? null : former.founders());
+                former == null || hasMoved ? null : former.founders());
         if (present != null && isSame(present, file)) {
             return false;
         }

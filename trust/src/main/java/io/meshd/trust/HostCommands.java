@@ -78,7 +78,7 @@ public final class HostCommands {
 
     /** The administrators of logs that this host no longer follows because the operator has untrusted them. */
     private Stream<Roster.Host> untrustedAdministrators() {
-        return keeper.memory.logs().stream().filter(log -> !meshes.all().contains(log))
+        return meshes.remembered().stream().filter(log -> !meshes.all().contains(log))
                 .flatMap(log -> log.roster().administrators().stream().filter(local::isUntrusted)
                         .map(log.roster()::host))
                 .filter(Objects::nonNull);
@@ -245,13 +245,13 @@ public final class HostCommands {
         }
         Roster.Host host = meshes.all().stream().map(mesh -> mesh.roster().host(key))
                 .filter(one -> one != null && one.isIn()).findFirst().orElse(null);
-        boolean isAnchor = keeper.memory.anchors.stream().anyMatch(anchor -> anchor.key().equals(key));
+        boolean isAnchor = meshes.isAnchor(key);
         // The inviter without its mark is a peer of the operator, and brings no log back.
         boolean isFollowedAgain = entry == null || !isAnchor;
         // Without a mesh, the log that this host followed last knows that the host was not the operator's own.
         host = host != null
                 ? host
-                : keeper.memory.logs().stream().map(log -> log.roster().host(key))
+                : meshes.remembered().stream().map(log -> log.roster().host(key))
                         .filter(one -> one != null && one.isIn() && entry != null && entry.introducer()).findFirst()
                         .or(() -> untrustedAdministrators().filter(one -> isFollowedAgain && one.key().equals(key))
                                 .findFirst())

@@ -31,6 +31,7 @@ public final class Meshes {
     static final String LOST_RULES = "this host has lost the decisions of its mesh, which has rules. So it accepts no "
             + "connections until a member sends the decisions. If there is no other host, restore a backup, or begin "
             + "a mesh without rules by `meshd leave`";
+    final LogChoice choice;
     private final PublicKey self;
     private final TrustMemory memory;
     private final EarlierVersions earlier;
@@ -48,6 +49,7 @@ public final class Meshes {
         this.memory = memory;
         this.earlier = earlier;
         this.disk = disk;
+        this.choice = new LogChoice(memory);
     }
 
     void claimed(PublicKey peer, @Nullable Founders founders) {
@@ -99,14 +101,17 @@ public final class Meshes {
         Set<LoggedMesh> logs = new LinkedHashSet<>();
         Set<PublicKey> served = new HashSet<>();
         memory.anchors.forEach(anchor -> memory.log(anchor.log()));
-        LoggedMesh own = own();
         memory.logs().forEach(log -> log.refresh(local.untrusted(), local.host().ranges()));
+        choice.refresh(local);
+        LoggedMesh own = own();
+        own.refresh(local.untrusted(), local.host().ranges());
         for (Anchor anchor : memory.anchors) {
             LoggedMesh log = memory.log(anchor.log());
-            if (log.isBegun(null)) {
+            boolean mayFollow = choice.mayFollow(log);
+            if (log.isBegun(null) || !mayFollow) {
                 served.add(anchor.key());
             }
-            if (follows(anchor.key(), log, local) || log.roster().administrators().contains(self)) {
+            if (mayFollow && (follows(anchor.key(), log, local) || log.roster().administrators().contains(self))) {
                 logs.add(log);
             }
         }
@@ -149,6 +154,9 @@ public final class Meshes {
         if (local.untrusted().containsAll(administrators)) {
             return false;
         }
+        if (awaitsMark(new Anchor(anchor, log.log().founders()), local.file(anchor))) {
+            return true;
+        }
         if (local.file(anchor) != null && !local.isUntrusted(anchor)) {
             // The operator may have written a new file for a former administrator, which says nothing about the mesh.
             return local.isIntroducer(anchor) || log.replay().authority().hasEnded(anchor);
@@ -176,6 +184,17 @@ public final class Meshes {
         return keys.size() == 1 ? own() : memory.log(new Founders(keys, mesh.recovery()));
     }
 
+    /**
+     * Whether the operator has moved this host to the log of an anchor, and the daemon has not yet marked that peer as
+     * {@code introducer} in its file. It never marks a file of the operator.
+     */
+    boolean awaitsMark(Anchor anchor, @Nullable TrustFile file) {
+        FileOrigin origin = file == null ? null : file.origin();
+        Anchor noted = origin == null ? null : origin.anchor();
+        return memory.chosen.contains(anchor.log()) && choice.relatives(memory.log(anchor.log())).findAny().isPresent()
+                && (noted == null || !noted.log().equals(anchor.log()));
+    }
+
     public List<Mesh> all() {
         return followed;
     }
@@ -185,9 +204,9 @@ public final class Meshes {
         return exchanged;
     }
 
-    /** Also the logs that this host does not follow any more. */
+    /** Also the logs that this host does not follow any more, unless it follows another log of the same mesh. */
     Collection<LoggedMesh> remembered() {
-        return memory.logs();
+        return memory.logs().stream().filter(choice::mayFollow).toList();
     }
 
     /** The logs that this host had when it wrote its files, and that a member must send it again. */
@@ -225,6 +244,12 @@ public final class Meshes {
                 .orElse(null);
     }
 
+    /** Whether this peer has named a log that this host may follow. */
+    boolean isAnchor(PublicKey key) {
+        return memory.anchors.stream()
+                .anyMatch(one -> one.key().equals(key) && choice.mayFollow(memory.log(one.log())));
+    }
+
     /** The meshes in which this host is an administrator, the one with the most administrators first. */
     public List<Mesh> deciding() {
         return followed.stream().filter(mesh -> mesh.roster().administrators().contains(self))
@@ -233,9 +258,11 @@ public final class Meshes {
                 .toList();
     }
 
-    /** Whether this host alone began the mesh, with its present key or a former one. */
+    /** Whether this host alone began the mesh, with its present key or a former one, and not by a takeover. */
     boolean isOwn(Mesh mesh) {
-        List<PublicKey> founders = mesh instanceof LoggedMesh log ? log.log().founders().keys() : List.of();
+        List<PublicKey> founders = mesh instanceof LoggedMesh log && !choice.isChosen(log)
+                ? log.log().founders().keys()
+                : List.of();
         Roster.Host founder = founders.size() == 1 ? mesh.roster().host(founders.getFirst()) : null;
         return mesh.equals(own()) || (founder != null && founder.key().equals(self));
     }
@@ -266,6 +293,11 @@ public final class Meshes {
         boolean isAlone = first == null || (isOwn(first) && first.roster().administrators().size() == 1);
         Mesh joined = isAlone ? joined() : null;
         return joined != null ? joined : first != null ? first : followed.stream().findFirst().orElse(null);
+    }
+
+    /** The {@link #home} mesh, if it has replaced another and this host is an administrator of it; else null. */
+    public @Nullable LoggedMesh takenOver() {
+        return home() instanceof LoggedMesh home && deciding().contains(home) && choice.isChosen(home) ? home : null;
     }
 
     /** Whether any mesh has this key in this state. */

@@ -18,7 +18,7 @@ public enum OwnStanding {
     /** Reads the text of a {@link TrustMemory}. */
     public static OwnStanding of(Identity identity, String text, Instant now) {
         TrustMemory memory = new TrustMemory(identity, text, "");
-        List<Roster> rosters = memory.logs().stream().map(LoggedMesh::roster)
+        List<Roster> rosters = memory.logs().stream().filter(new LogChoice(memory)::mayFollow).map(LoggedMesh::roster)
                 .filter(roster -> !roster.hosts().isEmpty()).toList();
         List<Roster.Host> own = rosters.stream().map(roster -> roster.host(identity.publicKey()))
                 .filter(Objects::nonNull).toList();

@@ -95,7 +95,10 @@ public final class TrustKeeper {
     private List<Facts> announced(LocalTrust local) {
         announced.entrySet().removeIf(one -> !meshes.isAdministrator(one.getKey()) || local.isUntrusted(one.getKey())
                 || local.isUntrusted(one.getValue()) || meshes.host(one.getValue()) != null);
-        return announced.values().stream().distinct().map(Facts::unknown).toList();
+        // The same for a host that offers a successor log: it may have joined while this one was offline.
+        Stream<PublicKey> offering = Stream.ofNullable(meshes.choice.candidate()).map(LogChoice.Candidate::inviter)
+                .filter(key -> !key.equals(identity.publicKey()) && !meshes.is(key, Roster.State.ON_HOLD));
+        return Stream.concat(announced.values().stream(), offering).distinct().map(Facts::unknown).toList();
     }
 
     /** The ephemeral hosts as of the last {@link #settle} or {@link #look}. */
@@ -186,6 +189,14 @@ public final class TrustKeeper {
         }
     }
 
+    /** The same for a command whose operator must know at once if a restart would undo it. */
+    void requireSaved() throws DecisionRefused {
+        save();
+        if (unsaved != null) {
+            throw new DecisionRefused("the change applies, but a restart would undo it: " + unsaved);
+        }
+    }
+
     private void restate(Instant now) throws DecisionRefused {
         for (Mesh mesh : meshes.deciding()) {
             if (mesh instanceof LoggedMesh logged && logged.mayRestate()) {
@@ -262,6 +273,7 @@ public final class TrustKeeper {
         List<Warning> warnings = new ArrayList<>(output.refusals());
         warnings.addAll(new TrustWarnings(meshes, local, memory).all());
         Stream.of(new PolicyWarnings(this, local).all(), fleets.warnings(), ephemeral.warnings(),
+                new TakeoverCommands(this, local).warnings(),
                 Stream.of(problem, unsaved).filter(Objects::nonNull).toList()).flatMap(List::stream).map(Warning::of)
                 .forEach(warnings::add);
         PolicyCommands policy = new PolicyCommands(this, local);
@@ -331,13 +343,16 @@ public final class TrustKeeper {
     /** A member gets the log also under a new key that the log does not have. */
     private List<LogExchange.Shared> shared(LocalTrust local) {
         Mesh first = meshes.inviting();
-        return meshes.exchanged().stream().map(mesh -> new LogExchange.Shared(mesh.log(),
-                Stream.concat(mesh.roster().hosts().stream().filter(host -> host.state() != Roster.State.REMOVED)
-                        .flatMap(host -> Stream.of(host.key(), local.renewals().present(host.key()),
-                                announced.getOrDefault(host.key(), host.key()))),
-                        mesh.equals(meshes.home()) ? ephemeral.keys() : Stream.empty())
-                        .collect(Collectors.toSet()),
-                mesh.equals(first))).toList();
+        return Stream.concat(meshes.exchanged().stream(), meshes.choice.passedOn(meshes.exchanged()).stream())
+                .map(mesh -> new LogExchange.Shared(mesh.log(),
+                        Stream.concat(
+                                mesh.roster().hosts().stream().filter(host -> host.state() != Roster.State.REMOVED)
+                                        .flatMap(host -> Stream.of(host.key(), local.renewals().present(host.key()),
+                                                announced.getOrDefault(host.key(), host.key()))),
+                                mesh.equals(meshes.home()) ? ephemeral.keys() : Stream.empty())
+                                .collect(Collectors.toSet()),
+                        mesh.equals(first), meshes.exchanged().contains(mesh)))
+                .toList();
     }
 
     private Map<PublicKey, List<Prefix>> deviceBlocks() {

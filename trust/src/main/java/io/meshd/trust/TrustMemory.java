@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Bytes;
+import io.meshd.identity.Digests;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
@@ -49,6 +50,8 @@ public final class TrustMemory {
     private final Identity identity;
     private final Map<Founders, LoggedMesh> logs = new LinkedHashMap<>();
     final Set<Anchor> anchors = new LinkedHashSet<>();
+    /** The successor logs that this host follows in place of their relatives; see {@link LogChoice}. */
+    final Set<Founders> chosen = new LinkedHashSet<>();
     /** The trust entries and this host's own configuration, as the daemon saw them last. A difference is an edit. */
     final Map<PublicKey, Facts> seen = new LinkedHashMap<>();
     final MissingFiles missing = new MissingFiles();
@@ -98,6 +101,7 @@ public final class TrustMemory {
                 case "entry" -> ofLog.add(rest);
                 case "anchor" -> Optional.ofNullable(Anchor.parse(rest)).ifPresent(anchors::add);
                 case OWN -> salt = PublicKey.ofPeerId(rest);
+                case "chosen" -> Optional.ofNullable(Founders.decode(TrustText.decode(rest))).ifPresent(chosen::add);
                 case "called" -> called = rest;
                 case UPGRADED -> upgraded = Instant.ofEpochMilli(number(rest));
                 case "corrected" -> corrected = rest;
@@ -213,6 +217,22 @@ public final class TrustMemory {
         return logs.computeIfAbsent(founders, _ -> new LoggedMesh(founders, identity));
     }
 
+    /** The same, but null if this host does not remember that log. */
+    @Nullable
+    LoggedMesh known(Founders founders) {
+        return logs.get(founders);
+    }
+
+    /** Remembers a log that was made or fetched apart from this memory. */
+    void adopt(LoggedMesh mesh) {
+        logs.putIfAbsent(mesh.log().founders(), mesh);
+    }
+
+    /** Makes {@link #own} another log, because a successor has replaced that one. */
+    void renewOwn() {
+        salt = PublicKey.of(Digests.sha256(own().log().founders().encode().toArray()));
+    }
+
     Collection<LoggedMesh> logs() {
         return logs.values();
     }
@@ -244,6 +264,7 @@ public final class TrustMemory {
             line(text, "called", called);
         }
         anchors.forEach(one -> line(text, "anchor", one.text()));
+        chosen.forEach(one -> line(text, "chosen", TrustText.encode(one.encode())));
         seen.values().forEach(facts -> line(text, SEEN, TrustText.line(facts)));
         missing.keys().forEach(key -> line(text, "gone", key.peerId()));
         devices.forEach(key -> line(text, "device", key.peerId()));

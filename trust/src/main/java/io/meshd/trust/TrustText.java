@@ -38,7 +38,7 @@ public final class TrustText {
     }
 
     /** Names for a message, which stays short however many there are. */
-    static String names(List<String> names) {
+    public static String names(List<String> names) {
         return join(names.stream().sorted().limit(NAMES_MAX).toList(), ", ")
                 + (names.size() > NAMES_MAX ? " and " + (names.size() - NAMES_MAX) + " more" : "");
     }

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <p>version u8, secret 32, inviter 32, expires u64, flags u8 (1: the newcomer is a relay, 2: the inviter is), network,
  * inviter's name, newcomer's name (length u8 and characters each), ranges, the inviter's prefixes, the newcomer's
  * prefixes (count u8; family u8, address, length u8), endpoints as in {@link HostPortCodec}, in versions 2
- * and 3 a {@link Meeting}, in versions 4 and 6 a {@link Reuse}, in versions 5 and 6 a {@link DhtHint}, and the inviter's
+ * and 3 a {@link Meeting}, in versions 4 and 6 a {@link Reuse}, in versions 5 and 6 a {@link DhtHint},
+ * in version 7 the founders of a log (length u8), and the inviter's
  * signature over {@value #SIGNATURE_DOMAIN} and all before it.
  * The secret is the seed of the guest's identity. A token has exactly one valid text, so every change to
  * it is detected.
@@ -57,6 +58,7 @@ public final class InvitationToken {
     private static final int REUSABLE_VERSION = 4;
     private static final int DHT_VERSION = 5;
     private static final int REUSABLE_DHT_VERSION = 6;
+    private static final int TAKEOVER_VERSION = 7;
     /** A higher first byte is damage, not a later version. */
     private static final int VERSION_MAX = 15;
     /** A token of any version has a secret, a key and a signature. */
@@ -76,9 +78,11 @@ public final class InvitationToken {
     private final List<Contact> contacts;
     private final @Nullable Reuse reuse;
     private final @Nullable DhtHint dht;
+    private final @Nullable Bytes successorLog;
 
     private InvitationToken(Invitation invitation, Identity guest, String text, int version, @Nullable Reuse reuse,
-            @Nullable DhtHint dht, List<Contact> contacts) {
+            @Nullable DhtHint dht, @Nullable Bytes successorLog, List<Contact> contacts) {
+        this.successorLog = successorLog;
         this.reuse = reuse;
         this.dht = dht;
         this.contacts = List.copyOf(contacts);
@@ -127,13 +131,21 @@ public final class InvitationToken {
     /** The same; {@code dht} is null unless the newcomer may ask through the DHT. Then it needs no meeting. */
     public static InvitationToken issue(Identity inviter, Identity guest, Invitation invitation, @Nullable Reuse reuse,
             @Nullable DhtHint dht) {
+        return issue(inviter, guest, invitation, reuse, dht, null);
+    }
+
+    /** Signs an invitation that moves members to the log with these founders. It admits nobody, and has no meeting. */
+    public static InvitationToken ofTakeover(Identity inviter, Identity guest, Invitation invitation, Bytes founders) {
+        return issue(inviter, guest, invitation, null, null, founders);
+    }
+
+    private static InvitationToken issue(Identity inviter, Identity guest, Invitation invitation, @Nullable Reuse reuse,
+            @Nullable DhtHint dht, @Nullable Bytes successorLog) {
         if (!inviter.publicKey().equals(invitation.inviter()) || !guest.publicKey().equals(invitation.guest())) {
             throw new IllegalArgumentException("an invitation of other keys");
         }
         byte[] secret = guest.copyOfSeed();
-        int version = dht != null
-                ? reuse != null ? REUSABLE_DHT_VERSION : DHT_VERSION
-                : reuse != null ? REUSABLE_VERSION : invitation.meeting() == null ? VERSION : MEETING_VERSION;
+        int version = successorLog != null ? TAKEOVER_VERSION : version(invitation, reuse, dht);
         WireWriter writer = new WireWriter(TYPICAL_BYTES);
         writer.u8(version).array(secret);
         Arrays.fill(secret, (byte) 0);
@@ -143,6 +155,9 @@ public final class InvitationToken {
         }
         if (dht != null) {
             dht.write(writer);
+        }
+        if (successorLog != null) {
+            writer.u8(successorLog.length()).bytes(successorLog);
         }
         byte[] body = writer.toArray();
         byte[] message = signedMessage(body, body.length);
@@ -155,7 +170,14 @@ public final class InvitationToken {
         if (text.length() > LENGTH_MAX) {
             throw new IllegalArgumentException("an invitation of " + text.length() + " characters: give it less");
         }
-        return new InvitationToken(invitation, guest, text, version, reuse, dht, List.of());
+        return new InvitationToken(invitation, guest, text, version, reuse, dht, successorLog, List.of());
+    }
+
+    private static int version(Invitation invitation, @Nullable Reuse reuse, @Nullable DhtHint dht) {
+        if (dht != null) {
+            return reuse != null ? REUSABLE_DHT_VERSION : DHT_VERSION;
+        }
+        return reuse != null ? REUSABLE_VERSION : invitation.meeting() == null ? VERSION : MEETING_VERSION;
     }
 
     /** This new token with as many of these contacts as fit. One with a meeting needs none. Both share the secret. */
@@ -167,7 +189,7 @@ public final class InvitationToken {
                 .encodeToString(ContactCodec.signed(inviter, invitation.guest(), all));
         return longer.length() > LENGTH_MAX || all.size() > Contact.CONTACTS_MAX
                 ? through(inviter, all.subList(0, all.size() - 1))
-                : new InvitationToken(invitation, guest, longer, version, reuse, dht, all);
+                : new InvitationToken(invitation, guest, longer, version, reuse, dht, successorLog, all);
     }
 
     private static void write(Invitation invitation, WireWriter writer) {
@@ -210,7 +232,7 @@ public final class InvitationToken {
     private static Reading read(MailedLine line) {
         byte[] bytes = line.bytes();
         try {
-            if (bytes.length > BYTES_MIN && bytes[0] > REUSABLE_DHT_VERSION && bytes[0] <= VERSION_MAX) {
+            if (bytes.length > BYTES_MIN && bytes[0] > TAKEOVER_VERSION && bytes[0] <= VERSION_MAX) {
                 return new OfLaterVersion();
             }
             InvitationToken token = read(bytes, line);
@@ -234,6 +256,7 @@ public final class InvitationToken {
             if (read != null) {
                 return new Genuine(
                         new InvitationToken(invitation, guest, SCHEME + letters.substring(0, end), version, reuse, dht,
+                                successorLog,
                                 read));
             }
         }
@@ -259,7 +282,7 @@ public final class InvitationToken {
         WireReader reader = new WireReader(whole, 0, whole.length);
         int version = reader.u8();
         byte[] secret = reader.array(Identity.SEED_BYTES);
-        if (version == 0 || version > REUSABLE_DHT_VERSION || reader.isFaulty()) {
+        if (version == 0 || version > TAKEOVER_VERSION || reader.isFaulty()) {
             return null;
         }
         Identity guest = Identity.ofSeed(secret);
@@ -267,7 +290,8 @@ public final class InvitationToken {
         Invitation invitation = readInvitation(reader, guest.publicKey(),
                 version == MEETING_VERSION || version == UNPROVEN_MEETING_VERSION);
         Reuse reuse = version == REUSABLE_VERSION || version == REUSABLE_DHT_VERSION ? Reuse.read(reader) : null;
-        DhtHint dht = version >= DHT_VERSION ? DhtHint.read(reader) : null;
+        DhtHint dht = version == DHT_VERSION || version == REUSABLE_DHT_VERSION ? DhtHint.read(reader) : null;
+        Bytes successorLog = version == TAKEOVER_VERSION ? reader.bytes(reader.u8()) : null;
         int signed = whole.length - reader.remaining();
         Bytes signature = reader.bytes(Identity.SIGNATURE_BYTES);
         byte[] message = signedMessage(whole, signed);
@@ -281,7 +305,7 @@ public final class InvitationToken {
             guest.destroy();
             return null;
         }
-        return new InvitationToken(invitation, guest, SCHEME + text, version, reuse, dht, List.of());
+        return new InvitationToken(invitation, guest, SCHEME + text, version, reuse, dht, successorLog, List.of());
     }
 
     private static @Nullable Invitation readInvitation(WireReader reader, PublicKey guest, boolean meets) {
@@ -326,6 +350,11 @@ public final class InvitationToken {
     /** Null unless the newcomer may ask through the DHT. */
     public @Nullable DhtHint dht() {
         return dht;
+    }
+
+    /** The founders of the log to which this invitation moves a member; null if it admits a newcomer. */
+    public @Nullable Bytes successorLog() {
+        return successorLog;
     }
 
     /** The invitation as each host sees it whose answer counts, first as its author does. */

@@ -105,7 +105,7 @@ class InvitationTokenTest {
         assertThat(InvitationToken.read(InvitationToken.SCHEME + "A".repeat(10_000)))
                 .isInstanceOf(InvitationToken.Altered.class);
         byte[] later = new byte[200];
-        later[0] = 7;
+        later[0] = 8;
         assertThat(InvitationToken.read(InvitationToken.SCHEME
                 + Base64.getUrlEncoder().withoutPadding().encodeToString(later)))
                 .isInstanceOf(InvitationToken.OfLaterVersion.class);

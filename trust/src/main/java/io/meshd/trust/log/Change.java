@@ -177,6 +177,27 @@ public sealed interface Change {
     record IssuerKey(long root, PublicKey administrator, Bytes wrapped) implements Change {}
 
     /**
+     * The ancestors of this decision are a copy of another mesh, whose administrators are lost.
+     *
+     * @param sources the log of that mesh, followed by the sources of that log
+     */
+    record TakeOver(List<Source> sources) implements Change {
+        /** So many fit into one decision, and into the state of a log exchange. */
+        public static final int SOURCES_MAX = 8;
+
+        public TakeOver {
+            sources = List.copyOf(sources);
+        }
+
+        /** A former log, and the hashes of its newest decisions that the copy includes. */
+        public record Source(Founders log, List<Bytes> heads) {
+            public Source {
+                heads = List.copyOf(heads);
+            }
+        }
+    }
+
+    /**
      * A kind of a later version. It is stored and passed on.
      *
      * @param isCritical whether a host that does not follow it must warn

@@ -39,6 +39,7 @@ final class ChangeCodec {
     private static final int USE_DHT = 16;
     private static final int NEW_ROOT = 17;
     private static final int ISSUER_KEY = 18;
+    private static final int TAKE_OVER = 19;
 
     /** The only flag that all kinds have. */
     private static final int CRITICAL = 1;
@@ -104,6 +105,11 @@ final class ChangeCodec {
             case Change.NewRoot(MeshRoot root) -> root.write(writer.u8(NEW_ROOT).u8(0));
             case Change.IssuerKey(long root, PublicKey administrator, Bytes wrapped) ->
                 writer.u8(ISSUER_KEY).u8(0).i64(root).key(administrator).bytes(wrapped);
+            case Change.TakeOver(var sources) -> {
+                writer.u8(TAKE_OVER).u8(0).u8(sources.size());
+                sources.forEach(source -> hashes(source.heads(), writer.bytes(source.log().encode())));
+                yield writer;
+            }
             case Change.Withdraw _ -> writer.u8(WITHDRAW).u8(0);
             case Change.Amend amend -> write(amend, writer.u8(AMEND));
             case Change.Succeed(PublicKey former, PublicKey next) -> writer.u8(SUCCEED).u8(0).key(former).key(next);
@@ -147,7 +153,7 @@ final class ChangeCodec {
                 List<Bytes> kept = hashes(reader);
                 yield new Change.Vote(proposal, (flags & ASKED) == 0 ? null : kept, reader.bytes(reader.u8()));
             }
-            case INVITE_MANY, CANCEL_MANY, SUCCEED, NEW_ROOT, ISSUER_KEY ->
+            case INVITE_MANY, CANCEL_MANY, SUCCEED, NEW_ROOT, ISSUER_KEY, TAKE_OVER ->
                 ofLaterKind(kind, flags, reader.array(reader.remaining()));
             case USE_DHT -> new Change.UseDht((flags & ON) != 0);
             case WITHDRAW -> new Change.Withdraw();
@@ -172,6 +178,7 @@ final class ChangeCodec {
         Change change = switch (kind) {
             case NEW_ROOT -> new Change.NewRoot(MeshRoot.read(reader));
             case ISSUER_KEY -> new Change.IssuerKey(reader.i64(), reader.key(), reader.bytes(CertificateKey.BYTES));
+            case TAKE_OVER -> takeOver(reader);
             case SUCCEED -> new Change.Succeed(reader.key(), reader.key());
             case CANCEL_MANY -> new Change.CancelMany(reader.key(), (flags & REMOVES_HOSTS) != 0);
             default -> new Change.InviteMany(reader.key(), Objects.requireNonNullElse(time(reader), Instant.EPOCH),
@@ -195,6 +202,18 @@ final class ChangeCodec {
                 : (flags & BY_PORTS) != 0 ? Change.Amend.Form.BY_PORTS : Change.Amend.Form.BY_RANGES;
         return new Change.Amend(removed, added, (flags & CONTINUED) != 0, form,
                 (flags & OF_FILE) == 0 || rest.isFaulty() ? null : file);
+    }
+
+    private static Change takeOver(WireReader reader) {
+        int count = reader.u8();
+        if (count == 0 || count > Change.TakeOver.SOURCES_MAX) {
+            reader.fail();
+        }
+        List<Change.TakeOver.Source> sources = new ArrayList<>();
+        while (sources.size() < count && !reader.isFaulty()) {
+            sources.add(new Change.TakeOver.Source(Founders.read(reader), hashes(reader)));
+        }
+        return new Change.TakeOver(sources);
     }
 
     private static Change renew(WireReader reader) {

@@ -69,6 +69,8 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
                         "made the root certificate " + root.idText() + " for " + root.domain());
             case Change.IssuerKey key ->
                 new DecisionSummary("issuer", null, "let " + names.apply(key.administrator()) + " issue certificates");
+            case Change.TakeOver _ -> new DecisionSummary("takeover", null,
+                    "copied the decisions above from the mesh of a lost administrator");
             case Change.Withdraw _ -> new DecisionSummary("withdraw", null, "withdrew its votes");
             case Change.Amend amend -> of(amend, names);
             case Change.Succeed(PublicKey former, PublicKey next) -> new DecisionSummary("succeed", null,

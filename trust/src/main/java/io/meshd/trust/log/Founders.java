@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keys     one key, unless the mesh had several administrators before it had a log
  * @param recovery the recovery key of such a mesh. With one founder it is null, or a random value if that founder has
- *                 begun a log before, and has left that mesh
+ *                 begun a log before, and has left that mesh, or if it takes over a mesh
  */
 public record Founders(List<PublicKey> keys, @Nullable PublicKey recovery) {
     public Founders {
@@ -34,9 +34,18 @@ public record Founders(List<PublicKey> keys, @Nullable PublicKey recovery) {
     /** Null if the bytes are invalid. */
     public static @Nullable Founders decode(Bytes bytes) {
         WireReader reader = new WireReader(bytes.toArray(), 0, bytes.length());
+        Founders founders = read(reader);
+        return reader.isFaulty() ? null : founders;
+    }
+
+    /** The reader is faulty afterwards if the founders are invalid. */
+    static Founders read(WireReader reader) {
         int count = reader.u8();
         Founders founders = new Founders(Stream.generate(reader::key).limit(count).toList(),
                 ChangeCodec.optional(reader));
-        return reader.isFaulty() || count == 0 || count > Authority.ADMINISTRATORS_MAX ? null : founders;
+        if (count == 0 || count > Authority.ADMINISTRATORS_MAX) {
+            reader.fail();
+        }
+        return founders;
     }
 }

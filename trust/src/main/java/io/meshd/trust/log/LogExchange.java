@@ -47,12 +47,13 @@ public final class LogExchange {
     private static final long NO_LOGS = 1;
 
     /**
-     * A log that this host follows.
+     * A log that this host exchanges.
      *
-     * @param readers the peers that may have it
-     * @param isOwn   whether this host's invitations and decisions go into it
+     * @param readers    the peers that may have it
+     * @param isOwn      whether this host's invitations and decisions go into it
+     * @param isFollowed whether its decisions apply on this host
      */
-    public record Shared(SignedLog log, Set<PublicKey> readers, boolean isOwn) {
+    public record Shared(SignedLog log, Set<PublicKey> readers, boolean isOwn, boolean isFollowed) {
         public Shared {
             readers = Set.copyOf(readers);
         }
@@ -144,6 +145,10 @@ public final class LogExchange {
                 }
             }
         }
+        if (before.values().stream().anyMatch(one -> !one.isFollowed && !logs().containsKey(one.log.id()))) {
+            // Peers would go on believing that this host follows a log which it has only fetched.
+            all.forEach(peer -> send(peer, true, outbox));
+        }
         startTransfers(nowNanos, outbox);
     }
 
@@ -221,7 +226,8 @@ public final class LogExchange {
     public boolean isEqual(PublicKey peer) {
         Partner partner = partners.get(peer);
         return partner != null
-                && sharedWith(peer).allMatch(one -> one.log.summary().equals(partner.heard.get(one.log.id())));
+                && sharedWith(peer).filter(one -> one.isFollowed || partner.heard.containsKey(one.log.id()))
+                        .allMatch(one -> one.log.summary().equals(partner.heard.get(one.log.id())));
     }
 
     /** Whether it has also said that it enforces them and has saved them. */
@@ -232,7 +238,15 @@ public final class LogExchange {
     /** Whether the peer has said that it follows none of the logs that it may read. */
     public boolean isIgnoredBy(PublicKey peer) {
         Partner partner = partners.get(peer);
-        return partner != null && partner.ignores;
+        return partner != null && (partner.ignores || hasOnlyUnfollowed(peer));
+    }
+
+    /** Whether the peer has some of the logs that it may read, but none that this host follows. */
+    public boolean hasOnlyUnfollowed(PublicKey peer) {
+        Partner partner = partners.get(peer);
+        List<Shared> common = sharedWith(peer)
+                .filter(one -> partner != null && partner.heard.containsKey(one.log.id())).toList();
+        return !common.isEmpty() && common.stream().noneMatch(Shared::isFollowed);
     }
 
     private void tell(long nowNanos, PublicKey peer, Outbox outbox) {

@@ -53,6 +53,11 @@ public final class LoggedMesh implements Mesh {
         return replay;
     }
 
+    /** The meshes that this one has replaced. */
+    public Lineage lineage() {
+        return new Lineage(log.founders(), replay());
+    }
+
     /** Whether this host has only the oldest decisions so far. */
     public boolean isFirstFetch() {
         return !wasWhole && log.isPartial();

@@ -169,8 +169,13 @@ public final class Replay {
         return host == null ? key : host.key();
     }
 
+    /** Whether this host got a decision after its operator had untrusted the author. */
+    public boolean isDistrusted(LogEntry entry) {
+        return entry.index() >= distrusted.getOrDefault(entry.author(), Integer.MAX_VALUE);
+    }
+
     private Authority.Standing judge(LogEntry entry) {
-        return judge.standing(entry, entry.index() >= distrusted.getOrDefault(entry.author(), Integer.MAX_VALUE)
+        return judge.standing(entry, isDistrusted(entry)
                 ? Authority.Standing.VOID
                 : authority.standing(entry));
     }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,14 @@ public record RootChoice(@Nullable MeshRoot root, List<MeshRoot> former, Set<Pub
         MeshRoot root = latest.stream().map(RootChoice::rootOf).min(Comparator.comparing(MeshRoot::made)).orElse(null);
         return new RootChoice(root, all.stream().map(RootChoice::rootOf).filter(one -> !one.equals(root)).toList(),
                 replay.roster().administrators());
+    }
+
+    /** The same with the roots of the logs that a takeover has replaced, which machines may still trust. */
+    public RootChoice after(Stream<Replay> replaced) {
+        Stream<MeshRoot> others = replaced.flatMap(replay -> replay.entries().stream())
+                .filter(entry -> entry.change() instanceof Change.NewRoot).map(RootChoice::rootOf);
+        return new RootChoice(root, Stream.concat(others.filter(one -> !one.equals(root)), former.stream()).toList(),
+                administrators);
     }
 
     private static MeshRoot rootOf(LogEntry entry) {

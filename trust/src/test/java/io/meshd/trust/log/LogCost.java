@@ -100,7 +100,7 @@ final class LogCost {
 
         void share() {
             act(() -> exchange.share(now,
-                    List.of(new LogExchange.Shared(log, readers, key.equals(administrator.key))), this));
+                    List.of(new LogExchange.Shared(log, readers, key.equals(administrator.key), true)), this));
         }
 
         @Override

@@ -124,6 +124,10 @@ public final class NamedMachines {
         machines.get(name).disk.isFull = isFull;
     }
 
+    public void stop(String name) {
+        machines.get(name).stop();
+    }
+
     public void restart(String name) {
         machines.get(name).start();
     }

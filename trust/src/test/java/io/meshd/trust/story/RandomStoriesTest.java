@@ -1,6 +1,7 @@
 package io.meshd.trust.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
 import java.util.EnumSet;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 class RandomStoriesTest {
     private static final int STORIES = 100;
+    private static final int TAKEOVERS = 60;
     private static final int SEARCHED_MAX = 500;
     /** Four hosts need six steps to meet, and three more to become administrators. */
     private static final int SHRUNK_STEPS_MAX = 14;
@@ -35,6 +37,27 @@ class RandomStoriesTest {
     @Tag("nightly")
     void hostsAgreeInFurtherStories() {
         agree(LongStream.range(STORIES, 3 * STORIES));
+    }
+
+    @Test
+    void aMemberTakesOverFromLostAdministrators() {
+        Long only = Long.getLong("meshd.story");
+        int stories = Integer.getInteger("meshd.stories", TAKEOVERS);
+        Set<TakeoverStory.Turn> seen = (only == null
+                ? LongStream.range(-stories / 2, stories / 2)
+                : LongStream.of(only))
+                .parallel().mapToObj(seed -> new TakeoverStory(seed, false).play()).flatMap(Set::stream)
+                .collect(Collectors.toSet());
+        if (only == null) {
+            assertThat(seen).containsExactlyInAnyOrder(TakeoverStory.Turn.values());
+        }
+    }
+
+    @Test
+    void hostsThatMoveWithoutComparingFailAStory() {
+        assertThatThrownBy(
+                () -> LongStream.range(0, SEARCHED_MAX).forEach(seed -> new TakeoverStory(seed, true).play()))
+                .hasMessageContaining("after its move");
     }
 
     private static void agree(LongStream seeds) {

@@ -1,0 +1,200 @@
+package io.meshd.trust.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.identity.Prefix;
+import io.meshd.trust.HostCommands;
+import io.meshd.trust.MoveCommands;
+import io.meshd.trust.TakeoverCommands;
+import io.meshd.trust.TrustMap;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.replay.DhtChoice;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The cases of a takeover that {@link TakeoverStory} does not tell. Alpha is the lost administrator. */
+class TakeoverTest {
+    private final SimulatedHosts hosts = new SimulatedHosts(new Story(1, 5, List.of()));
+    private final StoryMachine alpha = hosts.network.hosts.get(0);
+    private final StoryMachine beta = hosts.network.hosts.get(1);
+    private final StoryMachine gamma = hosts.network.hosts.get(2);
+    private final StoryMachine delta = hosts.network.hosts.get(3);
+    private final StoryMachine epsilon = hosts.network.hosts.get(4);
+
+    @BeforeEach
+    void found() {
+        List.of(beta, gamma, delta).forEach(host -> invite(alpha, host));
+        play(Step.Kind.ALLOW, alpha, beta);
+    }
+
+    private void invite(StoryMachine inviter, StoryMachine guest) {
+        play(Step.Kind.INVITE, inviter, guest);
+        play(Step.Kind.JOIN, inviter, guest);
+    }
+
+    private void play(Step.Kind kind, StoryMachine host, StoryMachine subject) {
+        assertThat(hosts.play(new Step(kind, host.number, subject.number, 0))).isNotEqualTo(Step.Answer.REFUSED);
+        hosts.settle(() -> true);
+    }
+
+    private <T> T type(StoryMachine host, NamedMachines.Command<T> command) throws Exception {
+        T result = command.run(host.daemon.keeper, host.daemon.look());
+        host.daemon.settle();
+        hosts.settle(() -> true);
+        return result;
+    }
+
+    private Founders takeOver(StoryMachine host) throws Exception {
+        alpha.stop();
+        return type(host, (keeper, local) -> new TakeoverCommands(keeper, local).takeOver(hosts.network.random)).log()
+                .founders();
+    }
+
+    /** Returns the reasons for a refusal. */
+    private List<String> move(StoryMachine host, Founders log) throws Exception {
+        type(host, (keeper, local) -> {
+            new MoveCommands(keeper, local).fetch(log.keys().getFirst(), log);
+            return true;
+        });
+        return type(host, (keeper, local) -> {
+            MoveCommands commands = new MoveCommands(keeper, local);
+            assertThat(commands.state()).isEqualTo(MoveCommands.State.READY);
+            List<String> missed = commands.missed();
+            assertThat(commands.move(false)).isEqualTo(missed.isEmpty());
+            commands.end();
+            return missed;
+        });
+    }
+
+    private void assertFollows(StoryMachine host, StoryMachine administrator, StoryMachine... peers) {
+        assertThat(host.daemon.keeper.meshes().home().roster().administrators()).containsExactly(administrator.key());
+        assertThat(hosts.trusted(host.number)).containsOnlyKeys(Stream.of(peers).map(peer -> peer.number).toList());
+    }
+
+    @Test
+    void hostsThatUntrustedTheAdministratorGetTheirPeersBack() throws Exception {
+        play(Step.Kind.UNTRUST, beta, alpha);
+        play(Step.Kind.UNTRUST, gamma, alpha);
+        assertThat(hosts.trusted(gamma.number)).isEmpty();
+        assertThat(move(gamma, takeOver(beta))).isEmpty();
+        assertFollows(gamma, beta, beta, delta);
+        assertThat(hosts.ruled(gamma.number, 0)).contains(Set.of(beta.number));
+    }
+
+    @Test
+    void aSuccessorWithAKeyThatNoAdministratorKnewKeepsAddressesAndRules() throws Exception {
+        alpha.stop();
+        play(Step.Kind.RENEW, beta, beta);
+        assertThat(move(gamma, takeOver(beta))).isEmpty();
+        assertFollows(gamma, beta, beta, delta);
+        assertThat(gamma.trusted.get(beta.key()).prefixes()).hasSameElementsAs(beta.disk.addresses);
+        assertThat(hosts.ruled(gamma.number, 0)).contains(Set.of(beta.number));
+    }
+
+    @Test
+    void aHostThatHasNeverHeardOfTheSuccessorMoves() throws Exception {
+        gamma.stop();
+        invite(alpha, epsilon);
+        Founders log = takeOver(epsilon);
+        beta.stop();
+        delta.stop();
+        gamma.start();
+        assertThat(move(gamma, log)).isEmpty();
+        assertFollows(gamma, epsilon, beta, delta, epsilon);
+    }
+
+    @Test
+    void aHostMaySkipATakeoverButNotGoBack() throws Exception {
+        Founders first = takeOver(beta);
+        assertThat(move(gamma, first)).isEmpty();
+        beta.stop();
+        assertThat(move(delta, takeOver(gamma))).isEmpty();
+        assertFollows(delta, gamma, gamma);
+        assertThat(move(delta, first)).anyMatch(line -> line.contains("beta was removed"));
+    }
+
+    @Test
+    void ofTwoSuccessorsOneMovesUnlessThatUndoesItsDecisions() throws Exception {
+        Founders ofBeta = takeOver(beta);
+        Founders ofGamma = takeOver(gamma);
+        play(Step.Kind.UNTRUST, beta, delta);
+        assertThat(move(beta, ofGamma)).singleElement().asString().endsWith("beta removed delta");
+        assertThat(move(gamma, ofBeta)).isEmpty();
+        assertFollows(gamma, beta, beta);
+    }
+
+    @Test
+    void anOrdinaryInvitationAdmitsNewcomersAndMovesNoMember() throws Exception {
+        Founders log = takeOver(beta);
+        invite(beta, gamma);
+        invite(beta, epsilon);
+        assertFollows(epsilon, beta, beta, gamma, delta);
+        assertFollows(gamma, alpha, alpha, beta, delta);
+        assertThat(gamma.daemon.state.warnings()).anyMatch(warning -> warning.text().contains("beta has taken over"));
+        assertThat(move(gamma, log)).isEmpty();
+        assertFollows(gamma, beta, beta, delta, epsilon);
+        assertThat(gamma.daemon.state.warnings()).isEmpty();
+    }
+
+    @Test
+    void hostsThatLoseTheirDecisionsStayMoved() throws Exception {
+        assertThat(move(gamma, takeOver(beta))).isEmpty();
+        for (StoryMachine host : List.of(gamma, beta)) {
+            host.disk.memory = "";
+            play(Step.Kind.START, host, host);
+            assertFollows(gamma, beta, beta, delta);
+            assertFollows(beta, beta, gamma, delta);
+        }
+    }
+
+    @Test
+    void theFormerAdministratorReturnsAsAMemberAndCanHaveGuests() throws Exception {
+        Founders log = takeOver(beta);
+        alpha.start();
+        play(Step.Kind.TRUST, beta, alpha);
+        assertThat(move(alpha, log)).isEmpty();
+        invite(alpha, epsilon);
+        assertFollows(alpha, beta, beta, gamma, delta, epsilon);
+        assertFollows(epsilon, alpha, alpha);
+    }
+
+    @Test
+    void aMembersGuestsStayItsOwn() throws Exception {
+        invite(beta, epsilon);
+        assertThat(move(gamma, takeOver(beta))).isEmpty();
+        play(Step.Kind.UNTRUST, beta, delta);
+        assertFollows(beta, beta, gamma, epsilon);
+        assertFollows(gamma, beta, beta);
+    }
+
+    @Test
+    void aWithdrawnNetworkAndTheChoiceAboutTheDhtStay() throws Exception {
+        play(Step.Kind.APPROVE, alpha, gamma);
+        type(alpha, (keeper, local) -> {
+            HostCommands commands = new HostCommands(keeper, local);
+            commands.change(local.entry(gamma.key()).withPrefixes(List.of()), false);
+            commands.useDht(false);
+            return commands.useDht(true);
+        });
+        assertThat(move(gamma, takeOver(beta))).isEmpty();
+        TrustMap map = gamma.daemon.state.map();
+        assertThat(map.withdrawn().of(gamma.key())).map(Prefix::toString).containsExactly(Step.prefix(gamma.number));
+        assertThat(map.dht()).extracting(DhtChoice::isOn, DhtChoice::turnedOff).containsExactly(true, 1);
+    }
+
+    @Test
+    void theSuccessorCanHandOverLikeAnyAdministrator() throws Exception {
+        Founders log = takeOver(beta);
+        assertThat(move(gamma, log)).isEmpty();
+        play(Step.Kind.ADMIN_ADD, beta, gamma);
+        play(Step.Kind.ADMIN_REMOVE, beta, beta);
+        play(Step.Kind.ADMIN_REMOVE, gamma, beta);
+        assertThat(move(delta, log)).isEmpty();
+        play(Step.Kind.RENEW, gamma, gamma);
+        play(Step.Kind.UNTRUST, gamma, beta);
+        assertFollows(delta, gamma, gamma);
+    }
+}
