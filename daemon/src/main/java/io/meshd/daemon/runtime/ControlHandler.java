@@ -21,6 +21,7 @@ import io.meshd.daemon.trust.DecisionHandler;
 import io.meshd.daemon.trust.DeviceHandler;
 import io.meshd.daemon.trust.InvitationHandler;
 import io.meshd.daemon.trust.PolicyHandler;
+import io.meshd.daemon.trust.TakeoverHandler;
 import io.meshd.discovery.SeedStatus;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
@@ -52,6 +53,7 @@ import io.meshd.operator.control.InviteReport;
 import io.meshd.operator.control.InviteRequest;
 import io.meshd.operator.control.LogRequest;
 import io.meshd.operator.control.MeetReport;
+import io.meshd.operator.control.MoveRequest;
 import io.meshd.operator.control.NetcheckReport;
 import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.PeersReport;
@@ -63,6 +65,7 @@ import io.meshd.operator.control.RoutesReport;
 import io.meshd.operator.control.SessionsReport;
 import io.meshd.operator.control.SnapshotReport;
 import io.meshd.operator.control.StatusReport;
+import io.meshd.operator.control.TakeoverRequest;
 import io.meshd.operator.control.TrustReport;
 import io.meshd.operator.control.WatchReport;
 import io.meshd.operator.control.WhyReport;
@@ -115,6 +118,7 @@ final class ControlHandler implements NodeControl {
     private final RunningDaemon daemon;
     private final NodeThread thread;
     private final DecisionHandler decisions;
+    private final TakeoverHandler takeovers;
     private final DhtHandler dht;
     private final Pings pings;
     private final EventLog log;
@@ -125,6 +129,7 @@ final class ControlHandler implements NodeControl {
         this.daemon = daemon;
         this.thread = thread;
         this.decisions = new DecisionHandler(daemon.trust(), thread);
+        this.takeovers = new TakeoverHandler(daemon.trust(), thread, daemon::snapshot);
         this.dht = new DhtHandler(daemon);
         this.pings = pings;
         this.log = log;
@@ -147,6 +152,8 @@ final class ControlHandler implements NodeControl {
             case HistoryRequest history -> history(history);
             case InviteRequest invite -> invite(invite);
             case AdministratorRequest change -> decisions.administrators(change);
+            case TakeoverRequest takeover -> takeovers.takeOver(takeover, ownAddresses());
+            case MoveRequest move -> takeovers.move(move, daemon.invitations());
             case DecideRequest decision ->
                 decision.action() == DecideRequest.Action.REVIEW
                         ? decisions.review(decision)
@@ -232,6 +239,7 @@ final class ControlHandler implements NodeControl {
         List<Warning> warnings = StatusWarnings.of(node, reportBuilder, neighbours, log.present(),
                 Stream.of(StatusWarnings.ownExpiry(daemon.snapshot(), clock.instant()),
                         daemon.streams().warnings(neighbours), devices().warnings(),
+                        takeovers.warnings(node, neighbours),
                         DhtStatus.warnings(ofDht, peers.alive() < peers.configured())).flatMap(List::stream).toList());
         return new StatusReport(daemon.program(), daemon.node(),
                 own.publicEndpoints(reportBuilder.nowNanos()).stream()

@@ -356,7 +356,7 @@ public final class InvitationHandler {
         });
     }
 
-    /** Cancels all open invitations, which name the key that this host gives up. */
+    /** Cancels all open invitations, because this host gives up its key or its mesh. */
     synchronized void cancelAll() throws ControlException {
         for (Invited one : invitations.all()) {
             if (one.isOpen(clock.instant())) {

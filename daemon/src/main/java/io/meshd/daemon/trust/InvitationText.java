@@ -32,8 +32,7 @@ final class InvitationText {
             List<InetSocketAddress> ownAddresses, PublicKey guest, Instant made) throws ControlException {
         Config config = now.config();
         OverlayAddresses ranges = config.tun().deriveFrom();
-        List<HostPort> own = ownAddresses.stream()
-                .map(at -> new HostPort(IpAddress.of(at.getAddress()).toString(), at.getPort())).toList();
+        List<HostPort> own = ownAddresses.stream().map(InvitationText::place).toList();
         // A newcomer whose network blocks UDP tries TCP at each endpoint that does not answer.
         HostPort overTcp = now.node().settings().relay().streamPlace(ownAddresses);
         List<HostPort> endpoints = Stream.of(request.endpoints().stream(), Stream.ofNullable(overTcp), own.stream())
@@ -49,6 +48,10 @@ final class InvitationText {
                         : Stream.of(ranges.v4(), ranges.v6()).filter(Objects::nonNull).toList(),
                 request.name() == null ? "" : request.name(), request.prefixes(), request.relay(),
                 made.getEpochSecond() + request.expiresSeconds(), endpoints, meeting);
+    }
+
+    static HostPort place(InetSocketAddress at) {
+        return new HostPort(IpAddress.of(at.getAddress()).toString(), at.getPort());
     }
 
     static InviteReport report(InvitationToken token, int trustSeconds) {

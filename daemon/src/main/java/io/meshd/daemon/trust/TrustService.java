@@ -103,6 +103,7 @@ public final class TrustService implements Part {
     private volatile List<Invited> invitations = List.of();
     private volatile Map<PublicKey, FleetGuests.Served> fleets = Map.of();
     private volatile boolean isWaiting;
+    private volatile boolean hasTakenOver;
     private volatile boolean isInTrouble;
     private List<Warning> warnings = List.of();
     /** What the present node knows to be enforced and saved. */
@@ -260,6 +261,11 @@ public final class TrustService implements Part {
         return keeper.ephemeral().includesThisHost();
     }
 
+    /** Whether this host is an administrator of a mesh that has replaced another. */
+    boolean hasTakenOver() {
+        return hasTakenOver;
+    }
+
     boolean isReusable(PublicKey guest) {
         return fleets.containsKey(guest);
     }
@@ -335,6 +341,7 @@ public final class TrustService implements Part {
             warn(List.of(Warning.of("cannot apply the decisions of administrators: " + FileException.line(e))));
             return null;
         }
+        hasTakenOver = keeper.meshes().takenOver() != null;
         publish(state.map());
         tellNode(state);
         ticketFile.save(keeper.ephemeral().tickets());

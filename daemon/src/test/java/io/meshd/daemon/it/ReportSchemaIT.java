@@ -121,7 +121,8 @@ class ReportSchemaIT {
             assertThat(schemas.map(file -> file.getFileName().toString()).filter(name -> name.endsWith(".json")))
                     .as("commands that this test runs").containsExactlyInAnyOrderElementsOf(
                             Stream.concat(Stream.of("common.json", "join.json", "leave.json", "admin-add.json",
-                                    "admin-remove.json", "admin-recovery.json", "identity-renew.json"),
+                                    "admin-remove.json", "admin-recovery.json", "admin-takeover.json",
+                                    "identity-renew.json"),
                                     lines.keySet().stream()
                                             .map(command -> Schemas.of(command).getFileName().toString()))
                                     .collect(Collectors.toSet()));

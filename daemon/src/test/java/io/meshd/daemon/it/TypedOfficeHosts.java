@@ -18,6 +18,7 @@ import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.control.policy.AccessReport;
 import io.meshd.operator.control.policy.PolicyReport;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.trust.DecisionRefused;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
@@ -41,6 +42,7 @@ final class TypedOfficeHosts implements OfficeHosts {
     private boolean isTogether;
     private String recovery;
     private Instant theft;
+    private String takeover;
 
     TypedOfficeHosts(LabOffice office) {
         this.office = office;
@@ -60,7 +62,7 @@ final class TypedOfficeHosts implements OfficeHosts {
     }
 
     @Override
-    public void play(Occurrence event, String machine) {
+    public void play(Occurrence event, String machine) throws DecisionRefused {
         MeshdHost host = hosts.get(machine);
         switch (event) {
             case INVITE -> tokens.put(machine, office.invite("--name " + machine));
@@ -100,7 +102,7 @@ final class TypedOfficeHosts implements OfficeHosts {
             }
             case RECONNECT -> {
                 host.host().impairment().end();
-                isTogether = true;
+                isTogether = machine.equals(OfficeModel.DESK);
             }
             case BACK_UP ->
                 LabMesh.shell(host, "tar -cf backup.tar meshd.toml identity authorized_keys state || [ $? = 1 ]");
@@ -112,6 +114,16 @@ final class TypedOfficeHosts implements OfficeHosts {
             }
             // A disk of its own needs a mount namespace, as in FullDiskIT.
             case FILL_DISK -> {}
+            case LOSE -> host.kill9();
+            case RETURN -> host.up();
+            case TAKE_OVER -> takeover = LabOffice.type(host, "admin takeover --yes --force").out().strip();
+            case UPDATE_TAKEOVER -> LabOffice.type(host, "admin takeover --update --yes");
+            case MOVE -> {
+                SystemCommands.Result result = host.meshd("join", takeover, "--yes");
+                if (result.status() != 0) {
+                    throw new DecisionRefused(result.err());
+                }
+            }
             case STEAL -> theft = LabOffice.theft();
             case END_THEFT, END_UNDATED_THEFT -> {
                 LabOffice.endTheft(hq, machine, event == Occurrence.END_THEFT ? theft : null, recovery);

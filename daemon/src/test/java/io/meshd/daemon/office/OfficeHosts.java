@@ -39,7 +39,16 @@ public interface OfficeHosts {
         /** {@code untrust --since} the theft. */
         END_THEFT,
         /** {@code untrust} without a time. */
-        END_UNDATED_THEFT
+        END_UNDATED_THEFT,
+        /** The machine stops without a word. */
+        LOSE,
+        /** A lost machine starts again. */
+        RETURN,
+        TAKE_OVER,
+        /** {@code admin takeover --update}. */
+        UPDATE_TAKEOVER,
+        /** {@code join} with the invitation of the takeover. */
+        MOVE
     }
 
     void play(Occurrence event, String machine) throws DecisionRefused;

@@ -1,12 +1,14 @@
 package io.meshd.daemon.office;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.operator.control.PolicyChangeReport;
 import io.meshd.operator.control.PolicyRequest;
 import io.meshd.trust.DecisionRefused;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,7 +26,7 @@ import java.util.stream.Stream;
 
 /**
  * Random commands of two administrators, with files of any age, partitions, new machines and a theft. After each step the
- * hosts must agree with the {@link OfficeModel}.
+ * hosts must agree with the {@link OfficeModel}. In the end the administrators are lost, and a member takes over.
  */
 public final class OfficeStory {
     private static final String HQ = OfficeModel.HQ;
@@ -73,6 +75,7 @@ public final class OfficeStory {
             if (apart != null ? meet() : beforeTheft != null && endTheft()) {
                 compare();
             }
+            takeOver();
         } catch (AssertionError | DecisionRefused | RuntimeException e) {
             throw new AssertionError("story " + seed + ":\n  " + String.join("\n  ", transcript) + "\n=> " + e, e);
         }
@@ -356,6 +359,49 @@ public final class OfficeStory {
         office.edits.add(new OfficeModel.Edit(transcript.size(), "",
                 isDated ? Set.of() : OfficeModel.minus(before, office.clauses), Set.of(), Set.of(), Set.of()));
         return true;
+    }
+
+    // The loss of the administrators.
+
+    /** The successor misses the last changes. The others must not lose these, whenever they move. */
+    private void takeOver() throws DecisionRefused {
+        List<String> survivors = Stream.of("nas", "anna", OfficeModel.JOB)
+                .filter(host -> office.places().contains(host) && !office.expired.contains(host))
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (survivors.size() < 2) {
+            return;
+        }
+        Collections.shuffle(survivors, random);
+        String successor = survivors.getFirst();
+        happen(OfficeHosts.Occurrence.CUT_OFF, successor);
+        boolean isBehind = false;
+        for (int left = random.nextInt(4); left > 0; left--) {
+            isBehind |= random.nextBoolean() ? disallow(HQ) : random.nextBoolean() ? changeGroup(HQ) : moveName(HQ);
+        }
+        hosts.settle();
+        happen(OfficeHosts.Occurrence.LOSE, HQ);
+        happen(OfficeHosts.Occurrence.LOSE, DESK);
+        happen(OfficeHosts.Occurrence.TAKE_OVER, successor);
+        happen(OfficeHosts.Occurrence.RECONNECT, successor);
+        if (isBehind) {
+            assertThatThrownBy(() -> happen(OfficeHosts.Occurrence.MOVE, survivors.getLast()))
+                    .hasMessageContaining("hq changed the policy");
+            happen(OfficeHosts.Occurrence.UPDATE_TAKEOVER, successor);
+        }
+        for (String host : survivors.subList(1, survivors.size())) {
+            hosts.settle();
+            OfficeComparison.compare(office, hosts, survivors, Set.of());
+            happen(OfficeHosts.Occurrence.MOVE, host);
+        }
+        happen(OfficeHosts.Occurrence.RETURN, HQ);
+        type(HQ, PolicyRequest.Action.ALLOW, List.of("all", "all", "all"));
+        hosts.settle();
+        OfficeComparison.compare(office, hosts, survivors, Set.of());
+        hosts.assertOpen(HQ, survivors.stream().collect(Collectors.toMap(host -> host, _ -> Set.of())));
+        office.edit(transcript.size(), successor, office.clauses,
+                OfficeModel.union(office.invited, Set.of(HQ, DESK, OfficeModel.PHONE)));
+        assertThat(Clause.shown(hosts.show(successor))).as("the policy on %s", successor)
+                .containsExactlyInAnyOrderElementsOf(office.clauses);
     }
 
     // Machines.

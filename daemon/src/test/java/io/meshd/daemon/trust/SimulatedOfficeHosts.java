@@ -35,7 +35,9 @@ import io.meshd.trust.Facts;
 import io.meshd.trust.FleetCommands;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LocalTrust;
+import io.meshd.trust.MoveCommands;
 import io.meshd.trust.PolicyCommands;
+import io.meshd.trust.TakeoverCommands;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.TrustMap;
 import io.meshd.trust.log.Change;
@@ -84,6 +86,7 @@ final class SimulatedOfficeHosts implements OfficeHosts {
     private Statement.Device phone;
     private RecoveryLine recovery;
     private Instant theft;
+    private Founders successor;
 
     /** All hosts have the configuration of {@code setup}. */
     SimulatedOfficeHosts(long seed, ConfigurationSources sources, Setup setup, Fault fault) {
@@ -164,6 +167,13 @@ final class SimulatedOfficeHosts implements OfficeHosts {
                 machines.restart(machine);
                 machines.fillDisk(machine, false);
             }
+            case LOSE -> machines.stop(machine);
+            case RETURN -> machines.restart(machine);
+            case TAKE_OVER -> successor = machines.type(machine,
+                    (keeper, local) -> new TakeoverCommands(keeper, local).takeOver(machines.random())).log()
+                    .founders();
+            case UPDATE_TAKEOVER -> type(machine, (keeper, local) -> new TakeoverCommands(keeper, local).update());
+            case MOVE -> move(machine);
             case STEAL -> {
                 machines.settle();
                 theft = machines.now().minusMillis(1);
@@ -174,6 +184,20 @@ final class SimulatedOfficeHosts implements OfficeHosts {
                     .endStolen(key(machine), theft,
                             new TheftReview.Choice(List.of(), List.of(), fault == Fault.REOPENS)));
         }
+    }
+
+    private void move(String machine) throws DecisionRefused {
+        type(machine, (keeper, local) -> new MoveCommands(keeper, local).fetch(successor.keys().getFirst(), successor));
+        machines.settle();
+        type(machine, (keeper, local) -> {
+            MoveCommands commands = new MoveCommands(keeper, local);
+            List<String> missed = commands.missed();
+            boolean hasMoved = commands.move(false);
+            commands.end();
+            if (!hasMoved) {
+                throw new DecisionRefused(missed.toString());
+            }
+        });
     }
 
     private void addDevice(String name) throws DecisionRefused {

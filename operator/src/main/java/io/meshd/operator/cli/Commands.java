@@ -44,6 +44,7 @@ import io.meshd.operator.cli.trust.PeerAddCommand;
 import io.meshd.operator.cli.trust.PeerConfigCommand;
 import io.meshd.operator.cli.trust.RenameCommand;
 import io.meshd.operator.cli.trust.ServiceCommand;
+import io.meshd.operator.cli.trust.TakeoverCommand;
 import io.meshd.operator.cli.trust.TrustCommand;
 import io.meshd.operator.cli.trust.TrustListCommand;
 import io.meshd.operator.cli.trust.UntrustCommand;
@@ -83,6 +84,7 @@ final class Commands {
         commands.add(new ApproveCommand());
         commands.addAll(AdminCommand.commands());
         commands.add(new ConfirmCommand());
+        commands.add(new TakeoverCommand());
         commands.add(new DecisionsCommand());
         commands.addAll(DhtCommand.commands());
         commands.add(new ClaimCommand(runner));

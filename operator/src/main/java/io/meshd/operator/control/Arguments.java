@@ -105,7 +105,7 @@ record Arguments(JsonNode object) {
         return values.stream().map(Object::toString).toList();
     }
 
-    private static String word(Enum<?> constant) {
+    static String word(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ControlRequest permits AdministratorRequest, ControlRequest.Simple, ControlRequest.Admit,
         ControlRequest.CancelInvitation, ControlRequest.Meet, ControlRequest.RenewKey, ControlRequest.StartNetwork,
         ControlRequest.Why, ControlRequest.DecisionLogs, DecideRequest, HistoryRequest, InviteRequest, LogRequest,
-        PingRequest, PlanRequest, PolicyRequest, DeviceRequest, ControlRequest.Wake, ControlRequest.Sites {
+        PingRequest, PlanRequest, PolicyRequest, DeviceRequest, ControlRequest.Wake, ControlRequest.Sites,
+        TakeoverRequest, MoveRequest {
     /** Longest time for a test of the network. */
     Duration LOOK_MAX = Duration.ofSeconds(3);
 
@@ -58,6 +59,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
             // The daemon would read files for a user who may not read them.
             case PlanRequest plan -> plan.config() == null && plan.trust() == null;
             case InviteRequest _,DecideRequest _,CancelInvitation _,Meet _,Admit _,RenewKey _,StartNetwork _ -> false;
+            case TakeoverRequest _,MoveRequest _ -> false;
         };
     }
 
@@ -301,6 +303,8 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
     private static ControlRequest read(String command, Arguments arguments) throws ControlException {
         return switch (command) {
             case AdministratorRequest.COMMAND -> AdministratorRequest.read(arguments);
+            case TakeoverRequest.COMMAND -> TakeoverRequest.read(arguments);
+            case MoveRequest.COMMAND -> MoveRequest.read(arguments);
             case DecideRequest.COMMAND -> DecideRequest.read(arguments);
             case DeviceRequest.COMMAND -> DeviceRequest.read(arguments);
             case PolicyRequest.COMMAND -> PolicyRequest.read(arguments);

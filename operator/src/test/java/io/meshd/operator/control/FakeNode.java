@@ -201,6 +201,8 @@ public final class FakeNode implements NodeControl {
     public Object answer(ControlRequest request) throws ControlException, InterruptedException {
         return switch (request) {
             case ControlRequest.Simple simple -> answer(simple);
+            case TakeoverRequest _,MoveRequest _ ->
+                throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "unknown command");
             case AdministratorRequest administrator -> administrators(administrator);
             case DecideRequest review when review.action() == DecideRequest.Action.REVIEW ->
                 new TheftReport(List.of(), List.of(), List.of());

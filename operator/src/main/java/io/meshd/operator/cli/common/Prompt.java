@@ -39,6 +39,15 @@ public final class Prompt {
         return isYes(ask(invocation, question + " [y/N]"));
     }
 
+    /** Ends the command unless a person agrees, or a script has given {@code --yes}. */
+    public static void require(Invocation invocation, String question) throws CommandException, IOException {
+        if (!invocation.has(YES) && !(isPossible(invocation) && confirms(invocation, question))) {
+            throw CommandException.failed(isPossible(invocation)
+                    ? "cancelled"
+                    : "this needs a confirmation: run the command in a terminal, or add --yes");
+        }
+    }
+
     public static boolean isYes(@Nullable String answer) {
         return answer != null && List.of("y", YES).contains(answer.toLowerCase(Locale.ROOT));
     }

@@ -69,6 +69,10 @@ public final class JoinAtStart implements UpCommand.Joiner {
     private @Nullable CommandException join(Invocation invocation, InvitationToken token, PresentMesh mesh,
             OwnStanding standing)
             throws CommandException, ConfigException, IOException, InterruptedException {
+        if (token.successorLog() != null) {
+            throw CommandException.failed("an invitation from `meshd admin takeover` only moves a running member to "
+                    + "the new administrator: run `meshd join` with it there");
+        }
         if (token.byInviter().stream().map(Invitation::inviter).allMatch(mesh::isForeign)) {
             throw CommandException.failed("its inviter is unknown here: to use it, run `meshd join`");
         }

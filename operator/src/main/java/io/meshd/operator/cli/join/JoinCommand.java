@@ -4,7 +4,9 @@ import io.meshd.config.Config;
 import io.meshd.config.ConfigException;
 import io.meshd.config.PresentMesh;
 import io.meshd.config.files.Home;
+import io.meshd.identity.Bytes;
 import io.meshd.identity.NodeName;
+import io.meshd.identity.PublicKey;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
@@ -12,8 +14,11 @@ import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.JoinAnswer;
 import io.meshd.operator.cli.common.NodeRunner;
+import io.meshd.operator.cli.common.Prompt;
 import io.meshd.operator.cli.daemon.UserspaceOption;
 import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.StatusReport;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Invitation;
@@ -23,6 +28,7 @@ import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.protocol.invitation.MeetingAnswer;
 import io.meshd.trust.TrustLine;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -80,12 +86,17 @@ public final class JoinCommand implements Command {
                         "",
                         "This host then follows the inviter as administrator and trusts its hosts, unless you give",
                         "--no-introducer. If the inviter used --meet, the command prints a line to type there, and",
-                        "waits.")
+                        "waits.",
+                        "",
+                        "The invitation from `meshd admin takeover` moves a member to the new administrator of its",
+                        "mesh. That needs a confirmation, or --yes. If this host has decisions that the new",
+                        "administrator lacks, the command lists them and refuses; --force discards them.")
                 .reporting()
                 .with(CommandSpec.value(NAME, "N",
                         "name of this host; default: node.name, or its hostname"),
                         UserspaceOption.option(),
                         CommandSpec.flag(FORCE, "replace the configured network ID or address; all trust stays"),
+                        CommandSpec.flag(Prompt.YES, "after a takeover: follow the new administrator without asking"),
                         CommandSpec.flag(MERGE, "merge the present mesh of this host with that of the inviter"),
                         CommandSpec.flag(NO_INTRODUCER, "trust only the inviter, and follow no administrator"))
                 .example("sudo meshd join meshd://AZ…", "with the invitation")
@@ -113,6 +124,12 @@ public final class JoinCommand implements Command {
         InvitationToken token = input.token();
         Invitation invitation = token.invitation();
         try {
+            Bytes successorLog = token.successorLog();
+            if (successorLog != null) {
+                move(invocation, invitation, successorLog);
+                return ExitStatus.DONE;
+            }
+            boolean mayMove = Files.exists(invocation.home().decisions()) && !invocation.has(NO_INTRODUCER);
             UserspaceOption.saveOrInherit(invocation);
             Joining joining = prepare(invocation, token, new Joining.JoinOptions(name, invocation.has(FORCE),
                     invocation.has(MERGE), !invocation.has(NO_INTRODUCER)));
@@ -135,16 +152,20 @@ public final class JoinCommand implements Command {
                     new MeetingCommands(invocation).answer(joining, token, question, meeting);
                     endNanos = System.nanoTime() + MeetingCommands.TIME_MAX.toNanos();
                 }
-                JoinReport report = new JoinReport(joining, welcome.welcome(),
+                JoinReport report = new JoinReport(joining.invitation(), joining.inviterName(),
+                        joining.identity().publicKey(), welcome.welcome(),
                         daemon.awaitAnswer(joining.invitation().inviter(),
-                                joining.inviterName(), "this host has joined", endNanos),
-                        started);
+                                joining.inviterName(), "this host has joined", endNanos));
+                Bytes log = welcome.welcome().founders();
+                if (mayMove && log.length() > 0) {
+                    new Moving(invocation, joining.invitation(), log, invocation.has(FORCE)).moveIfSuccessor();
+                }
                 daemon.awaitReadiness(DECISIONS_MAX);
                 joining.tellNewName(welcome.welcome().name());
                 if (asJson) {
                     invocation.json(report.document());
                 } else {
-                    invocation.text(report.text());
+                    invocation.text(started + "\n" + report.text());
                 }
             } finally {
                 joining.identity().destroy();
@@ -153,6 +174,27 @@ public final class JoinCommand implements Command {
             token.destroy();
         }
         return ExitStatus.DONE;
+    }
+
+    private static void move(Invocation invocation, Invitation invitation, Bytes log)
+            throws CommandException, ConfigException, ControlException, IOException {
+        for (String option : List.of(NAME, MERGE, NO_INTRODUCER)) {
+            if (invocation.has(option)) {
+                throw invocation
+                        .usage("option --" + option + " does not go with an invitation from `meshd admin takeover`");
+            }
+        }
+        String result = new Moving(invocation, invitation, log, invocation.has(FORCE)).move();
+        if (invocation.isJson()) {
+            StatusReport.Node node = invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).node();
+            Config config = invocation.config();
+            invocation.json(new JoinReport(invitation, invitation.inviterName(),
+                    Objects.requireNonNull(PublicKey.ofPeerId(node.peerId())),
+                    new Frame.Welcome(node.name(), config.configuredPrefixes(), config.relay().serve(), log),
+                    node.addresses()).document());
+        } else {
+            invocation.line(result);
+        }
     }
 
     /** Checks that this host can accept an invitation. The caller must destroy the identity of the result. */
@@ -257,37 +299,38 @@ public final class JoinCommand implements Command {
     /**
      * The result of a successful `join`.
      *
-     * @param joining   the host and its invitation
+     * @param inviter   the inviter's name on this host
+     * @param key       of this host
      * @param welcome   name and rights that the inviter granted
      * @param addresses of the host in the mesh
-     * @param started   text that says how the daemon was started or reloaded
      */
-    private record JoinReport(Joining joining, Frame.Welcome welcome, List<String> addresses, String started) {
+    private record JoinReport(Invitation invitation, String inviter, PublicKey key, Frame.Welcome welcome,
+            List<String> addresses) {
         JoinReport {
             addresses = List.copyOf(addresses);
         }
 
         Map<String, Object> document() {
             Map<String, Object> document = new LinkedHashMap<>();
-            document.put("network_id", joining.invitation().networkId());
+            document.put("network_id", invitation.networkId());
             document.put("name", welcome.name());
-            document.put("peer_id", joining.identity().publicKey().peerId());
+            document.put("peer_id", key.peerId());
             document.put("addresses", addresses);
-            document.put("inviter", joining.inviterName());
-            document.put("inviter_peer_id", joining.invitation().inviter().peerId());
+            document.put("inviter", inviter);
+            document.put("inviter_peer_id", invitation.inviter().peerId());
             document.put("trust_line", trustLine());
             return document;
         }
 
         String text() {
-            String inviter = joining.inviterName();
-            return started + "\njoined " + joining.invitation().networkId() + " as " + welcome.name()
+
+            return "joined " + invitation.networkId() + " as " + welcome.name()
                     + (addresses.isEmpty() ? "" : " with " + String.join(", ", addresses)) + "; " + inviter
                     + " has answered\n";
         }
 
         private String trustLine() {
-            return TrustLine.of(joining.identity().publicKey(), welcome.name(), welcome.prefixes(), welcome.relay());
+            return TrustLine.of(key, welcome.name(), welcome.prefixes(), welcome.relay());
         }
     }
 }

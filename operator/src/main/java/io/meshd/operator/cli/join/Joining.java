@@ -181,9 +181,11 @@ final class Joining {
         }
         if (mesh.members().contains(inviter)) {
             throw CommandException.failed(present + "the inviter has another key than the " + inviter
-                    + " in it: if it is the same host with a new key, run `meshd untrust " + inviter
-                    + "` and join again; if not, add --network NAME to keep the meshes apart, or --merge to merge "
-                    + "them");
+                    + " in it. If " + inviter
+                    + " was the only administrator and has lost its files, keep your mesh: run "
+                    + "`meshd restore` there, or without a backup `meshd admin takeover` on a member. If it is an "
+                    + "ordinary peer with a new key, run `meshd untrust " + inviter + "` and join again. If it is "
+                    + "another host, add --network NAME to keep the meshes apart, or --merge to merge them");
         }
         // Without introducers, this host may know few hosts of its own mesh.
         throw CommandException.failed(present + "does not know the inviter " + inviter + ". If " + inviter

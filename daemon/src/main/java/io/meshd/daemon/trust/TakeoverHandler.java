@@ -1,0 +1,238 @@
+package io.meshd.daemon.trust;
+
+import io.meshd.daemon.core.NodeThread;
+import io.meshd.daemon.core.Snapshot;
+import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.HostPort;
+import io.meshd.identity.Identity;
+import io.meshd.identity.PublicKey;
+import io.meshd.node.MeshNode;
+import io.meshd.node.NeighbourView;
+import io.meshd.node.PeerGrant;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.Delivery;
+import io.meshd.operator.control.MoveReport;
+import io.meshd.operator.control.MoveRequest;
+import io.meshd.operator.control.TakeoverReport;
+import io.meshd.operator.control.TakeoverRequest;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.Invitation;
+import io.meshd.protocol.MemberState;
+import io.meshd.protocol.invitation.InvitationToken;
+import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.LocalTrust;
+import io.meshd.trust.MoveCommands;
+import io.meshd.trust.TakeoverCommands;
+import io.meshd.trust.TrustKeeper;
+import io.meshd.trust.TrustText;
+import io.meshd.trust.policy.Statement;
+import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.RootChoice;
+import io.meshd.trust.replay.Roster;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Answers the requests with which a mesh gets a new administrator in place of a lost one. Thread-safe. */
+public final class TakeoverHandler {
+    private static final long LOOK_MILLIS = 100;
+    private static final int LOOKS_PER_CONNECT = 20;
+    private static final long NODE_MILLIS = 3_000;
+
+    private final TrustService trust;
+    private final NodeThread thread;
+    private final Supplier<Snapshot> snapshot;
+    private final DecisionHandler decisions;
+
+    public TakeoverHandler(TrustService trust, NodeThread thread, Supplier<Snapshot> snapshot) {
+        this.trust = trust;
+        this.thread = thread;
+        this.snapshot = snapshot;
+        this.decisions = new DecisionHandler(trust, thread);
+    }
+
+    // On the new administrator.
+
+    public TakeoverReport takeOver(TakeoverRequest request, List<InetSocketAddress> ownAddresses)
+            throws ControlException, InterruptedException {
+        // Members that are online may have later decisions.
+        Delivery before = decisions.delivery();
+        Set<PublicKey> online = request.force()
+                ? Set.of()
+                : ask((node, now) -> node.neighbours(now).stream().filter(TakeoverHandler::isOnline)
+                        .map(view -> view.grant().key()).filter(Objects::nonNull).collect(Collectors.toSet()));
+        List<String> removed = trust.command((keeper, local) -> {
+            if (request.action() == TakeoverRequest.Action.UPDATE) {
+                new TakeoverCommands(keeper, local).update();
+            }
+            return keeper.meshes().takenOver() == null ? begin(request, online, keeper, local) : List.of();
+        });
+        Delivery delivery = request.action() == TakeoverRequest.Action.PREVIEW ? before : decisions.delivery();
+        return trust.ask((keeper, local) -> {
+            LoggedMesh mesh = keeper.meshes().takenOver();
+            return new TakeoverReport(mesh == null ? null : token(mesh, ownAddresses), removed,
+                    shortened(new TakeoverCommands(keeper, local).missed()), delivery);
+        });
+    }
+
+    private static boolean isOnline(NeighbourView view) {
+        return view.state() == MemberState.ALIVE;
+    }
+
+    /** Returns the names of those whom the takeover removes. */
+    private static List<String> begin(TakeoverRequest request, Set<PublicKey> online, TrustKeeper keeper,
+            LocalTrust local) throws DecisionRefused {
+        TakeoverCommands commands = new TakeoverCommands(keeper, local);
+        LoggedMesh source = commands.source();
+        Set<PublicKey> lost = source.roster().administrators();
+        for (PublicKey key : lost) {
+            if (online.contains(key)) {
+                throw new DecisionRefused("the administrator " + name(source, key) + " is online, or was a moment ago. "
+                        + "To make this host an administrator too, run `meshd admin add " + local.host().facts().name()
+                        + "` there. If " + name(source, key) + " is stolen or lost for good, add --force");
+            }
+        }
+        if (request.action() == TakeoverRequest.Action.BEGIN) {
+            commands.takeOver(new SecureRandom());
+        }
+        return Stream.concat(lost.stream().map(key -> name(source, key)),
+                TakeoverCommands.devices(source, lost).stream().map(Statement.Device::name)).toList();
+    }
+
+    private static String name(LoggedMesh mesh, PublicKey key) {
+        Roster.Host host = mesh.roster().host(key);
+        return host == null ? TrustText.shortName(key) : host.name();
+    }
+
+    private static List<String> shortened(List<String> lines) {
+        int more = lines.size() - PolicyView.LINES_MAX;
+        return more <= 0
+                ? lines
+                : Stream.concat(lines.stream().limit(PolicyView.LINES_MAX), Stream.of("and " + more + " more"))
+                        .toList();
+    }
+
+    /** It never expires, because it admits nobody, and a member may be offline for months. */
+    private String token(LoggedMesh mesh, List<InetSocketAddress> ownAddresses) {
+        Snapshot now = snapshot.get();
+        Identity guest = Identity.generate(new SecureRandom());
+        Invitation invitation = new Invitation(now.identity().publicKey(), guest.publicKey(),
+                now.config().node().networkId(), now.config().node().name(), List.of(), false, List.of(), "", List.of(),
+                false, Invitation.EXPIRES_MAX,
+                ownAddresses.stream().limit(Invitation.ENDPOINTS_MAX).map(InvitationText::place).toList());
+        return InvitationToken.ofTakeover(now.identity(), guest, invitation, mesh.log().founders().encode()).text();
+    }
+
+    /** Names the members that are online and have not moved. Node thread. */
+    public List<String> warnings(MeshNode node, Collection<NeighbourView> neighbours) {
+        if (!trust.hasTakenOver()) {
+            return List.of();
+        }
+        List<String> names = neighbours.stream().filter(TakeoverHandler::isOnline).map(NeighbourView::grant)
+                .filter(grant -> grant.key() instanceof PublicKey key && node.followsFormerLog(key))
+                .map(PeerGrant::name).toList();
+        return names.isEmpty()
+                ? List.of()
+                : List.of("the decisions of this host do not apply on hosts that still follow the former "
+                        + "administrator: " + TrustText.names(names) + ". `meshd admin takeover` prints the command "
+                        + "to run there");
+    }
+
+    // On the other members.
+
+    /** One at a time, because the keeper fetches one log. */
+    public synchronized MoveReport move(MoveRequest request, InvitationHandler invitations)
+            throws ControlException, InterruptedException {
+        boolean wasAdministrator = trust.map().isAdministrator();
+        MoveReport report;
+        try {
+            fetch(request);
+            report = trust.command((keeper, local) -> move(request, new MoveCommands(keeper, local), local));
+        } finally {
+            trust.command((keeper, local) -> {
+                new MoveCommands(keeper, local).end();
+                return true;
+            });
+        }
+        if (wasAdministrator && !trust.map().isAdministrator()) {
+            invitations.cancelAll();
+        }
+        boolean _ = trust.awaitApplied(NODE_MILLIS);
+        return report;
+    }
+
+    private void fetch(MoveRequest request) throws ControlException, InterruptedException {
+        long endNanos = System.nanoTime() + MoveRequest.FETCH_MAX.toNanos();
+        MoveCommands.State state = trust.command((keeper, local) -> {
+            MoveCommands commands = new MoveCommands(keeper, local);
+            commands.fetch(request.inviter(), request.log());
+            return commands.state();
+        });
+        for (int look = 0; (state == MoveCommands.State.FETCHING || state == MoveCommands.State.COMPARING)
+                && System.nanoTime() - endNanos < 0; look++) {
+            if (look % LOOKS_PER_CONNECT == 0 && trust.awaitApplied(NODE_MILLIS)) {
+                connect(request);
+            }
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            state = trust.ask((keeper, local) -> new MoveCommands(keeper, local).state());
+        }
+    }
+
+    private void connect(MoveRequest request) throws ControlException, InterruptedException {
+        ask((node, now) -> {
+            if (node.neighbours(now).stream()
+                    .anyMatch(view -> request.inviter().equals(view.grant().key()) && !view.hasSession())) {
+                node.connect(now, request.inviter());
+                request.endpoints().stream().map(place -> HostPort.parseEndpoint(place.toString()))
+                        .filter(Objects::nonNull)
+                        .forEach(at -> node.connect(now, request.inviter(), new Endpoint.Direct(at)));
+            }
+            return true;
+        });
+    }
+
+    private static MoveReport move(MoveRequest request, MoveCommands commands, LocalTrust local)
+            throws DecisionRefused {
+        MoveCommands.State state = commands.state();
+        if (state == MoveCommands.State.FETCHING || state == MoveCommands.State.UNRELATED) {
+            return new MoveReport(state, List.of(), List.of(), List.of(), false, false);
+        }
+        LoggedMesh present = state == MoveCommands.State.MOVED
+                ? commands.next()
+                : Objects.requireNonNull(commands.present());
+        // Whoever signs a log chooses the names in it, so the operator sees those that this host knows.
+        List<String> administrators = commands.next().roster().administrators().stream()
+                .map(key -> (local.entry(key) instanceof AuthorizedKey.Member entry
+                        ? entry.name()
+                        : present.roster().host(key) == null ? "a host that is unknown here" : name(present, key))
+                        + " (" + key.fingerprint() + ")")
+                .toList();
+        if (state == MoveCommands.State.MOVED) {
+            return new MoveReport(state, administrators, List.of(), List.of(), false, false);
+        }
+        List<String> missed = shortened(commands.missed());
+        boolean canUpdate = commands.canUpdate();
+        boolean hasMoved = request.action() != MoveRequest.Action.PREVIEW
+                && commands.move(request.action() == MoveRequest.Action.FORCE);
+        return new MoveReport(hasMoved ? MoveCommands.State.MOVED : state, administrators,
+                present.roster().administrators().stream().map(key -> name(present, key)).toList(), missed, canUpdate,
+                RootChoice.of(present.replay()).root() != null);
+    }
+
+    private <T> T ask(BiFunction<MeshNode, Long, T> question) throws ControlException, InterruptedException {
+        try {
+            return thread.ask(question::apply, NODE_MILLIS);
+        } catch (TimeoutException _) {
+            throw new ControlException(ControlException.Code.TIMEOUT, "the daemon did not answer in time: try again");
+        }
+    }
+}

@@ -1,0 +1,128 @@
+package io.meshd.operator.cli.join;
+
+import io.meshd.config.PresentMesh;
+import io.meshd.config.files.Home;
+import io.meshd.identity.Bytes;
+import io.meshd.operator.cli.common.CommandException;
+import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.cli.common.Prompt;
+import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.MoveReport;
+import io.meshd.operator.control.MoveRequest;
+import io.meshd.protocol.Invitation;
+import io.meshd.trust.MoveCommands;
+import io.meshd.trust.log.Founders;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+
+/** The part of {@code meshd join} that moves a member to the administrator that has taken over its mesh. */
+final class Moving {
+    private final Invocation invocation;
+    private final Invitation invitation;
+    private final Founders log;
+    private final boolean force;
+
+    /** {@code force} is whether to move although the new administrator lacks decisions that this host has. */
+    Moving(Invocation invocation, Invitation invitation, Bytes founders, boolean force) throws CommandException {
+        Founders decoded = Founders.decode(founders);
+        if (decoded == null) {
+            throw CommandException
+                    .failed(invitation.inviterName() + " names an invalid log: create another invitation");
+        }
+        this.invocation = invocation;
+        this.invitation = invitation;
+        this.log = decoded;
+        this.force = force;
+    }
+
+    /** Moves by the invitation of {@code admin takeover}. Returns a line that says whom this host follows now. */
+    String move() throws CommandException, ControlException, IOException {
+        String inviter = invitation.inviterName();
+        Home home = invocation.home();
+        if (!PresentMesh.isWritten(home, invitation.inviter())) {
+            for (String network : home.first().networks()) {
+                if (PresentMesh.isWritten(home.first().network(network), invitation.inviter())) {
+                    throw CommandException
+                            .failed(inviter + " is in this host's network " + network + ": add --network " + network);
+                }
+            }
+        }
+        if (!Files.exists(home.decisions())) {
+            throw notAMember();
+        }
+        MoveReport preview = ask(MoveRequest.Action.PREVIEW);
+        return switch (preview.state()) {
+            case UNRELATED -> throw notAMember();
+            case FETCHING -> throw CommandException.failed("this host has not moved, because no member has sent it the "
+                    + "decisions of " + inviter + ". Check that " + inviter + " is online, and that `meshd peers` "
+                    + "there lists this host. If this host is not listed or cannot connect, join with an invitation "
+                    + "from `meshd invite` on " + inviter);
+            case MOVED -> "This host already follows the administrator " + Texts.list(preview.administrators()) + ".";
+            case COMPARING, READY -> confirm(preview);
+        };
+    }
+
+    /** Completes a join with an ordinary invitation, if the inviter turns out to have taken over this host's mesh. */
+    void moveIfSuccessor() throws CommandException, ControlException, IOException {
+        MoveReport preview;
+        try {
+            preview = ask(MoveRequest.Action.PREVIEW);
+        } catch (ControlException | SocketTimeoutException _) {
+            // The daemon has an earlier version, or is too busy. If a move is due, `status` says so.
+            return;
+        }
+        if (!preview.former().isEmpty()) {
+            invocation.note(confirm(preview));
+        }
+    }
+
+    private CommandException notAMember() {
+        return CommandException.failed("this invitation only moves members of the mesh that " + invitation.inviterName()
+                + " has taken over, and this host has no decisions of that mesh: create an ordinary invitation with "
+                + "`meshd invite` on " + invitation.inviterName());
+    }
+
+    private String confirm(MoveReport preview) throws CommandException, ControlException, IOException {
+        String next = Texts.list(preview.administrators());
+        if (!preview.missed().isEmpty()) {
+            tellMissed(preview);
+            if (!force) {
+                throw refusal(preview);
+            }
+        }
+        invocation.note("This host will follow " + next + " as administrator, in place of "
+                + Texts.list(preview.former()) + ". An administrator decides who can connect to this host.");
+        Prompt.require(invocation, "Follow the new administrator?");
+        MoveReport report = ask(force ? MoveRequest.Action.FORCE : MoveRequest.Action.MOVE);
+        if (report.state() != MoveCommands.State.MOVED) {
+            throw CommandException.failed("this host has not moved, because new decisions have arrived or the "
+                    + "connection was lost: run the command again");
+        }
+        if (report.hadRoot()) {
+            invocation.note("The mesh gets a new root certificate. If this machine trusts the former one, run `"
+                    + invocation.home().program() + " cert --trust` again.");
+        }
+        return "This host now follows the administrator " + next + ".";
+    }
+
+    private void tellMissed(MoveReport report) {
+        invocation.note("The takeover by " + invitation.inviterName() + " does not include what this host knows:");
+        report.missed().forEach(line -> invocation.note("  " + line));
+    }
+
+    private CommandException refusal(MoveReport report) {
+        return CommandException.failed("this host has not moved, because that would undo these decisions. "
+                + (report.canUpdate()
+                        ? "To keep them, run `meshd admin takeover --update` on the host that took over, and join "
+                                + "again. To discard them, add --force"
+                        : "Repeat those that you want to keep on " + invitation.inviterName()
+                                + ", and join again with --force"));
+    }
+
+    private MoveReport ask(MoveRequest.Action action) throws CommandException, ControlException, IOException {
+        return invocation.daemon().ask(new MoveRequest(action, invitation.inviter(), log, invitation.endpoints()),
+                MoveReport.class);
+    }
+}
