@@ -24,7 +24,9 @@ public final class ReleasedMeshd {
         /** Several administrators, which also rename hosts. */
         ADMINISTRATORS("3a20039"),
         /** Version 0.2.0, with the signed log and the policy. */
-        POLICY("3826871c");
+        POLICY("3826871c"),
+        /** The same format, with the DHT and certificates. */
+        CERTIFICATES("3cdf5263");
 
         private final String commit;
 
