@@ -2,9 +2,13 @@ package io.meshd.trust;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Roster;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -12,6 +16,7 @@ import java.util.stream.Collectors;
 public final class MemoryMerge {
     private static final String LOG = "log ";
     private static final String ENTRY = "entry ";
+    private static final String CHOSEN = "chosen ";
 
     private MemoryMerge() {}
 
@@ -21,6 +26,25 @@ public final class MemoryMerge {
         return backup + present.lines().filter(line -> line.startsWith(LOG) || line.startsWith("distrust ")
                 || (line.startsWith(ENTRY) && !known.contains(lastWord(line))))
                 .collect(Collectors.joining("\n", "\n", "\n"));
+    }
+
+    /** If the host has moved to a successor of the backup's mesh since, returns a text that follows the successor too. */
+    public static String withLaterMove(Identity identity, String backup, String present) {
+        TrustMemory then = new TrustMemory(identity, backup, "");
+        TrustMemory now = new TrustMemory(identity, present, "");
+        List<String> lines = new ArrayList<>(backup.lines().toList());
+        for (Founders log : now.chosen) {
+            List<LoggedMesh> replaced = new LogChoice(then).relatives(now.log(log)).toList();
+            // The backup is the later one if it knows a log that the host does not.
+            if (!replaced.isEmpty() && replaced.stream().allMatch(mesh -> now.known(mesh.log().founders()) != null)) {
+                String name = TrustText.encode(log.encode());
+                replaced.forEach(mesh -> lines.remove(CHOSEN + TrustText.encode(mesh.log().founders().encode())));
+                now.anchors.stream().filter(one -> one.log().equals(log))
+                        .forEach(one -> lines.add("anchor " + one.text()));
+                lines.addAll(List.of(CHOSEN + name, LOG + name));
+            }
+        }
+        return String.join("\n", lines) + "\n";
     }
 
     /** Forgets the trust entries of these keys, so that their missing files do not count as an edit of the operator. */

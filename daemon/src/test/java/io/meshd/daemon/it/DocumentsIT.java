@@ -67,6 +67,7 @@ class DocumentsIT {
     DocumentsIT() {
         readers.put("two hosts by invitation, then devices, logs, operations", (_, typed) -> operate(typed));
         readers.put("a backup, restored under another hostname", (_, typed) -> backUpAndRestore(typed));
+        readers.put("a lost administrator", (_, typed) -> takeOver(typed));
         readers.put("a LAN", (_, typed) -> lan(typed));
         readers.put("a new key", (_, typed) -> newKey(typed));
         readers.put("a public host, behind home routers", DocumentsIT::internet);
@@ -177,6 +178,21 @@ class DocumentsIT {
         assertThat(typed.host("nova").json("status").get("name").asText()).isEqualTo("alpha");
         assertThat(typed.type("nova", "meshd doctor").out()).containsPattern("PASS +backup +the last backup");
         assertThat(typed.type("nova", "meshd invite").err()).doesNotContain("backup");
+    }
+
+    private static void takeOver(Walkthrough typed) {
+        start(typed, "alpha");
+        for (String member : List.of("beta", "gamma")) {
+            typed.type("alpha", "meshd invite");
+            typed.type(member, "meshd join meshd://…");
+        }
+        typed.type("alpha", "meshd down");
+
+        typed.patiently(PATIENCE).follow(BACKUP, Set.of("Replace a lost administrator",
+                "If a member refuses to move", "Bring the lost host back")::contains);
+
+        assertThat(typed.type("gamma", "meshd admin list").out()).isEqualTo("administrators: beta\n");
+        typed.type("gamma", "meshd ping -c 1 alpha");
     }
 
     private static void joinWhileTheServiceRuns(Lab lab, Walkthrough typed) throws IOException {

@@ -48,6 +48,8 @@ class TakeoverIT {
         String oldFile = office.file("policy.toml", type(hq, "policy show").out());
         type(hq, "disallow staff wiki tcp/631");
         type(hq, "peer add phone");
+        Path backup = office.lab.folder().resolve("nas.tar.gz");
+        type(nas, "backup " + backup);
         assertThat(refusal(nas, "admin takeover --yes")).contains("hq is online");
 
         type(nas, "down");
@@ -85,6 +87,9 @@ class TakeoverIT {
         assertThat(PortScan.open(anna.host(), "192.168.77.1")).containsExactly("tcp/443");
         assertThat(nas.host().home().resolve("authorized_keys/anna.pub")).content().contains("expires=");
         assertThat(type(anna, "peers").out()).doesNotContain("phone", "hq", "sold");
+
+        type(nas, "restore " + backup);
+        assertThat(type(nas, "admin list").out()).as("with a backup from before").contains("nas (this host)");
 
         MeshdHost reinstalled = office.machine("new");
         assertThat(refusal(reinstalled, join + " --yes")).contains("only moves members");

@@ -77,7 +77,11 @@ final class LaterState {
     }
 
     private boolean hasMoved() {
-        return MemoryMerge.followsAnotherLog(decisions(backup), decisions);
+        return MemoryMerge.followsAnotherLog(withLaterMove(), decisions);
+    }
+
+    private String withLaterMove() {
+        return MemoryMerge.withLaterMove(reader, decisions(backup), decisions);
     }
 
     /** Changes the backup. Returns notes for the operator, which may name the list of untrusted keys. */
@@ -125,7 +129,7 @@ final class LaterState {
         lines.putAll(revoked);
         replace(REVOKED, lines.values().stream().map(line -> line + "\n").collect(Collectors.joining()));
         replace(BackupPath.DECISIONS,
-                MemoryMerge.withoutSeen(MemoryMerge.withLaterDecisions(decisions(backup), decisions), removed));
+                MemoryMerge.withoutSeen(MemoryMerge.withLaterDecisions(withLaterMove(), decisions), removed));
 
         List<String> notes = new ArrayList<>();
         backup.trust(network).forEach((path, entry) -> {
