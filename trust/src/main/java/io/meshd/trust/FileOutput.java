@@ -243,7 +243,7 @@ final class FileOutput {
         AuthorizedKey.Member entry = new AuthorizedKey.Member(name, decided.key(), prefixes,
                 before.traffic().within(prefixes), before.relay() == written.relay() ? decided.relay() : before.relay(),
                 // The mark of the inviter, by which this host follows the log, outlasts its file.
-                former == null || hasMoved
+                (former == null || hasMoved)
                         ? meshes.isAnchor(decided.key())
                         : before.introducer(),
                 Objects.equals(Facts.of(before).expires(), written.expires())
@@ -262,7 +262,7 @@ final class FileOutput {
         TrustFile file = new TrustFile(new TrustEntry(entry, present == null ? "" : present.entry().source()),
                 new FileOrigin(host.by(), name(host.by()), isNamedHere ? decided : decided.named(name), leftOut,
                         anchor),
-                former == null || hasMoved ? null : former.founders());
+                (former == null || hasMoved) ? null : former.founders());
         if (present != null && isSame(present, file)) {
             return false;
         }

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +97,8 @@ public final class TrustKeeper {
         announced.entrySet().removeIf(one -> !meshes.isAdministrator(one.getKey()) || local.isUntrusted(one.getKey())
                 || local.isUntrusted(one.getValue()) || meshes.host(one.getValue()) != null);
         // The same for a host that offers a successor log: it may have joined while this one was offline.
-        Stream<PublicKey> offering = Stream.ofNullable(meshes.choice.candidate()).map(LogChoice.Candidate::inviter)
+        Stream<PublicKey> offering = Optional.ofNullable(meshes.choice.candidate()).stream()
+                .map(LogChoice.Candidate::inviter)
                 .filter(key -> !key.equals(identity.publicKey()) && !meshes.is(key, Roster.State.ON_HOLD));
         return Stream.concat(announced.values().stream(), offering).distinct().map(Facts::unknown).toList();
     }

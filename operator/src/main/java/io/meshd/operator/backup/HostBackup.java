@@ -99,6 +99,11 @@ public final class HostBackup {
         }
     }
 
+    /** Lets {@code doctor} ask for a new backup, because the last one lacks what no member can send. */
+    public static void forget(Home home) throws IOException {
+        boolean _ = AtomicFile.delete(home.state().resolve(LAST));
+    }
+
     /** The time of the last backup with this key, as text; null if there is none. */
     public static @Nullable String last(Home home, String peerId) throws IOException {
         String line = StateFileReader.text(home.state().resolve(LAST), LAST_BYTES_MAX);

@@ -1,5 +1,6 @@
 package io.meshd.operator.cli.trust;
 
+import io.meshd.operator.backup.HostBackup;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
@@ -72,6 +73,7 @@ public final class TakeoverCommand implements Command {
         invocation.note("Open invitations, ephemeral hosts and the mesh's root certificate cannot be kept.");
         Prompt.require(invocation, "Take over the mesh?");
         TakeoverReport report = ask(invocation, TakeoverRequest.Action.BEGIN);
+        HostBackup.forget(invocation.home());
         invocation.note("This host is the administrator now. Back it up with `sudo meshd backup FILE`.");
         return report;
     }
