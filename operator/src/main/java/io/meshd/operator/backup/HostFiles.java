@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -144,7 +145,7 @@ public final class HostFiles {
 
     /** The peers in the trust files and in the configuration. */
     List<AuthorizedKey> peers(String network) throws IOException {
-        return Stream.concat(trust(network).values().stream(), Stream.ofNullable(readableConfig(network))
+        return Stream.concat(trust(network).values().stream(), Optional.ofNullable(readableConfig(network)).stream()
                 .flatMap(config -> config.allowedPeers().stream()).map(TrustEntry::key)).toList();
     }
 
