@@ -11,7 +11,8 @@ usage() {
 Usage: build/release.sh URL KEY [FOLDER]
 
 URL     where a web server will serve the folder
-KEY     fingerprint of a secret key of gpg, to sign with; RSA also suits old versions of rpm
+KEY     a file with the public keys that hosts will trust; build/sign.sh then signs the release.
+        Or the fingerprint of a secret key of gpg, to build and sign on this machine.
 FOLDER  must not exist; default: target/release
 END
 }
@@ -31,12 +32,8 @@ result=${3:-$PWD/target/release}
 [[ ! -e $result ]] || fail "$result exists"
 git diff --quiet HEAD || fail "a release is made of a commit: commit or stash the changes"
 needs_root_on_x86_64
-needs jdk mvn=maven gpg=gpg gpg-agent=gpg-agent mmdebstrap=mmdebstrap apt-ftparchive=apt-utils rpmsign=rpm \
-    createrepo_c=createrepo-c buildah=buildah jq=jq /usr/share/keyrings/debian-archive-keyring.gpg=debian-archive-keyring
-sign() { gpg --yes --local-user "$key" --digest-algo SHA512 --armor "$@"; }
-sign --detach-sign </dev/null >/dev/null || fail "gpg cannot sign with the key $key"
-maintainer=$(gpg --list-keys --with-colons "$key" | awk -F: '$1 == "uid" && !found++ { print $10 }')
-[[ $maintainer == *'<'*@*'>' ]] || fail "the key needs a name and a mail address, which the packages give as their maintainer"
+needs jdk mvn=maven gpg=gpg gpg-agent=gpg-agent mmdebstrap=mmdebstrap buildah=buildah jq=jq \
+    /usr/share/keyrings/debian-archive-keyring.gpg=debian-archive-keyring
 
 downloads=$PWD/.build/release-downloads
 mkdir -p "$downloads" "$(dirname "$result")"
@@ -45,6 +42,28 @@ trap 'rm -rf --one-file-system "$work"' EXIT
 # Apt downloads as a user of its own.
 chmod 755 "$work"
 out=$work/release
+
+public=$key
+[[ $public == /* ]] || public=$caller/$public
+if [[ ! -f $public ]]; then
+    gpg --local-user "$key" --armor --detach-sign </dev/null >/dev/null || fail "$key is neither a file nor a key that gpg can sign with"
+    gpg --export "$key" >"$work/public"
+    # The build finds neither the files of gpg nor its agent.
+    unshare --mount sh -ec 'mount -t tmpfs none "$1"; mount -t tmpfs none "$2"; shift 2; exec "$@"' - \
+        "$(gpgconf --list-dirs socketdir)" "$(gpgconf --list-dirs homedir)" build/release.sh "$url" "$work/public" "$result"
+    build/sign.sh "$result" "$key"
+    exit
+fi
+mkdir -m 700 "$work/gpg"
+gpg=(gpg --homedir "$work/gpg" --batch --quiet --no-autostart)
+keys=$("${gpg[@]}" --show-keys --with-colons "$public") || fail "$public has no keys of gpg"
+! grep -q '^sec:' <<<"$keys" || fail "$public has a secret key, which the build must not see: use gpg --export"
+# Some versions of rpm refuse the whole file then.
+! grep -q '^pub:[er]:' <<<"$keys" || fail "$public has an expired or revoked key: renew it, or leave it out"
+maintainer=$(awk -F: '$1 == "uid" && !found++ { print $10 }' <<<"$keys")
+[[ $maintainer == *'<'*@*'>' ]] || fail "the key needs a name and a mail address, which the packages give as their maintainer"
+"${gpg[@]}" --import "$public" 2>/dev/null || fail "gpg cannot import $public"
+
 git clone --quiet --config advice.detachedHead=false . "$work/source"
 cd "$work/source"
 dist=daemon/target/dist
@@ -55,6 +74,9 @@ version=$(build/version.sh "$plain_version")
 SOURCE_DATE_EPOCH=$(git log -1 --no-show-signature --format=%ct)
 export SOURCE_DATE_EPOCH
 mkdir -p "$out"/{apt/pool,rpm,archives}
+# packaging/prepare.sh puts the second file into the packages. The comment tells packaging/update-key which keys are newer.
+"${gpg[@]}" --armor --comment "meshd release $SOURCE_DATE_EPOCH" --export-options export-minimal --export |
+    tee "$out/key.asc" >packaging/release/key.asc
 
 # fetch_debian ARCHITECTURE: unpacks Debian 13's programs for the image, and its JDK. Runs none of them.
 fetch_debian() {
@@ -97,29 +119,6 @@ build() {
     mv "$dist"/meshd-"$plain_version"-{"linux-$2.tar.gz",portable.zip} "$out/archives"
 }
 
-make_apt_repository() (
-    cd "$out/apt"
-    for architecture in amd64 arm64; do
-        mkdir -p "dists/stable/main/binary-$architecture"
-        apt-ftparchive --arch $architecture packages pool >"dists/stable/main/binary-$architecture/Packages"
-    done
-    cd dists/stable
-    for field in Origin=meshd Label=meshd Suite=stable Codename=stable Components=main 'Architectures=amd64 arm64' \
-        "Date=$(date -Ru -d "@$SOURCE_DATE_EPOCH")"; do
-        fields+=(-o "APT::FTPArchive::Release::$field")
-    done
-    apt-ftparchive "${fields[@]}" release . >"$work/Release"
-    mv "$work/Release" Release
-    sign --clearsign --output InRelease Release
-)
-
-make_dnf_repository() {
-    rpmsign --define "_gpg_name $key" --define "__gpg $(command -v gpg)" --addsign "$out"/rpm/*.rpm >/dev/null
-    touch -d "@$SOURCE_DATE_EPOCH" "$out"/rpm/*.rpm
-    createrepo_c --quiet --no-database --revision "$SOURCE_DATE_EPOCH" --set-timestamp-to-revision "$out/rpm"
-    sign --detach-sign "$out/rpm/repodata/repomd.xml"
-}
-
 finish_maven_repository() {
     local file
     find "$out/maven" -name '*-tests.jar*' -delete
@@ -127,9 +126,6 @@ finish_maven_repository() {
         sed -i "s/<lastUpdated>[0-9]*/<lastUpdated>$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)/" "$file"
         md5sum <"$file" | head -c 32 >"$file.md5"
         sha1sum <"$file" | head -c 40 >"$file.sha1"
-    done
-    for file in "$out"/maven/io/meshd/*/*/*.{jar,pom}; do
-        sign --detach-sign "$file"
     done
 }
 
@@ -163,6 +159,8 @@ make_image() {
             --manifest meshd --file "$PWD/packaging/release/Containerfile" "$root" >/dev/null
     done
     "${buildah[@]}" manifest push --quiet --all meshd "oci:$out/image:$plain_version"
+    # Covers every byte of both architectures, in whichever registry they are.
+    jq --raw-output '.manifests[-1].digest' "$out/image/index.json" >"$out/image.digest"
 }
 
 for architecture in amd64 arm64; do
@@ -172,17 +170,13 @@ with_progress "building for x86-64" build amd64 x86_64 -Dmaven.install.skip -Pre
     "-DaltDeploymentRepository=release::file://$out/maven"
 with_progress "building for ARM64" build arm64 aarch64 -Paarch64 -pl daemon -am package
 with_progress "making the image" make_image
-make_apt_repository
-make_dnf_repository
 finish_maven_repository
 list_components
-(cd "$out/archives" && sha256sum meshd-* >SHA256SUMS && sign --detach-sign SHA256SUMS)
+(cd "$out/archives" && sha256sum meshd-* >SHA256SUMS)
 
-gpg --armor --export-options export-minimal --export "$key" >"$out/key.asc"
-sed -e "s|@URL@|$url|; s|@VERSION@|$plain_version|" -e "/^@KEY@$/{r $out/key.asc" -e 'd}' packaging/release/install.sh \
-    >"$out/install.sh"
-sign --detach-sign "$out/install.sh"
+sed -e "s|@URL@|$url|; s|@VERSION@|$plain_version|" -e "/^@KEY@$/{r $out/key.asc" -e 'd}' \
+    -e '/^# @RPM_KEY@$/{r packaging/rpm-key.sh' -e 'd}' packaging/release/install.sh >"$out/install.sh"
 cp -r target/site/. packaging/release/compose.yaml "$out"
 find "$out" -name '*.html' -exec sed -i -e "s|RELEASE_URL|$url|g" -e 's|There is no public release yet\.||' {} +
 mv "$out" "$result"
-echo "meshd $version is in $result; serve it at $url"
+echo "meshd $version is in $result; once build/sign.sh has signed it, serve it at $url"

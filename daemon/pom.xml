@@ -561,7 +561,7 @@
                   <name>/usr/lib/meshd/libexec</name>
                   <collect>
                     <from>${maven.multiModuleProjectDirectory}/packaging</from>
-                    <includes>make-*,close-internet,after-install,before-removal</includes>
+                    <includes>make-*,close-internet,after-install,before-removal,update-key</includes>
                     <directories>false</directories>
                   </collect>
                   <mode>0755</mode>
@@ -570,7 +570,7 @@
                   <name>/usr/lib/meshd/libexec</name>
                   <collect>
                     <from>${maven.multiModuleProjectDirectory}/packaging</from>
-                    <includes>launch.sh,caches.sh</includes>
+                    <includes>launch.sh,caches.sh,rpm-key.sh</includes>
                     <directories>false</directories>
                   </collect>
                 </entry>
@@ -617,6 +617,11 @@
                     <excludes>zsh/**,doc/**,man/**</excludes>
                     <directories>false</directories>
                   </collect>
+                </entry>
+                <entry>
+                  <name>/usr/share/meshd</name>
+                  <directory>true</directory>
+                  <mode>0755</mode>
                 </entry>
                 <entry>
                   <name>/usr/share/man</name>
@@ -693,7 +698,7 @@
             <data>
               <type>directory</type>
               <src>${maven.multiModuleProjectDirectory}/packaging</src>
-              <includes>make-*,close-internet,after-install,before-removal</includes>
+              <includes>make-*,close-internet,after-install,before-removal,update-key</includes>
               <mapper>
                 <type>perm</type>
                 <prefix>/usr/lib/meshd/libexec</prefix>
@@ -708,7 +713,7 @@
             <data>
               <type>directory</type>
               <src>${maven.multiModuleProjectDirectory}/packaging</src>
-              <includes>launch.sh,caches.sh</includes>
+              <includes>launch.sh,caches.sh,rpm-key.sh</includes>
               <mapper>
                 <type>perm</type>
                 <prefix>/usr/lib/meshd/libexec</prefix>

@@ -64,6 +64,8 @@ make_share() {
     cp packaging/deb/copyright LICENSE README.md "$out/share/doc/meshd/"
     cp -r docs authorized_keys.example "$out/share/doc/meshd/"
     cp -r "$out/licences" "$out/share/doc/meshd/"
+    # Only build/release.sh provides it.
+    [[ ! -e packaging/release/key.asc ]] || install -Dm 644 packaging/release/key.asc "$out/share/meshd/key.asc"
     # Of libraries that bring none.
     find "$out/share" -type d -empty -delete
     "$jdk/bin/java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$lib/*" io.meshd.operator.cli.Manual \

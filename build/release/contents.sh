@@ -3,23 +3,11 @@
 # Usage: build/release/contents.sh RELEASE
 set -euo pipefail
 . "$(dirname "$0")/steps.sh"
-needs jdk mvn=maven skopeo=skopeo umoci=umoci jq=jq lintian=lintian rpmlint=rpmlint gpgv=gpgv
+needs jdk mvn=maven skopeo=skopeo umoci=umoci jq=jq lintian=lintian rpmlint=rpmlint gpg=gpg gpgv=gpgv
 version=$(sed -n "s/^version='\(.*\)'/\1/p" "$release/install.sh")
 
-# A Debian with dnf in place of apt. Its rpm knows none of the system's files, so a package of the test provides them.
 by_dnf() {
-    cat >"$folder/run/beta/system/root/base.spec" <<END
-Name: base
-Version: 1
-Release: 1
-Summary: the system
-License: none
-$(rpm -qp --requires "$release"/rpm/*.x86_64.rpm 2>/dev/null | sed '/^rpmlib/d; s/^/Provides: /')
-%description
-%files
-END
-    step "beta has dnf, and no apt" on beta "rpmbuild -bb --define '_rpmdir /root' base.spec && rpm -i x86_64/base-*.rpm &&
-        rm /usr/bin/apt-get && mkdir -p /etc/dnf/vars && echo 1 >/etc/dnf/vars/releasever"
+    use_dnf beta
     sed -i 's/<revision>/<revision>1/' "$work/served/rpm/repodata/repomd.xml"
     refused "dnf refuses a changed index" 'Bad GPG signature' on beta "$install sh"
     restore
@@ -37,9 +25,10 @@ by_registry() {
         >"$folder/run/alpha/system/root/registry.yml"
     on alpha "systemctl stop docker-registry; systemd-run --quiet docker-registry serve /root/registry.yml"
     local image=docker://192.168.64.1:5000/meshd:$version
-    soon "skopeo copies the image to a registry" 20 in_lan skopeo copy --all --dest-tls-verify=false \
+    soon "skopeo copies the image to a registry" 20 in_lan skopeo copy --all --preserve-digests --dest-tls-verify=false \
         "oci:$release/image:$version" "$image"
-    step "which has both architectures" jq -e '[.manifests[].platform.architecture] | sort == ["amd64", "arm64"]' \
+    image=${image%:*}@$(<"$release/image.digest")
+    step "whose signed digest has both architectures" jq -e '[.manifests[].platform.architecture] | sort == ["amd64", "arm64"]' \
         <(in_lan skopeo inspect --raw --tls-verify=false "$image")
     step "and returns one" in_lan skopeo copy --src-tls-verify=false "$image" "oci:$work/image:meshd"
 }
@@ -99,13 +88,17 @@ by_maven() {
     step "from the release" cmp {"$work/m2","$release/maven"}"/io/meshd/meshd-library/$version/meshd-library-$version.jar"
 }
 
+gpg --homedir "$work" --quiet --dearmor <"$release/key.asc" >"$work/key.gpg"
+for file in install.sh compose.yaml image.digest; do
+    step "$file is signed" gpgv --keyring "$work/key.gpg" "$release/$file.asc" "$release/$file"
+done
 step "lintian passes" lintian --allow-root --fail-on error,warning "$release"/apt/pool/*.deb
 step "rpmlint passes" rpmlint --config packaging/rpm/rpmlint.toml --strict "$release"/rpm/*.rpm
 step "the components have the runtime" jq -e '.bomFormat == "CycloneDX" and
     ([.components[].name] | contains(["openjdk-25-jre-headless", "libc6", "netty-handler"]))' "$release"/archives/*.cdx.json
 
 needs crun=crun rpm=rpm
-make_host_system bookworm bookworm-dnf --include=dnf,rpm,gpg,docker-registry,nftables
+make_dnf_system bookworm
 start_hosts
 # So that their networks end with the others.
 hosts="alpha beta wiki notes"

@@ -60,3 +60,23 @@ spoil() {
 }
 
 install="curl -fsSL $url/install.sh | sudo"
+
+make_dnf_system() { make_host_system "$1" "$1-dnf" --include=dnf,rpm,gpg,docker-registry,nftables; }
+
+# use_dnf HOST: in place of apt. Debian's rpm knows none of the system's files, so a package of the test provides them.
+use_dnf() {
+    cat >"$folder/run/$1/system/root/base.spec" <<END
+Name: base
+Version: 1
+Release: 1
+Summary: the system
+License: none
+$(rpm -qp --requires "$release"/rpm/*.x86_64.rpm 2>/dev/null | sed '/^rpmlib/d; s/^/Provides: /')
+%description
+%files
+END
+    # Debian has the database in the user's home.
+    on "$1" "mkdir -p /etc/rpm && echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros"
+    step "$1 has dnf, and no apt" on "$1" "rpmbuild -bb --define '_rpmdir /root' base.spec && rpm -i x86_64/base-*.rpm &&
+        rm /usr/bin/apt-get && mkdir -p /etc/dnf/vars && echo 1 >/etc/dnf/vars/releasever"
+}

@@ -1,11 +1,15 @@
 # Two services, each with its own name in the mesh, and with no port on the host. See docs/operations.md#container.
 # MESHD_IMAGE names the image, and the file "invitation" has the line of `meshd invite --uses 2`.
 # After the loss of a volume, it needs that of `meshd invite --replace wiki`.
+
+# Neither container may override the file's mode: let all read the file, in a folder of mode 700. A secret of Compose would
+# keep its SELinux label, which containers may not read.
+x-invitation: &invitation ./invitation:/run/secrets/invitation:ro,z
+
 x-meshd: &meshd
   image: ${MESHD_IMAGE:?the image of meshd}
   restart: unless-stopped
   cap_drop: [ALL]
-  secrets: [invitation]
   # The daemon answers. That says nothing about its peers, whose absence is no reason for a restart.
   healthcheck:
     test: [CMD, meshd, daemon, status]
@@ -21,7 +25,7 @@ services:
     devices: [/dev/net/tun]
     environment:
       MESHD_JOIN: /run/secrets/invitation
-    volumes: [wiki-state:/var/lib/meshd, wiki-config:/etc/meshd]
+    volumes: [*invitation, wiki-state:/var/lib/meshd, wiki-config:/etc/meshd]
   wiki:
     image: nginx
     network_mode: service:wiki-mesh
@@ -38,17 +42,12 @@ services:
     environment:
       MESHD_JOIN: /run/secrets/invitation
       MESHD_HOME: /var/lib/meshd-userspace
-    volumes: [notes-state:/var/lib/meshd-userspace]
+    volumes: [*invitation, notes-state:/var/lib/meshd-userspace]
   notes:
     image: nginx
     network_mode: service:notes-mesh
     depends_on:
       notes-mesh: {condition: service_healthy, restart: true}
-
-secrets:
-  # Compose keeps the file's mode, and neither container may override it: let all read the file, in a folder of mode 700.
-  invitation:
-    file: invitation
 
 volumes:
   wiki-state:

@@ -52,7 +52,7 @@ by_apt() {
             cp -p "$work/${file##*/}" "$file" 2>/dev/null || rm "$file"
         done
         fail "apt cannot read the repository, or refuses its signature; nothing has changed." \
-            "Check the clock; behind a proxy, use 'sudo -E sh'"
+            "Check the clock; behind a proxy, use 'sudo https_proxy=URL http_proxy=URL sh'"
     fi
     # Apt takes a package whose unpacking was interrupted for the newest version.
     again=$(dpkg-query -W -f '${Status}' meshd 2>/dev/null | sed -n 's/.*reinstreq.*/--reinstall/p')
@@ -62,15 +62,17 @@ by_apt() {
     apt_get install --no-remove $again meshd || fail "apt cannot install meshd"
 }
 
+# @RPM_KEY@
+
 # by_rpm PROGRAM FOLDER OPTION...
 by_rpm() {
     check_no_archive
     say "adding the repository in $2/meshd.repo, and its key in /etc/pki/rpm-gpg/meshd.asc"
-    mkdir -p /etc/pki/rpm-gpg "$2"
-    key >/etc/pki/rpm-gpg/meshd.asc
+    mkdir -p "$2"
+    key >"$work/key.asc"
+    replace_rpm_key "$work/key.asc" </dev/null || fail "rpm cannot import the signing key"
     printf '%s\n' '[meshd]' name=meshd "baseurl=$url/rpm" gpgcheck=1 repo_gpgcheck=1 \
         gpgkey=file:///etc/pki/rpm-gpg/meshd.asc >"$2/meshd.repo"
-    run rpm --import /etc/pki/rpm-gpg/meshd.asc
     program=$1
     shift 2
     run "$program" install -y "$@" meshd || fail "$program cannot install meshd"
@@ -86,7 +88,7 @@ fetch() {
 
 # Debian 13 has only sqv.
 is_signed() {
-    key | grep -v '^[-=]' | base64 -d >"$work/key.gpg"
+    key | grep -v -e '^[-=]' -e '^Comment:' | base64 -d >"$work/key.gpg"
     if has gpgv; then
         run gpgv --homedir "$work" --keyring "$work/key.gpg" "$1.asc" "$1"
     else
@@ -150,6 +152,8 @@ main() {
         'Linux x86_64 64' | 'Linux aarch64 64') ;;
         *) fail "the packages need a Linux of 64 bits on x86-64 or ARM64; see $url/userspace.html#systems" ;;
     esac
+    getconf GNU_LIBC_VERSION >/dev/null 2>&1 || fail "the packages need glibc. With musl, as on Alpine, install Java 25" \
+        "and use $url/archives/meshd-$version-portable.zip; see $url/userspace.html#systems"
     check_variables
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
