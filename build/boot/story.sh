@@ -153,7 +153,7 @@ in_container() {
 first_boot() {
     step "installs" install
     step "starts nothing" has_no_daemon
-    step "runs by hand, as on a host without systemd" meshd up --detach
+    step "runs by hand, as on a host without systemd" meshd up --detach --seed 127.0.0.1:9
     by_hand=$(cat /run/meshd/meshd.pid)
     step "is a service from now on" systemctl enable --now meshd
     step "which took over" is_another "$by_hand"
@@ -206,7 +206,7 @@ second_boot() {
 
     step "is installed again" install
     step "does not start by itself" has_no_daemon
-    step "runs by hand again" meshd up --detach
+    step "runs by hand again" meshd up --detach --seed 127.0.0.1:9
     by_hand=$(cat /run/meshd/meshd.pid)
     echo 'nonsense' >/etc/meshd/meshd.toml
     systemctl start meshd && fails "a service with a configuration that is none"

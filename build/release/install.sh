@@ -47,6 +47,32 @@ changed_files() {
     restore
 }
 
+down_and_up() {
+    local is_service='systemctl is-active meshd && [ "$(ps -o user= "$(</run/meshd/meshd.pid)")" = meshd ]' start
+    step "after down, up --detach starts the service" on beta \
+        "meshd down && meshd up --detach | grep '^meshd is ready: beta on mesh0' && $is_service"
+    soon "which answers" 60 on alpha "meshd ping -c 1 beta"
+    refused "a second start fails" 'already running' on beta "meshd up --detach"
+    on beta "meshd down >/dev/null"
+    for start in 'meshd up --no-tun' 'export MESHD_HOME=/root/other; meshd up' 'MESHD_JOIN=/root/used meshd up' \
+        'systemctl mask meshd; meshd up'; do
+        step "the service stays off with: $start" on beta "$start --detach && ! systemctl is-active meshd && meshd down"
+    done
+    step "an additional network starts it too" on beta "systemctl unmask meshd && install -Dm 644 /dev/stdin \
+        /etc/meshd/networks/office/meshd.toml <<<'node.network_id = \"office\"' &&
+        meshd up --network office && $is_service"
+    on beta "meshd down >/dev/null && rm -r /etc/meshd/networks && systemctl start meshd"
+}
+
+purge_and_restore() {
+    local restore
+    step "the only administrator is purged" on alpha "apt-get purge -y meshd && ! test -e /var/lib/meshd"
+    restore=$(grep -o 'sudo meshd restore [[:graph:]]*' <<<"$output")
+    step "installs again" on alpha "$install MESHD_NO_CACHE=1 sh"
+    step "and types the command of the purge" on alpha "$restore"
+    soon "beta reaches it" 90 on beta "ssh -o ConnectTimeout=5 alpha.mesh systemctl is-active meshd"
+}
+
 as_user() { on alpha "id user >/dev/null 2>&1 || useradd -m user; runuser --login user --command '$1'"; }
 
 for suite in "${suites[@]}"; do
@@ -59,6 +85,8 @@ for suite in "${suites[@]}"; do
     before=$(on beta "$network")
     changed_files
     from_nothing_to_a_ping
+    down_and_up
+    purge_and_restore
 
     step "alpha invites a user without root" on alpha "meshd invite --name user"
     step "who installs and joins" as_user \
@@ -81,6 +109,8 @@ for suite in "${suites[@]}"; do
     step "no table and no process" on beta "! nft list tables | grep meshd && ! pgrep -f 'io[.]meshd'"
     step "and no root" on beta "! ls /etc/ssl/certs /usr/local/share/ca-certificates | grep meshd"
     step "and keeps the key" on beta "test -s /var/lib/meshd/identity"
-    step "until the purge" on beta "apt-get purge -y meshd && ! ls -d /var/lib/meshd && ! ls -A /etc/meshd"
+    step "a new installation does not wait for the cache" on beta "apt-get install -y meshd && ! ls /usr/lib/meshd/cache/*/java"
+    step "and says that the service is off" grep 'service is not running' <<<"$output"
+    step "a purge moves the files away" on beta "apt-get purge -y meshd && ! ls -d /var/lib/meshd && ! ls -A /etc/meshd"
 done
 echo passed

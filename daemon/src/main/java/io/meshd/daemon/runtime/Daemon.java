@@ -87,7 +87,7 @@ final class Daemon {
         try {
             RunningDaemon made = start();
             running = made;
-            ready.accept(ReadyLine.of(made.snapshot(), made.node()));
+            ready.accept(made.node().readyLine());
             made.phase(StatusReport.Phase.RUNNING);
             made.further().beginAll();
             LogFile log = new LogFile(context.home().log());
@@ -223,25 +223,6 @@ final class Daemon {
         RunningDaemon made = running;
         if (made != null) {
             diagnostics.write(made.control());
-        }
-    }
-
-    /** The one line that a daemon prints when it is ready. */
-    private static final class ReadyLine {
-        private ReadyLine() {}
-
-        static String of(Snapshot snapshot, StatusReport.Node node) {
-            String addresses = String.join(", ", node.addresses());
-            String where = node.interfaceName() == null
-                    ? "without interface"
-                    : "on " + node.interfaceName() + (addresses.isEmpty() ? " without address" : " with " + addresses);
-            StatusReport.Userspace userspace = node.userspace();
-            if (userspace != null) {
-                where = "in user space with " + addresses
-                        + (userspace.proxyPort() == 0 ? "" : ", proxy 127.0.0.1:" + userspace.proxyPort());
-            }
-            return "meshd is ready: " + snapshot.config().node().name() + " " + where + ", UDP port "
-                    + node.listenPort();
         }
     }
 }

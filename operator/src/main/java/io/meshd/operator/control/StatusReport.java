@@ -87,6 +87,19 @@ public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node no
         public Node {
             addresses = List.copyOf(addresses);
         }
+
+        /** The one line that a start prints when the daemon is ready. */
+        public String readyLine() {
+            String all = String.join(", ", addresses);
+            String where = interfaceName == null
+                    ? "without interface"
+                    : "on " + interfaceName + (all.isEmpty() ? " without address" : " with " + all);
+            if (userspace != null) {
+                where = "in user space with " + all
+                        + (userspace.proxyPort() == 0 ? "" : ", proxy 127.0.0.1:" + userspace.proxyPort());
+            }
+            return "meshd is ready: " + name + " " + where + ", UDP port " + listenPort;
+        }
     }
 
     /**

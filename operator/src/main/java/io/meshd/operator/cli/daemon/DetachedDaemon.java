@@ -16,6 +16,7 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
+import io.meshd.operator.control.StatusReport;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -36,13 +37,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Starts a daemon in its own process and session, and waits until it is ready or has failed. */
+/** Starts a daemon as the service or in its own process and session, and waits until it is ready or has failed. */
 public final class DetachedDaemon {
     /**
      * The launcher script sets this property to its own path. Starting the daemon by it gives the daemon the right JVM
      * flags.
      */
-    private static final String LAUNCHER_PROPERTY = "meshd.launcher";
+    static final String LAUNCHER_PROPERTY = "meshd.launcher";
     private static final String MAIN_CLASS = "io.meshd.daemon.Main";
     private static final Path SETSID = Path.of("/usr/bin/setsid");
     private static final Path SHELL = Path.of("/bin/sh");
@@ -59,8 +60,8 @@ public final class DetachedDaemon {
 
     /** Starts the daemon, prints its ready line, and waits for its further networks. */
     static int start(Invocation invocation, Overrides overrides, List<String> arguments)
-            throws CommandException, ConfigException, IOException, InterruptedException {
-        invocation.line(launch(invocation, invocation.configFile(), overrides, arguments));
+            throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
+        invocation.line(startServiceOrProcess(invocation, overrides, arguments));
         Home first = invocation.home().first();
         for (String network : first.networks()) {
             try {
@@ -72,14 +73,36 @@ public final class DetachedDaemon {
         return ExitStatus.DONE;
     }
 
-    /**
-     * Starts the daemon. Reads the configuration here first, so that its errors look as they do for {@code up}.
-     *
-     * @param config the configuration file of its first network; null for the default
-     * @return the line that the daemon prints when it is ready
-     */
-    static String launch(Invocation invocation, @Nullable Path config, Overrides overrides, List<String> arguments)
-            throws CommandException, ConfigException, IOException, InterruptedException {
+    /** Prefers the service, whose daemon has few privileges and is restarted after a crash. Returns the ready line. */
+    private static String startServiceOrProcess(Invocation invocation, Overrides overrides, List<String> arguments)
+            throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
+        Home home = invocation.home().first();
+        Path config = invocation.home().network() == null ? invocation.configFile() : null;
+        Supervisor supervisor = new Supervisor();
+        if (!supervisor.canStartService(home)) {
+            return launch(invocation, config, overrides, arguments);
+        }
+        if (config != null || !overrides.equals(Overrides.NONE) || !UpCommand.invitation(invocation).isEmpty()) {
+            String ready = launch(invocation, config, overrides, arguments);
+            invocation.note("this daemon runs as root, outside the service meshd, which takes no options or invitation."
+                    + " To change to the service: systemctl start meshd");
+            return ready;
+        }
+        checkStart(invocation, null, overrides);
+        try {
+            supervisor.start();
+        } catch (CommandException e) {
+            throw CommandException.failed("the service meshd did not start: " + e.getMessage());
+        }
+        invocation.note("started the service meshd"
+                + (supervisor.isEnabled() ? "" : ". To start it at each boot: systemctl enable meshd"));
+        return new ControlClient(home.socket()).ask(ControlRequest.Simple.STATUS, StatusReport.class).node()
+                .readyLine();
+    }
+
+    /** Reads the configuration before the daemon does, so that its errors look as they do for {@code up}. */
+    private static void checkStart(Invocation invocation, @Nullable Path config, Overrides overrides)
+            throws CommandException, ConfigException, IOException {
         Home home = invocation.home().first();
         Setup.check(home, new ConfigLoader(home, config, overrides), invocation.environment().clock().instant());
         OptionalLong running = PidFile.runningPid(home);
@@ -87,6 +110,18 @@ public final class DetachedDaemon {
             throw new FileException("meshd is already running with pid " + running.getAsLong()
                     + ": `meshd reload` applies changes, and `meshd down` stops it");
         }
+    }
+
+    /**
+     * Starts the daemon in its own process.
+     *
+     * @param config the configuration file of its first network; null for the default
+     * @return the line that the daemon prints when it is ready
+     */
+    static String launch(Invocation invocation, @Nullable Path config, Overrides overrides, List<String> arguments)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        Home home = invocation.home().first();
+        checkStart(invocation, config, overrides);
         try (AppendedFile log = openLog(invocation, home)) {
             ProcessBuilder builder = new ProcessBuilder(command(home, config, arguments));
             builder.environment().remove(UpCommand.JOIN_VARIABLE);
@@ -127,7 +162,7 @@ public final class DetachedDaemon {
         Home network = invocation.home();
         Setup.check(network, invocation.loader(Overrides.NONE), invocation.environment().clock().instant());
         if (PidFile.runningPid(network.first()).isEmpty()) {
-            String _ = launch(invocation, null, Overrides.NONE, List.of("up"));
+            String _ = startServiceOrProcess(invocation, Overrides.NONE, List.of("up"));
         }
         return awaitNetwork(network);
     }

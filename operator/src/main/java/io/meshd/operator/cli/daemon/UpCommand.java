@@ -68,6 +68,10 @@ public final class UpCommand implements Command {
                             "creates a key. The daemon needs CAP_NET_ADMIN, except with --userspace or --no-tun.",
                             "All further networks start too. With --network, the running daemon starts that one.",
                             "",
+                            "Where meshd is installed as a service of systemd, root's --detach starts that service. With",
+                            "--seed, --join, --no-tun, --kernel, --open, --config, --home, MESHD_HOME or MESHD_JOIN, the",
+                            "daemon runs outside the service.",
+                            "",
                             "With --join, or the same value in the variable MESHD_JOIN, a host that is in no mesh first",
                             "joins by that invitation. With --detach, the command returns when the host reaches all that it",
                             "may and that is on, and fails if no member accepts it.",
@@ -128,8 +132,7 @@ public final class UpCommand implements Command {
             return ExitStatus.DONE;
         }
         removeRemains(invocation);
-        String invitation = Objects.requireNonNullElse(invocation.value(JOIN),
-                invocation.environment().variables().getOrDefault(JOIN_VARIABLE, "")).strip();
+        String invitation = invitation(invocation);
         // Beside a running daemon the start fails, and must not use the invitation up.
         if (!invitation.isEmpty() && PidFile.runningPid(invocation.home()).isEmpty()) {
             joiner.join(invocation, invitation);
@@ -146,6 +149,12 @@ public final class UpCommand implements Command {
         // The node keeps running even if nobody reads its ready line.
         runner.run(invocation.home(), invocation.loader(overrides), invocation.out()::println);
         return ExitStatus.DONE;
+    }
+
+    /** The invitation or its file; empty if there is none. */
+    static String invitation(Invocation invocation) {
+        return Objects.requireNonNullElse(invocation.value(JOIN),
+                invocation.environment().variables().getOrDefault(JOIN_VARIABLE, "")).strip();
     }
 
     /** Does this before anything else, because the start may fail. */
