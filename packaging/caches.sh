@@ -34,3 +34,14 @@ is_of_this_java() {
     # shellcheck disable=SC3013
     [ -e "$1/java" ] && [ ! "$1/java" -nt "$java_home/lib/modules" ] && [ ! "$1/java" -ot "$java_home/lib/modules" ]
 }
+
+# Stops the process group of the make-caches that `meshd up` has started, and waits until it has cleaned up.
+stop_making_caches() {
+    for lock in "$shared_caches/lock" "$own_caches/lock"; do
+        # shellcheck disable=SC3067
+        if [ -O "$lock" ] && read -r pid <"$lock" && grep -qsF "$program/libexec/make-caches" "/proc/$pid/cmdline" \
+            && kill -TERM "-$pid" 2>/dev/null; then
+            flock -w 10 "$lock" true || true
+        fi
+    done
+}

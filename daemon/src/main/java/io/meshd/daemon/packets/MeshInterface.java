@@ -37,7 +37,8 @@ public final class MeshInterface implements AutoCloseable {
     /** Advice for the operator when the interface could not be opened. */
     public static String whatToDo(TunException.Reason reason) {
         return switch (reason) {
-            case NOT_PERMITTED -> ": run as root, or restore the usual permissions with `chmod 666 /dev/net/tun`";
+            case NOT_PERMITTED -> ": run as root, or restore the usual permissions with `chmod 666 /dev/net/tun`"
+                    + TunException.PROXMOX;
             case BUSY -> ": stop that process, or choose another tun.name";
             case NAME_TAKEN, BAD_NAME -> ": choose another tun.name";
             case NO_DEVICE_NODE, GONE, OTHER -> "";

@@ -277,6 +277,8 @@ class PackageIT {
         container().shell(asUser + "up --no-tun --detach").orThrow();
         assertThat(container().shell(asUser + "status").orThrow().out()).contains("running");
         container().shell(asUser + "down").orThrow();
+        assertThat(container().shell("cd '/opt/a folder/cache'; flock -n lock ls").orThrow().out())
+                .as("down stops the making of the caches").doesNotContain("making");
 
         // The first start finds no caches and begins to create them: only in the folder of the program, and only if it
         // may write there.

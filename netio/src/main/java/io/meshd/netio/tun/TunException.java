@@ -5,6 +5,10 @@ import java.io.IOException;
 
 /** Reports that a TUN cannot be opened or no longer exists. The message says what to do. */
 public final class TunException extends IOException {
+    /** Ends an advice. Proxmox creates the device anew at each start of a container, by default only for root. */
+    public static final String PROXMOX = "; for a Proxmox container, run `pct set ID --dev0 /dev/net/tun,mode=0666`"
+            + " on its host";
+
     private static final long serialVersionUID = 1L;
 
     /** What is wrong. */
@@ -41,7 +45,7 @@ public final class TunException extends IOException {
         return switch (errno) {
             case Errno.ENOENT, Errno.ENODEV, Errno.ENXIO -> new TunException(Reason.NO_DEVICE_NODE,
                     "cannot open " + path + ": there is no TUN driver here: run `modprobe tun`, or start the "
-                            + "container with --device " + path);
+                            + "container with --device " + path + PROXMOX);
             case Errno.EPERM, Errno.EACCES -> new TunException(Reason.NOT_PERMITTED,
                     "cannot open " + path + ": " + Errno.text(errno));
             default -> new TunException(Reason.OTHER, "cannot open " + path + ": " + Errno.text(errno));

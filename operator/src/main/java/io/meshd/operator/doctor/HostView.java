@@ -1,5 +1,6 @@
 package io.meshd.operator.doctor;
 
+import io.meshd.netio.tun.TunException;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Owner;
 import io.meshd.netio.NativeAccess;
@@ -56,7 +57,8 @@ public class HostView {
      */
     private static final int FAR_ROUTES_MAX = 10_000;
     private static final Path TUN = Path.of("/dev/net/tun");
-    private static final String LOAD = ": modprobe tun, or give the container --device /dev/net/tun";
+    private static final String LOAD = ": modprobe tun, or give the container --device /dev/net/tun"
+            + TunException.PROXMOX;
     private static final int CAP_SYS_NICE = 23;
     private static final String REAL_TIME = "Max realtime priority";
     private static final Path USER_NAMESPACE = Path.of("/proc/self/uid_map");
@@ -106,7 +108,7 @@ public class HostView {
         try (FileChannel _ = FileChannel.open(TUN, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             return "";
         } catch (AccessDeniedException e) {
-            return FileException.line(e);
+            return FileException.line(e) + TunException.PROXMOX;
         } catch (IOException e) {
             return e.getMessage() + LOAD;
         }

@@ -74,6 +74,7 @@ public final class DownCommand implements Command {
 
     private static void open(Invocation invocation) throws CommandException, IOException {
         Home home = invocation.home();
+        boolean wasClosed = InternetAccess.isClosed();
         boolean isOpen = InternetAccess.open();
         boolean _ = AtomicFile.delete(home.state().resolve(InternetAccess.BOOT_FILE));
         for (String network : home.network() == null ? home.networks() : List.<String>of()) {
@@ -83,7 +84,9 @@ public final class DownCommand implements Command {
             throw CommandException
                     .failed("another daemon or network of this host still uses an exit node: stop it too");
         }
-        invocation.line("the host uses its own internet connection until meshd starts again");
+        invocation.line(wasClosed
+                ? "the host uses its own internet connection until meshd starts again"
+                : "meshd does not block this host's internet traffic");
     }
 
     /** Returns whether a killed daemon had left anything. */
