@@ -1,5 +1,7 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.lab.Lab;
@@ -49,12 +51,15 @@ class PurgeIT {
 
     @BeforeEach
     void clean() {
-        shell("rm -rf /etc/meshd /var/lib/meshd /var/backups /srv; mkdir /srv /var/backups");
+        shell("rm -rf /etc/meshd /var/lib/meshd* /var/backups /srv; mkdir /srv /var/backups");
     }
 
     /** Mounts last until the script ends. */
     private String shell(String script) {
-        DebianHost host = Objects.requireNonNull(alpha);
+        return shell(Objects.requireNonNull(alpha), script);
+    }
+
+    private static String shell(DebianHost host, String script) {
         return host.host().run(Duration.ofMinutes(3),
                 host.tree().enter("env", "MESHD_NO_CACHE=1", "DPKG_MAINTSCRIPT_PACKAGE=meshd", "sh", "-ec",
                         "exec 2>&1\n" + script))
@@ -77,14 +82,26 @@ class PurgeIT {
 
     @Test
     void theOnlyAdministratorSurvivesAPurge() {
-        shell(INSTALL + "meshd up --detach");
+        String token = shell(INSTALL + "meshd up --detach; meshd invite --name beta")
+                .replaceFirst("(?s).*?(meshd://\\S+).*", "$1");
+        DebianHost beta = new DebianHost(Objects.requireNonNull(lab).host("beta"),
+                Objects.requireNonNull(alpha).tree());
+        String onBeta = "other --home /srv/beta ";
+        shell(beta, onBeta + "join --userspace " + token);
         String key = shell("cat /var/lib/meshd/identity");
 
         String output = shell("dpkg -P meshd");
 
         assertThat(shell("find /etc /var/lib /run -maxdepth 1 -name 'meshd*'")).isEmpty();
         assertThat(shell("stat -c '%U %a' " + copy(output))).isEqualTo("root 700\n");
-        assertThat(shell("cat " + copy(output) + "/var/lib/meshd/identity")).isEqualTo(key);
+
+        shell(INSTALL + printed(output, "meshd restore"));
+
+        assertThat(shell("cat /var/lib/meshd/identity")).isEqualTo(key);
+        await(Duration.ofSeconds(60),
+                () -> assertSucceeds(Objects.requireNonNull(alpha).shell("meshd ping -c 1 beta")));
+        shell(beta, onBeta + "down");
+        shell("dpkg -r meshd");
         assertThat(shell(printed(output, "rm") + "; ls -A /var/backups/meshd")).isEmpty();
     }
 
@@ -142,6 +159,13 @@ class PurgeIT {
         assertCopied(shell("mkdir /srv/state /srv/config /etc/meshd; ln -s /srv/state /var/lib/meshd"
                 + "; mount --bind /srv/config /etc/meshd\n" + FILES + "/control/postrm purge"));
         assertThat(shell("find /srv -mindepth 2; readlink /var/lib/meshd")).isEqualTo("/srv/state\n");
+    }
+
+    @Test
+    void aLinkedConfigurationIsCopiedAndStays() {
+        assertCopied(shell(FILES + "mv /etc/meshd/meshd.toml /srv; ln -s ../../srv/meshd.toml /etc/meshd"
+                + "; /control/postrm purge"));
+        assertThat(shell("cat /srv/meshd.toml")).isEqualTo("settings\n");
     }
 
     @Test
