@@ -86,7 +86,7 @@ public final class BackupArchive {
     private static HostFiles requireAny(HostFiles host, String name) throws FileException {
         if (host.files.isEmpty() && host.unread.isEmpty()) {
             throw new FileException(name + " is not a backup of meshd: it has no files in " + BackupPath.ETC + " or "
-                    + BackupPath.LIB);
+                    + BackupPath.LIB + ". Of a copied file system, name the directory that contains etc and var");
         }
         return host;
     }
@@ -96,7 +96,10 @@ public final class BackupArchive {
         byte[] magic = start.readNBytes(2);
         if (!Arrays.equals(magic, new byte[]{0x1f, (byte) 0x8b})) {
             throw new FileException(
-                    name + " is not a backup of meshd: it is " + (magic.length == 0 ? "empty" : "not a gzip file"));
+                    name + " is not a backup of meshd: it is "
+                            + (magic.length == 0
+                                    ? "empty"
+                                    : "not a gzip file. If it is a plain tar file, compress it with gzip"));
         }
         start.unread(magic);
         try (Limited stream = new Limited(new GZIPInputStream(start))) {

@@ -224,6 +224,12 @@ public final class HostFiles {
                 throw new FileException(
                         "the host's key " + (named == null ? usual : named.value()) + " is missing or damaged");
             }
+            // A directory has no checksum, and decisions that are cut off lack the latest removals.
+            String decisions = state(network, BackupPath.DECISIONS);
+            if (!decisions.isEmpty() && (!decisions.endsWith("\n") || decisions.contains("\0"))) {
+                throw new FileException(BackupPath.state(network, BackupPath.DECISIONS) + " is damaged or truncated. "
+                        + "If you have no good copy, move that file away: a member then sends the decisions");
+            }
             if (key != null && expected != null && !expected.equals(key.fingerprint())) {
                 throw new FileException("the key of " + describe(network) + " is not the one in node.fingerprint");
             }

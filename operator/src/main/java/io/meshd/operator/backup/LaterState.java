@@ -135,7 +135,8 @@ final class LaterState {
         backup.trust(network).forEach((path, entry) -> {
             if (entry instanceof AuthorizedKey.Member member && removed.contains(member.key())) {
                 backup.files.remove(path);
-                notes.add(entry.name() + " is in the backup, but stays untrusted, because its trust has ended since");
+                notes.add(entry.name() + " (" + member.key().fingerprint()
+                        + ") is in the backup, but stays untrusted, because its trust has ended since");
             }
         });
         if (!notes.isEmpty() && !revoked.isEmpty()) {

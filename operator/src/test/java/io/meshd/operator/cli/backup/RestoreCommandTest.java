@@ -108,6 +108,18 @@ final class RestoreCommandTest {
     }
 
     @Test
+    void aDirectoryWithTruncatedDecisionsIsRefused() throws IOException {
+        Path root = directory.resolve("card");
+        Path state = Files.createDirectories(root.resolve("var/lib/meshd"));
+        Files.copy(old.home().identity(), state.resolve("identity"));
+        AtomicFile.write(state.resolve("decisions"), "format 3\nentry 17", Access.SECRET);
+        Map<String, String> before = files(fresh);
+
+        assertThat(fresh.run("restore", "--no-start", root.toString()).failed(1)).contains("decisions is damaged");
+        assertThat(files(fresh)).isEqualTo(before);
+    }
+
+    @Test
     void anotherMemberIsAskedAndCanReturn() throws IOException {
         backUp().done();
         trust(fresh, "gamma");
@@ -184,7 +196,7 @@ final class RestoreCommandTest {
         Map<String, String> before = files(whole);
         CrashingDisk counting = new CrashingDisk(Integer.MAX_VALUE);
         assertThat(restore(whole.onDisk(counting)).done().err())
-                .contains("gamma is in the backup, but stays untrusted");
+                .contains("gamma (" + key("gamma").fingerprint() + ") is in the backup, but stays untrusted");
         assertThat(whole.run("trust", "list").done().out()).contains("beta").doesNotContain("gamma", "delta");
         assertThat(whole.home().revoked()).content().contains(key("gamma").peerId());
         assertThat(whole.home().state().resolve("timestamp")).hasContent("200 0");
