@@ -471,6 +471,11 @@ public final class MeshNode {
         return logs.isIgnoredBy(peer);
     }
 
+    /** Whether a peer has a log in which this node is a member, and which this node does not have. */
+    public boolean offersOtherLog(PublicKey peer) {
+        return logs.offersOther(peer);
+    }
+
     /** Whether a peer has said that it has only a log which this node has replaced by a successor. */
     public boolean followsFormerLog(PublicKey peer) {
         return logs.hasOnlyUnfollowed(peer);

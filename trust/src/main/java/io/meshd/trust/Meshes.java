@@ -297,7 +297,13 @@ public final class Meshes {
 
     /** The {@link #home} mesh, if it has replaced another and this host is an administrator of it; else null. */
     public @Nullable LoggedMesh takenOver() {
-        return home() instanceof LoggedMesh home && deciding().contains(home) && choice.isChosen(home) ? home : null;
+        LoggedMesh mesh = movedTo();
+        return mesh != null && deciding().contains(mesh) ? mesh : null;
+    }
+
+    /** The same for any member. */
+    public @Nullable LoggedMesh movedTo() {
+        return home() instanceof LoggedMesh home && home.lineage().isSuccessor() ? home : null;
     }
 
     /** Whether any mesh has this key in this state. */

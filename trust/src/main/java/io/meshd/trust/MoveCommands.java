@@ -1,6 +1,7 @@
 package io.meshd.trust;
 
 import io.meshd.identity.PublicKey;
+import io.meshd.protocol.KeyRenewal;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.Founders;
 import io.meshd.trust.log.LogEntry;
@@ -16,7 +17,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a member to a successor of its mesh. The host fetches the successor's log first, and compares it with its own.
+ * Moves a member to a successor of its mesh, or back. The host fetches that log first, and compares it with its own.
  * An instance serves one command, after {@link TrustKeeper#look}.
  */
 public final class MoveCommands {
@@ -30,7 +31,7 @@ public final class MoveCommands {
         FETCHING,
         /** The host still lacks decisions of the former log, without which it cannot tell what the copy includes. */
         COMPARING,
-        /** The log is no successor of a mesh of this host. */
+        /** The log would replace no mesh of this host. */
         UNRELATED,
         READY,
         /** This host follows it. */
@@ -86,7 +87,7 @@ public final class MoveCommands {
         if (!next.roster().isComplete()) {
             return State.FETCHING;
         }
-        if (!next.lineage().isSuccessor() || present() == null) {
+        if (choice.mayFollow(next) || present() == null) {
             return State.UNRELATED;
         }
         return choice.relatives(next).anyMatch(next.lineage()::isAheadOf) ? State.COMPARING : State.READY;
@@ -122,15 +123,19 @@ public final class MoveCommands {
     public boolean canUpdate() {
         LoggedMesh present = Objects.requireNonNull(present());
         Lineage next = next().lineage();
-        return next.former().getFirst().equals(present.log().founders()) && !next.missed(present).isEmpty()
+        return next.former().indexOf(present.log().founders()) == 0 && !next.missed(present).isEmpty()
                 && endedFounders(present).isEmpty()
+                && !next().log().founders().keys().contains(local.host().key())
                 && next().roster().administrators().containsAll(next().log().founders().keys());
     }
 
-    /** Two members have taken over the same mesh. Each log has a copy, and decisions of its own. */
+    /** The fetched log is a second takeover of the same mesh, or one from which the present log was copied. */
     private List<String> missedOfRival(LoggedMesh present, Lineage next) {
         List<String> missed = new ArrayList<>();
         for (Change.TakeOver.Source source : present.lineage().sources()) {
+            if (source.log().equals(next().log().founders())) {
+                break;
+            }
             LoggedMesh former = keeper.memory.known(source.log());
             if (former != null && !present.lineage().isAheadOf(former)) {
                 BitSet applying = present.lineage().included(former);
@@ -143,6 +148,8 @@ public final class MoveCommands {
         Set<LogEntry> copied = Set.copyOf(present.lineage().copied());
         present.replay().entries().stream().dropWhile(entry -> !(entry.change() instanceof Change.Begin))
                 .filter(entry -> !copied.contains(entry) && Lineage.changesAccess(entry))
+                .filter(entry -> !(entry.change() instanceof Change.Renew(KeyRenewal statement))
+                        || next().roster().host(statement.next()) == null)
                 .forEach(entry -> missed.add(TakeoverCommands.text(present, entry)));
         return missed;
     }

@@ -50,7 +50,7 @@ public final class TakeoverCommands {
                         .map(Mesh.class::cast).reduce((_, last) -> last).orElse(home);
         if (mesh == null) {
             throw new DecisionRefused("this host follows no administrator, so it has no mesh to take over: run the "
-                    + "command on a member of the mesh");
+                    + "command on a member of the mesh, or add --network NAME for an additional network");
         }
         if (mesh.roster().administrators().contains(self)) {
             throw new DecisionRefused("this host is an administrator already: see `meshd admin list`");
@@ -107,7 +107,7 @@ public final class TakeoverCommands {
     /** The mesh from which the present one was copied, if this host has made that copy with its present key. */
     private @Nullable LoggedMesh copied() {
         LoggedMesh mesh = meshes.takenOver();
-        return mesh == null || !mesh.log().founders().keys().contains(self) || !mesh.lineage().isSuccessor()
+        return mesh == null || !mesh.log().founders().keys().contains(self)
                 ? null
                 : keeper.memory.known(mesh.lineage().former().getFirst());
     }
@@ -122,9 +122,19 @@ public final class TakeoverCommands {
         return source == null ? List.of() : missed(source).stream().map(entry -> text(source, entry)).toList();
     }
 
+    /** The names that a host had before a decision, last one first. */
+    private static Stream<String> namesBefore(LoggedMesh mesh, PublicKey host, LogEntry entry) {
+        return mesh.replay().about(host).reversed().stream().filter(entry::knows).flatMap(one -> switch (one.change()) {
+            case Change.Admit admit -> Stream.of(admit.facts().name());
+            case Change.Rename rename -> Stream.of(rename.name());
+            default -> Stream.empty();
+        });
+    }
+
     static String text(LoggedMesh mesh, LogEntry entry) {
         Function<PublicKey, String> names = key -> Stream.concat(
-                Stream.ofNullable(mesh.roster().host(key)).map(Roster.Host::name),
+                Stream.concat(namesBefore(mesh, key, entry),
+                        Stream.ofNullable(mesh.roster().host(key)).map(Roster.Host::name)),
                 mesh.replay().policy().everDevices().stream().filter(device -> device.key().equals(key))
                         .map(Statement.Device::name))
                 .findFirst().orElse(TrustText.shortName(key));
@@ -163,7 +173,8 @@ public final class TakeoverCommands {
         if (source != null
                 && missed(source).stream().anyMatch(entry -> TrustWarnings.isLately(entry.received(), local.now()))) {
             warnings.add("the former administrator made decisions that this host did not have when it took over the "
-                    + "mesh, so they do not apply: run `meshd admin takeover` to see them");
+                    + "mesh, so they do not apply: run `meshd admin takeover` to see them. If you do not "
+                    + "want them, do nothing: this warning stops after a week");
         }
         meshes.choice.rejected().filter(mesh -> meshes.exchanged().stream()
                 .anyMatch(followed -> mesh.lineage().former().contains(followed.log().founders())))

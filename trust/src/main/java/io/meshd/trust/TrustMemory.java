@@ -50,7 +50,7 @@ public final class TrustMemory {
     private final Identity identity;
     private final Map<Founders, LoggedMesh> logs = new LinkedHashMap<>();
     final Set<Anchor> anchors = new LinkedHashSet<>();
-    /** The successor logs that this host follows in place of their relatives; see {@link LogChoice}. */
+    /** The logs that this host follows in place of their relatives; see {@link LogChoice}. */
     final Set<Founders> chosen = new LinkedHashSet<>();
     /** The trust entries and this host's own configuration, as the daemon saw them last. A difference is an edit. */
     final Map<PublicKey, Facts> seen = new LinkedHashMap<>();

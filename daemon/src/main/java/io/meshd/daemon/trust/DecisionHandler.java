@@ -287,11 +287,14 @@ public final class DecisionHandler {
                 .filter(member -> wanted.contains(answers.getOrDefault(member.getKey(), Answer.AWAY)))
                 .map(Map.Entry::getValue).toList();
         return new Delivery(names.apply(Set.of(Answer.HAS)), names.apply(Set.of(Answer.AWAY)),
-                names.apply(Set.of(Answer.IGNORES)), earlier);
+                names.apply(Set.of(Answer.IGNORES)), earlier, names.apply(Set.of(Answer.NOT_MOVED)));
     }
 
     private enum Answer {
-        HAS, IGNORES, AWAY
+        HAS,
+        IGNORES,
+        NOT_MOVED,
+        AWAY
     }
 
     /** Adds what members have answered. Returns whether no more answers are to be expected. */
@@ -303,6 +306,8 @@ public final class DecisionHandler {
                     PublicKey key = view.grant().key();
                     if (key != null && node.hasDecisions(key)) {
                         found.put(key, Answer.HAS);
+                    } else if (key != null && node.followsFormerLog(key)) {
+                        found.put(key, Answer.NOT_MOVED);
                     } else if (key != null && node.ignoresDecisions(key)) {
                         found.put(key, Answer.IGNORES);
                     } else if (key != null && (view.state() == MemberState.DEAD || view.state() == MemberState.LEFT)) {

@@ -3,6 +3,7 @@ package io.meshd.daemon.trust;
 import io.meshd.daemon.core.NodeThread;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.Digests;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
@@ -25,6 +26,7 @@ import io.meshd.trust.MoveCommands;
 import io.meshd.trust.TakeoverCommands;
 import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.TrustText;
+import io.meshd.trust.log.Founders;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.RootChoice;
@@ -38,6 +40,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -66,22 +69,38 @@ public final class TakeoverHandler {
             throws ControlException, InterruptedException {
         // Members that are online may have later decisions.
         Delivery before = decisions.delivery();
-        Set<PublicKey> online = request.force()
-                ? Set.of()
-                : ask((node, now) -> node.neighbours(now).stream().filter(TakeoverHandler::isOnline)
-                        .map(view -> view.grant().key()).filter(Objects::nonNull).collect(Collectors.toSet()));
+        Set<PublicKey> online = request.force() ? Set.of() : online((_, _) -> true);
+        Set<PublicKey> moved = request.force() ? Set.of() : online(MeshNode::offersOtherLog);
+        boolean goesBack = request.action() == TakeoverRequest.Action.FORMER;
+        boolean onlyInvites = goesBack || request.action() == TakeoverRequest.Action.INVITATION;
         List<String> removed = trust.command((keeper, local) -> {
             if (request.action() == TakeoverRequest.Action.UPDATE) {
                 new TakeoverCommands(keeper, local).update();
             }
-            return keeper.meshes().takenOver() == null ? begin(request, online, keeper, local) : List.of();
+            return keeper.meshes().takenOver() == null && !onlyInvites
+                    ? begin(request, online, moved, keeper, local)
+                    : List.of();
         });
-        Delivery delivery = request.action() == TakeoverRequest.Action.PREVIEW ? before : decisions.delivery();
+        Delivery delivery = (onlyInvites || request.action() == TakeoverRequest.Action.PREVIEW)
+                ? before
+                : decisions.delivery();
         return trust.ask((keeper, local) -> {
-            LoggedMesh mesh = keeper.meshes().takenOver();
-            return new TakeoverReport(mesh == null ? null : token(mesh, ownAddresses), removed,
+            LoggedMesh mesh = onlyInvites ? keeper.meshes().movedTo() : keeper.meshes().takenOver();
+            return new TakeoverReport(
+                    mesh == null
+                            ? null
+                            : token(goesBack ? mesh.lineage().former().getFirst() : mesh.log().founders(),
+                                    ownAddresses),
+                    removed,
                     shortened(new TakeoverCommands(keeper, local).missed()), delivery);
         });
+    }
+
+    private Set<PublicKey> online(BiPredicate<MeshNode, PublicKey> which)
+            throws ControlException, InterruptedException {
+        return ask((node, now) -> node.neighbours(now).stream().filter(TakeoverHandler::isOnline)
+                .map(view -> view.grant().key()).filter(Objects::nonNull).filter(key -> which.test(node, key))
+                .collect(Collectors.toSet()));
     }
 
     private static boolean isOnline(NeighbourView view) {
@@ -89,7 +108,8 @@ public final class TakeoverHandler {
     }
 
     /** Returns the names of those whom the takeover removes. */
-    private static List<String> begin(TakeoverRequest request, Set<PublicKey> online, TrustKeeper keeper,
+    private static List<String> begin(TakeoverRequest request, Set<PublicKey> online, Set<PublicKey> moved,
+            TrustKeeper keeper,
             LocalTrust local) throws DecisionRefused {
         TakeoverCommands commands = new TakeoverCommands(keeper, local);
         LoggedMesh source = commands.source();
@@ -100,6 +120,13 @@ public final class TakeoverHandler {
                         + "To make this host an administrator too, run `meshd admin add " + local.host().facts().name()
                         + "` there. If " + name(source, key) + " is stolen or lost for good, add --force");
             }
+        }
+        PublicKey ahead = moved.stream().filter(key -> source.roster().is(key, Roster.State.IN)).findAny().orElse(null);
+        if (ahead != null) {
+            throw new DecisionRefused(name(source, ahead)
+                    + " seems to follow a new administrator already, and a second "
+                    + "takeover would split the mesh. Run `meshd admin takeover --invitation` there, and `meshd join` "
+                    + "here. To take over anyway, add --force");
         }
         if (request.action() == TakeoverRequest.Action.BEGIN) {
             commands.takeOver(new SecureRandom());
@@ -121,15 +148,15 @@ public final class TakeoverHandler {
                         .toList();
     }
 
-    /** It never expires, because it admits nobody, and a member may be offline for months. */
-    private String token(LoggedMesh mesh, List<InetSocketAddress> ownAddresses) {
+    /** It admits nobody, so it needs no secret. It never expires, because a member may be offline for months. */
+    private String token(Founders log, List<InetSocketAddress> ownAddresses) {
         Snapshot now = snapshot.get();
-        Identity guest = Identity.generate(new SecureRandom());
+        Identity guest = Identity.ofSeed(Digests.sha256(log.encode().toArray()));
         Invitation invitation = new Invitation(now.identity().publicKey(), guest.publicKey(),
                 now.config().node().networkId(), now.config().node().name(), List.of(), false, List.of(), "", List.of(),
                 false, Invitation.EXPIRES_MAX,
                 ownAddresses.stream().limit(Invitation.ENDPOINTS_MAX).map(InvitationText::place).toList());
-        return InvitationToken.ofTakeover(now.identity(), guest, invitation, mesh.log().founders().encode()).text();
+        return InvitationToken.ofTakeover(now.identity(), guest, invitation, log.encode()).text();
     }
 
     /** Names the members that are online and have not moved. Node thread. */
@@ -142,8 +169,8 @@ public final class TakeoverHandler {
                 .map(PeerGrant::name).toList();
         return names.isEmpty()
                 ? List.of()
-                : List.of("the decisions of this host do not apply on hosts that still follow the former "
-                        + "administrator: " + TrustText.names(names) + ". `meshd admin takeover` prints the command "
+                : List.of("the decisions of this host do not apply on hosts that have not moved since the "
+                        + "takeover: " + TrustText.names(names) + ". `meshd admin takeover` prints the command "
                         + "to run there");
     }
 

@@ -72,7 +72,7 @@ class CertificatesUpgradeIT {
         String token = type(nas, "admin takeover --yes --force").out().strip();
         awaitOpen(anna.host(), nas, "tcp/22");
         assertThatThrownBy(() -> anna.meshd("join", token)).hasMessageContaining("newer version");
-        assertThat(type(upgrade(anna), "join --yes " + token).err()).contains("new root certificate");
+        assertThat(type(upgrade(anna), "join --yes " + token).err()).contains("root certificate of the mesh changes");
         awaitSite(anna.host(), nas, "wiki.mesh", type(nas, "cert --root").out());
 
         type(anna.host(), "down");

@@ -193,6 +193,11 @@ class DocumentsIT {
 
         assertThat(typed.type("gamma", "meshd admin list").out()).isEqualTo("administrators: beta\n");
         typed.type("gamma", "meshd ping -c 1 alpha");
+
+        typed.follow(BACKUP, "Undo a takeover"::equals);
+        start(typed, "alpha");
+        typed.type("alpha", "meshd ping -c 1 beta");
+        assertThat(typed.type("beta", "meshd admin list").out()).isEqualTo("administrators: alpha\n");
     }
 
     private static void joinWhileTheServiceRuns(Lab lab, Walkthrough typed) throws IOException {

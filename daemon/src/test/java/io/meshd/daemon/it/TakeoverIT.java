@@ -73,7 +73,7 @@ class TakeoverIT {
             assertThat(refusal(anna, join + " --yes")).contains("hq removed sold", "tcp/443", "takeover --update");
             type(nas, "admin takeover --update --yes");
             assertThat(refusal(anna, join)).contains("will follow nas", "in place of hq", "--yes");
-            await(LIMIT, () -> assertThat(LabMesh.warnings(nas, "former administrator")).singleElement().asString()
+            await(LIMIT, () -> assertThat(LabMesh.warnings(nas, "takeover")).singleElement().asString()
                     .contains("anna"));
             Schemas.requireValid("join", type(anna, join + " --yes --json").out());
             ssh.getOutputStream().write(42);
@@ -81,13 +81,18 @@ class TakeoverIT {
         }
         assertThat(type(anna, join).out()).contains("already follows");
         Schemas.requireValid("decisions", anna.json("decisions").toString());
-        await(LIMIT, () -> assertThat(LabMesh.warnings(nas, "former administrator")).isEmpty());
+        await(LIMIT, () -> assertThat(LabMesh.warnings(nas, "takeover")).isEmpty());
         awaitOpen(anna, nas, "tcp/22");
         awaitOpen(sold, nas);
         assertThat(PortScan.open(anna.host(), "192.168.77.1")).containsExactly("tcp/443");
         assertThat(nas.host().home().resolve("authorized_keys/anna.pub")).content().contains("expires=");
         assertThat(type(anna, "peers").out()).doesNotContain("phone", "hq", "sold");
 
+        type(nas, "down");
+        LabMesh.shell(nas, "rm -r state authorized_keys");
+        type(nas, "restore " + backup);
+        await(LIMIT, () -> assertThat(refusal(nas, "admin takeover")).contains("anna seems to follow"));
+        type(nas, "join --yes " + type(anna, "admin takeover --invitation").out().strip());
         type(nas, "restore " + backup);
         assertThat(type(nas, "admin list").out()).as("with a backup from before").contains("nas (this host)");
 

@@ -6,7 +6,7 @@ import java.util.Map;
 /**
  * Asks this host to replace the lost administrators of its mesh; for a {@link TakeoverReport}.
  *
- * @param force whether to do so although one of them is online
+ * @param force whether to do so although one of them is online, or members have moved already
  */
 public record TakeoverRequest(Action action, boolean force) implements ControlRequest {
     static final String COMMAND = "takeover";
@@ -15,6 +15,10 @@ public record TakeoverRequest(Action action, boolean force) implements ControlRe
     public enum Action {
         /** Changes nothing. */
         PREVIEW,
+        /** Only asks for the invitation, which each member that has moved can make. */
+        INVITATION,
+        /** The same, but for an invitation back to the former mesh. */
+        FORMER,
         BEGIN,
         /** Copies the decisions of the former mesh that have arrived since. */
         UPDATE

@@ -40,7 +40,7 @@ public final class FakeNode implements NodeControl {
                     Map.of("error", "full", "suppressed", 7)));
 
     private static final Delivery DELIVERY = new Delivery(List.of("delta"), List.of("phone"), List.of(),
-            List.of("attic"));
+            List.of("attic"), List.of());
 
     private final BlockingQueue<String> asked = new LinkedBlockingQueue<>();
     private final CountDownLatch interrupted = new CountDownLatch(1);

@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.config.Config;
 import io.meshd.identity.HostPort;
+import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.trust.log.Founders;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the fast JSON reader and writer give the same results as the general ones. */
@@ -75,10 +79,13 @@ final class JsonStreamTest {
                 "{\"version\":1,\"command\":\"why\",\"arguments\":{\"target\":\"b\\\"eta\"}}\n");
         List<ControlRequest> requests = new ArrayList<>(List.of(ControlRequest.Simple.values()));
         List<HostPort> places = List.of(HostPort.parse("stun.example:3478").orThrow());
+        PublicKey key = Identity.generate(new SplittableRandom(1)).publicKey();
         requests.addAll(List.of(new ControlRequest.Why("beta"), new ControlRequest.CancelInvitation("abc", true),
                 new InviteRequest(null, List.of(), false, 60, List.of(), null, 0, List.of("ci"), 0, true, false, false),
                 new AdministratorRequest(AdministratorRequest.Action.LIST, null, null),
                 new AdministratorRequest(AdministratorRequest.Action.ADD, "beta", "abcde"),
+                new TakeoverRequest(TakeoverRequest.Action.BEGIN, true),
+                new MoveRequest(MoveRequest.Action.MOVE, key, Founders.of(key), places),
                 new ControlRequest.Meet(places), new ControlRequest.Admit("line"),
                 new ControlRequest.Wake("nas"), new ControlRequest.Sites(null),
                 new ControlRequest.StartNetwork("office"), new ControlRequest.RenewKey(null, true),

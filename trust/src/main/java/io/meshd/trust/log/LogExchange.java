@@ -238,7 +238,13 @@ public final class LogExchange {
     /** Whether the peer has said that it follows none of the logs that it may read. */
     public boolean isIgnoredBy(PublicKey peer) {
         Partner partner = partners.get(peer);
-        return partner != null && (partner.ignores || hasOnlyUnfollowed(peer));
+        return partner != null && partner.ignores;
+    }
+
+    /** Whether the peer offers this host a log that it does not exchange. */
+    public boolean offersOther(PublicKey peer) {
+        Partner partner = partners.get(peer);
+        return partner != null && !logs().keySet().containsAll(partner.heard.keySet());
     }
 
     /** Whether the peer has some of the logs that it may read, but none that this host follows. */

@@ -97,6 +97,7 @@ final class SignedLogTest {
                         Change.Amend.Form.BY_PORTS, null),
                 new Change.Amend(List.of(), List.of(), false, Change.Amend.Form.RESTATED,
                         new Change.AppliedFile(1, List.of(3L))),
+                new Change.TakeOver(List.of(new Change.TakeOver.Source(Founders.of(beta.key), alpha.log.parents()))),
                 new Change.Succeed(beta.key, gamma.key), new Change.Cancel(beta.key), new Change.Withdraw(),
                 new Change.Vote(new Change.Proposal(beta.key, gamma.key, true, next.publicKey()), alpha.log.parents(),
                         Bytes.EMPTY));

@@ -162,6 +162,29 @@ class TakeoverTest {
     }
 
     @Test
+    void aMistakenTakeoverCanBeUndoneAndRepeated() throws Exception {
+        assertThat(move(gamma, takeOver(beta))).isEmpty();
+        Founders former = Founders.of(alpha.key());
+        assertThat(move(gamma, former)).singleElement().asString().startsWith("alpha was removed");
+        for (StoryMachine host : List.of(beta, gamma)) {
+            type(host, (keeper, local) -> {
+                MoveCommands commands = new MoveCommands(keeper, local);
+                commands.fetch(host.key(), former);
+                return commands.move(true);
+            });
+            host.start();
+        }
+        alpha.start();
+        play(Step.Kind.UNTRUST, alpha, delta);
+        assertFollows(beta, alpha, alpha, gamma);
+        assertFollows(gamma, alpha, alpha, beta);
+        assertThat(gamma.daemon.state.warnings()).isEmpty();
+
+        assertThat(move(beta, takeOver(gamma))).isEmpty();
+        assertFollows(beta, gamma, gamma);
+    }
+
+    @Test
     void aMembersGuestsStayItsOwn() throws Exception {
         invite(beta, epsilon);
         assertThat(move(gamma, takeOver(beta))).isEmpty();

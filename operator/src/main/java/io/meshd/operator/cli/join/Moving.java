@@ -64,6 +64,17 @@ final class Moving {
         };
     }
 
+    /** Returns to the mesh that a takeover has replaced. */
+    String moveBack() throws CommandException, ControlException, IOException {
+        MoveReport preview = ask(MoveRequest.Action.PREVIEW);
+        if (preview.former().isEmpty()) {
+            throw CommandException
+                    .failed("this host does not have the decisions of the former mesh: run `meshd leave`, "
+                            + "and join with an invitation from the former administrator");
+        }
+        return confirm(preview);
+    }
+
     /** Completes a join with an ordinary invitation, if the inviter turns out to have taken over this host's mesh. */
     void moveIfSuccessor() throws CommandException, ControlException, IOException {
         MoveReport preview;
@@ -74,6 +85,9 @@ final class Moving {
             return;
         }
         if (!preview.former().isEmpty()) {
+            invocation.note(
+                    invitation.inviterName() + " has admitted this host with its present key, so the invitation is "
+                            + "used. This host must still move to the new administrator.");
             invocation.note(confirm(preview));
         }
     }
@@ -94,21 +108,21 @@ final class Moving {
         }
         invocation.note("This host will follow " + next + " as administrator, in place of "
                 + Texts.list(preview.former()) + ". An administrator decides who can connect to this host.");
-        Prompt.require(invocation, "Follow the new administrator?");
+        Prompt.require(invocation, "Follow this administrator?");
         MoveReport report = ask(force ? MoveRequest.Action.FORCE : MoveRequest.Action.MOVE);
         if (report.state() != MoveCommands.State.MOVED) {
             throw CommandException.failed("this host has not moved, because new decisions have arrived or the "
                     + "connection was lost: run the command again");
         }
         if (report.hadRoot()) {
-            invocation.note("The mesh gets a new root certificate. If this machine trusts the former one, run `"
+            invocation.note("The root certificate of the mesh changes. If this machine trusts the former one, run `"
                     + invocation.home().program() + " cert --trust` again.");
         }
         return "This host now follows the administrator " + next + ".";
     }
 
     private void tellMissed(MoveReport report) {
-        invocation.note("The takeover by " + invitation.inviterName() + " does not include what this host knows:");
+        invocation.note("These decisions apply on this host, and would not apply after the move:");
         report.missed().forEach(line -> invocation.note("  " + line));
     }
 
@@ -117,8 +131,7 @@ final class Moving {
                 + (report.canUpdate()
                         ? "To keep them, run `meshd admin takeover --update` on the host that took over, and join "
                                 + "again. To discard them, add --force"
-                        : "Repeat those that you want to keep on " + invitation.inviterName()
-                                + ", and join again with --force"));
+                        : "To move anyway, add --force, and repeat on the new administrator those that you want to keep"));
     }
 
     private MoveReport ask(MoveRequest.Action action) throws CommandException, ControlException, IOException {

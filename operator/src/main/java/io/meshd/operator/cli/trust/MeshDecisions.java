@@ -92,6 +92,10 @@ public final class MeshDecisions {
             invocation.note("not confirmed yet by " + names(delivery.unconfirmed()) + ": a host gets the decision from "
                     + (delivery.confirmed().isEmpty() ? "this host, so keep it running" : "any host that has it"));
         }
+        if (!delivery.notMoved().isEmpty()) {
+            invocation.note("it does not apply yet on hosts that have not moved since the takeover: "
+                    + names(delivery.notMoved()) + ". See `meshd admin takeover`");
+        }
         if (!delivery.notFollowing().isEmpty()) {
             invocation.note("it does not apply on " + names(delivery.notFollowing())
                     + ", where no administrator of this mesh is followed: run the same command there");

@@ -1,4 +1,4 @@
-package io.meshd.operator.cli.trust;
+package io.meshd.operator.cli.join;
 
 import io.meshd.operator.backup.HostBackup;
 import io.meshd.operator.cli.common.Command;
@@ -7,17 +7,23 @@ import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.Prompt;
+import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.Delivery;
 import io.meshd.operator.control.TakeoverReport;
 import io.meshd.operator.control.TakeoverRequest;
+import io.meshd.protocol.invitation.InvitationToken;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /** Makes a member the administrator of a mesh whose administrators are lost. */
 public final class TakeoverCommand implements Command {
     private static final String UPDATE = "update";
     private static final String FORCE = "force";
+    private static final String UNDO = "undo";
+    private static final String INVITATION = "invitation";
 
     @Override
     public CommandSpec spec() {
@@ -33,7 +39,9 @@ public final class TakeoverCommand implements Command {
                         "Run the command again to print an invitation, and to see which members have not moved.")
                 .with(CommandSpec.flag(Prompt.YES, "do not ask for confirmation"),
                         CommandSpec.flag(UPDATE, "copy the former administrator's decisions that arrived later"),
-                        CommandSpec.flag(FORCE, "take over although an administrator is online"))
+                        CommandSpec.flag(UNDO, "let this host follow the former administrator again"),
+                        CommandSpec.flag(INVITATION, "only print the invitation, on any member that has moved"),
+                        CommandSpec.flag(FORCE, "take over although an administrator is online, or members have moved"))
                 .reporting()
                 .example("sudo meshd admin takeover", "this host becomes the administrator")
                 .example("sudo meshd admin takeover --update", "a member had decisions that this host had missed");
@@ -42,7 +50,16 @@ public final class TakeoverCommand implements Command {
     @Override
     public int run(Invocation invocation) throws CommandException, ControlException, IOException {
         boolean asJson = invocation.isJson();
-        TakeoverReport report = ask(invocation, TakeoverRequest.Action.PREVIEW);
+        if (invocation.has(UNDO)) {
+            return undo(invocation);
+        }
+        boolean mayBegin = !invocation.has(UPDATE) && !invocation.has(INVITATION);
+        TakeoverReport report = ask(invocation,
+                mayBegin ? TakeoverRequest.Action.PREVIEW : TakeoverRequest.Action.INVITATION);
+        if (!mayBegin && report.token() == null) {
+            throw CommandException.failed("this host has neither taken over its mesh nor moved to a new administrator: "
+                    + "run the command on the host that took over");
+        }
         if (invocation.has(UPDATE)) {
             report = update(invocation, report);
         } else if (report.token() == null) {
@@ -54,10 +71,15 @@ public final class TakeoverCommand implements Command {
         }
         Delivery delivery = report.delivery();
         tell(invocation, "Moved: ", delivery.confirmed());
-        tell(invocation, "Not moved yet: ", delivery.notFollowing());
+        tell(invocation, "Not moved yet: ",
+                Stream.concat(delivery.notMoved().stream(), delivery.notFollowing().stream()).toList());
         tell(invocation, "No answer, probably offline: ", delivery.unconfirmed());
         tell(invocation, "Upgrade meshd first on: ", delivery.earlierVersion());
-        invocation.note("On each member that has not moved, run `sudo meshd join` with this invitation:");
+        invocation.note(Stream
+                .of(delivery.notMoved(), delivery.notFollowing(), delivery.unconfirmed(), delivery.earlierVersion())
+                .allMatch(List::isEmpty)
+                        ? "All members have moved. One that you restore from an older backup needs this invitation:"
+                        : "On each member that has not moved, run `sudo meshd join` with this invitation:");
         if (asJson) {
             invocation.json(report);
         } else {
@@ -66,11 +88,31 @@ public final class TakeoverCommand implements Command {
         return ExitStatus.DONE;
     }
 
+    private static int undo(Invocation invocation) throws CommandException, ControlException, IOException {
+        if (invocation.isJson() || invocation.has(UPDATE) || invocation.has(INVITATION)) {
+            throw invocation.usage("option --undo does not go with --json, --update or --invitation");
+        }
+        String text = ask(invocation, TakeoverRequest.Action.FORMER).token();
+        if (text == null) {
+            throw CommandException
+                    .failed("this host has neither taken over its mesh nor moved: there is nothing to undo");
+        }
+        InvitationToken token = JoinInput.read(invocation, text).token();
+        invocation.line(new Moving(invocation, token.invitation(), Objects.requireNonNull(token.successorLog()), true)
+                .moveBack());
+        invocation.note("Run the same command on each other host that has moved.");
+        return ExitStatus.DONE;
+    }
+
     private static TakeoverReport begin(Invocation invocation, TakeoverReport preview)
             throws CommandException, ControlException, IOException {
         invocation.note("This host will be the only administrator. These will be removed from the mesh: "
                 + MeshDecisions.names(preview.removed()) + ".");
         invocation.note("Open invitations, ephemeral hosts and the mesh's root certificate cannot be kept.");
+        if (preview.delivery().confirmed().isEmpty()) {
+            invocation.warn("no member has answered this host. If only its own connection is down, the administrator "
+                    + "may be fine, and may have made later decisions");
+        }
         Prompt.require(invocation, "Take over the mesh?");
         TakeoverReport report = ask(invocation, TakeoverRequest.Action.BEGIN);
         HostBackup.forget(invocation.home());
@@ -80,12 +122,9 @@ public final class TakeoverCommand implements Command {
 
     private static TakeoverReport update(Invocation invocation, TakeoverReport preview)
             throws CommandException, ControlException, IOException {
-        if (preview.token() == null) {
-            throw CommandException.failed("this host has not taken over its mesh, so there is nothing to update: run "
-                    + "the command on the new administrator");
-        }
         if (preview.missed().isEmpty()) {
-            invocation.note("This host has no further decisions of the former administrator that it could copy.");
+            invocation.note("There is nothing to copy here. Only the host that took over can copy decisions, after a "
+                    + "member has sent them.");
             return preview;
         }
         tellMissed(invocation, preview);
