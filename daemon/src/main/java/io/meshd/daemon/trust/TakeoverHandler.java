@@ -44,6 +44,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Answers the requests with which a mesh gets a new administrator in place of a lost one. Thread-safe. */
 public final class TakeoverHandler {
@@ -165,7 +166,7 @@ public final class TakeoverHandler {
             return List.of();
         }
         List<String> names = neighbours.stream().filter(TakeoverHandler::isOnline).map(NeighbourView::grant)
-                .filter(grant -> grant.key() instanceof PublicKey key && node.followsFormerLog(key))
+                .filter(grant -> grant.key() != null && node.followsFormerLog(grant.key()))
                 .map(PeerGrant::name).toList();
         return names.isEmpty()
                 ? List.of()
@@ -236,13 +237,9 @@ public final class TakeoverHandler {
         LoggedMesh present = state == MoveCommands.State.MOVED
                 ? commands.next()
                 : Objects.requireNonNull(commands.present());
-        // Whoever signs a log chooses the names in it, so the operator sees those that this host knows.
-        List<String> administrators = commands.next().roster().administrators().stream()
-                .map(key -> (local.entry(key) instanceof AuthorizedKey.Member entry
-                        ? entry.name()
-                        : present.roster().host(key) == null ? "a host that is unknown here" : name(present, key))
-                        + " (" + key.fingerprint() + ")")
-                .toList();
+        Roster next = commands.next().roster();
+        List<String> administrators = next.administrators().stream()
+                .map(key -> knownName(next.host(key), present, local) + " (" + key.fingerprint() + ")").toList();
         if (state == MoveCommands.State.MOVED) {
             return new MoveReport(state, administrators, List.of(), List.of(), false, false);
         }
@@ -255,9 +252,17 @@ public final class TakeoverHandler {
                 RootChoice.of(present.replay()).root() != null);
     }
 
+    /** Whoever signs a log chooses the names in it, so the operator sees the one that this host has for the key. */
+    private static String knownName(Roster.@Nullable Host host, LoggedMesh present, LocalTrust local) {
+        Set<PublicKey> keys = host == null ? Set.of() : host.keys();
+        return Stream.concat(keys.stream().map(local::entry).filter(Objects::nonNull).map(AuthorizedKey::name),
+                keys.stream().map(present.roster()::host).filter(Objects::nonNull).map(Roster.Host::name))
+                .findFirst().orElse("UNKNOWN HOST");
+    }
+
     private <T> T ask(BiFunction<MeshNode, Long, T> question) throws ControlException, InterruptedException {
         try {
-            return thread.ask(question::apply, NODE_MILLIS);
+            return thread.ask(question, NODE_MILLIS);
         } catch (TimeoutException _) {
             throw new ControlException(ControlException.Code.TIMEOUT, "the daemon did not answer in time: try again");
         }

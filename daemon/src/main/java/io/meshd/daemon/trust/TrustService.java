@@ -106,6 +106,7 @@ public final class TrustService implements Part {
     private volatile boolean hasTakenOver;
     private volatile boolean isInTrouble;
     private List<Warning> warnings = List.of();
+    private List<KeyRenewal> toldKeys = List.of();
     /** What the present node knows to be enforced and saved. */
     private Map<Long, Integer> settled = Map.of();
     /** What the present node knows for hosts of earlier versions. */
@@ -337,6 +338,7 @@ public final class TrustService implements Part {
         TrustKeeper.State state;
         try {
             state = keeper.settle(thisHost(), clock.instant());
+            tellNewKeys();
         } catch (IOException e) {
             warn(List.of(Warning.of("cannot apply the decisions of administrators: " + FileException.line(e))));
             return null;
@@ -392,6 +394,18 @@ public final class TrustService implements Part {
         if (!newer.equals(map)) {
             map = newer;
             outside.receiver.decided(newer, store.read(clock.instant()));
+        }
+    }
+
+    /** Members that have not moved since a takeover lack the new log, so they must hear of its new keys directly. */
+    private void tellNewKeys() throws IOException {
+        if (keeper.meshes().movedTo() == null) {
+            return;
+        }
+        List<KeyRenewal> known = List.copyOf(disk.renewals().renewals().values());
+        if (!known.equals(toldKeys)) {
+            toldKeys = known;
+            inbox.change((node, now) -> node.addRenewals(now, known));
         }
     }
 

@@ -7,6 +7,7 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.lab.LabAssertions;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.PortScan;
 import io.meshd.operator.Schemas;
@@ -16,6 +17,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The only administrator loses its files, and nobody has a backup. */
@@ -105,5 +107,22 @@ class TakeoverIT {
         assertThat(nas.meshd("policy", "apply", office.file("policy.toml", withoutSold), "--yes").toString())
                 .contains("--overwrite");
         awaitOpen(anna, nas, "tcp/22");
+    }
+
+    @Test
+    @Tag("nightly")
+    void aHostThatWasOfflineLearnsTheSuccessorsNewKeyBeforeItMoves() {
+        MeshdHost nas = office.member("nas");
+        MeshdHost anna = office.member("anna");
+        MeshdHost laptop = office.member("laptop");
+        type(laptop, "down");
+        type(office.hq, "down");
+        String join = "join --yes " + type(nas, "admin takeover --yes --force").out().strip();
+        type(anna, join);
+        type(nas, "identity renew");
+
+        laptop.up();
+        await(LIMIT, () -> LabAssertions.assertEchoes(laptop, nas));
+        assertThat(type(laptop, join).out()).contains("follows the administrator nas");
     }
 }

@@ -95,7 +95,7 @@ public final class HostFiles {
     }
 
     /** The first network, whose name is empty, and the additional ones that have a configuration. */
-    List<String> networks() {
+    public List<String> networks() {
         return Stream
                 .concat(Stream.of(""), files.keySet().stream().filter(BackupPath::isConfig).map(BackupPath::network))
                 .distinct().toList();
@@ -200,9 +200,9 @@ public final class HostFiles {
                 : " with the network" + (more.size() == 1 ? " " : "s ") + String.join(", ", more));
     }
 
-    /** Whether the first network has other hosts. */
-    public boolean hasMembers() throws IOException {
-        return peers("").stream().anyMatch(AuthorizedKey.Member.class::isInstance);
+    /** Whether a network has other hosts. */
+    public boolean hasMembers(String network) throws IOException {
+        return peers(network).stream().anyMatch(AuthorizedKey.Member.class::isInstance);
     }
 
     /** Fails unless a daemon can start with the keys and configurations. */

@@ -58,7 +58,7 @@ final class RestorePlan {
             Optional.ofNullable(later.loss()).ifPresent(losses::add);
             notes.addAll(later.merge(BackupPath.home(first, network).revoked()));
         }
-        if (backup.name("") == null && backup.hasMembers()) {
+        if (backup.name("") == null && backup.hasMembers("")) {
             notes.add(
                     "the backup does not have the host's name, so the hostname is used: to change that, set node.name");
         }

@@ -108,7 +108,7 @@ public final class RestoreCommand implements Command {
         UserspaceOption.save(invocation);
         // A container that runs only this command ends with it.
         if (!invocation.has(NO_START) && !supervisor.isContainer(ProcessHandle.current().pid())) {
-            daemon.start(backup.hasMembers());
+            daemon.start(backup);
         }
         return ExitStatus.DONE;
     }

@@ -4,12 +4,15 @@ import io.meshd.config.ConfigException;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.PidFile;
+import io.meshd.operator.backup.HostFiles;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.NodeRunner;
+import io.meshd.operator.cli.daemon.DetachedDaemon;
 import io.meshd.operator.cli.daemon.DownCommand;
 import io.meshd.operator.cli.daemon.Supervisor;
 import io.meshd.operator.cli.daemon.UpCommand;
+import io.meshd.operator.control.ControlClient;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.Readiness;
@@ -75,7 +78,7 @@ final class RestoredDaemon {
     }
 
     /** Starts the restored host, and tells whether its mesh answers. */
-    void start(boolean hasMembers) throws CommandException, IOException, InterruptedException {
+    void start(HostFiles backup) throws CommandException, IOException, InterruptedException {
         try {
             invocation.line(launch());
         } catch (CommandException | ConfigException | FileException e) {
@@ -88,8 +91,11 @@ final class RestoredDaemon {
         if (!unit.isEmpty() && supervisor.hasUnit(home) && !supervisor.isEnabled()) {
             invocation.warn("the service does not start at boot. Run as root: systemctl enable meshd");
         }
-        if (hasMembers) {
-            awaitMesh();
+        DetachedDaemon.awaitNetworks(invocation);
+        for (String network : backup.networks()) {
+            if (backup.hasMembers(network)) {
+                awaitMesh(network);
+            }
         }
     }
 
@@ -105,20 +111,24 @@ final class RestoredDaemon {
         return UpCommand.launch(invocation, options);
     }
 
-    private void awaitMesh() throws CommandException, InterruptedException {
+    private void awaitMesh(String network) throws InterruptedException {
+        ControlClient daemon = new ControlClient((network.isEmpty() ? home : home.network(network)).socket());
+        String where = network.isEmpty() ? "" : "network " + network + ": ";
         try {
             Readiness found = Readiness
-                    .await(() -> invocation.daemon().ask(ControlRequest.Simple.READINESS, Readiness.class), ANSWER_MAX);
+                    .await(() -> daemon.ask(ControlRequest.Simple.READINESS, Readiness.class), ANSWER_MAX);
             if (!found.answered()) {
-                invocation.warn("no member has answered yet, so this host may lack later decisions. Members can take a "
-                        + "minute to accept a restored host: see `meshd peers`, and then `meshd doctor`");
+                invocation.warn(
+                        where + "no member has answered yet, so this host may lack later decisions. Members can take a "
+                                + "minute to accept a restored host: see `meshd peers`, and then `meshd doctor`");
             } else if (found.decisions() && !found.member()) {
-                invocation.warn("the mesh no longer admits this host: ask an administrator for a new invitation");
+                invocation
+                        .warn(where + "the mesh no longer admits this host: ask an administrator for a new invitation");
             } else {
-                invocation.line("connected to the mesh");
+                invocation.line(where + "connected to the mesh");
             }
         } catch (ControlException | IOException _) {
-            invocation.warn("the daemon has not answered yet: see `meshd status`");
+            invocation.warn(where + "the daemon has not answered yet: see `meshd status`");
         }
     }
 }

@@ -62,6 +62,12 @@ public final class DetachedDaemon {
     static int start(Invocation invocation, Overrides overrides, List<String> arguments)
             throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
         invocation.line(startServiceOrProcess(invocation, overrides, arguments));
+        awaitNetworks(invocation);
+        return ExitStatus.DONE;
+    }
+
+    /** Waits for the additional networks of a daemon that has just started. */
+    public static void awaitNetworks(Invocation invocation) throws CommandException, IOException, InterruptedException {
         Home first = invocation.home().first();
         for (String network : first.networks()) {
             try {
@@ -70,7 +76,6 @@ public final class DetachedDaemon {
                 invocation.warn("the network " + network + " is not ready: " + e.getMessage());
             }
         }
-        return ExitStatus.DONE;
     }
 
     /** Prefers the service, whose daemon has few privileges and is restarted after a crash. Returns the ready line. */
