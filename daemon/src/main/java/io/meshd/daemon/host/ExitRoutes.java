@@ -199,9 +199,9 @@ final class ExitRoutes {
         String source = granted.get(family);
         return source == null
                 ? closedV6(plan, interfaceIndex)
-                : "no connection to the internet, because the exit node in " + source + " is no longer trusted: the "
-                        + "entry has expired, or is not valid. Nothing bypasses the exit node; to use this host's own "
-                        + "connection, run `meshd exit off`, and correct or delete that file if it is not valid";
+                : "no connection to the internet, because the exit node in " + source + " is no longer trusted: it "
+                        + "was removed or has expired, or its trust file is not valid. Nothing bypasses the exit node; to "
+                        + "use this host's own connection, run `meshd exit off`, and correct or delete an invalid trust file";
     }
 
     /** The problem of a host with IPv6 whose exit node carries only IPv4. */

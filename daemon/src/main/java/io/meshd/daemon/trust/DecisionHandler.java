@@ -12,7 +12,7 @@ import io.meshd.operator.control.DecideReport;
 import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.DecisionsReport;
 import io.meshd.operator.control.Delivery;
-import io.meshd.operator.control.TheftReport;
+import io.meshd.operator.control.trust.TheftReport;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.AdministratorCommands;

@@ -17,7 +17,7 @@ import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
-import io.meshd.operator.control.KeyRenewalReport;
+import io.meshd.operator.control.trust.KeyRenewalReport;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.MemberState;

@@ -216,7 +216,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
     }
 
     /**
-     * Tells the peers the next key of this host, for a {@link KeyRenewalReport}.
+     * Tells the peers the next key of this host, for a {@code KeyRenewalReport}.
      *
      * @param recovery the recovery line, if the operator typed it
      * @param force    whether to continue if nobody can learn the key now

@@ -28,7 +28,7 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
     /** What to do. */
     public enum Action {
         REMOVE,
-        /** Asks for a {@link TheftReport} about such a removal, and changes nothing. */
+        /** Asks for a {@code TheftReport} about such a removal, and changes nothing. */
         REVIEW,
         /** Gives a trusted host the options of {@code entry}. */
         CHANGE,

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Asks this host to follow the administrator that has taken over its mesh; for a {@link MoveReport}.
+ * Asks this host to follow the administrator that has taken over its mesh; for a {@code MoveReport}.
  *
  * @param inviter   the host that offers the log
  * @param endpoints where that host may be

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Asks this host to replace the lost administrators of its mesh; for a {@link TakeoverReport}.
+ * Asks this host to replace the lost administrators of its mesh; for a {@code TakeoverReport}.
  *
  * @param force whether to do so although one of them is online, or members have moved already
  */

@@ -8,6 +8,8 @@ import io.meshd.operator.control.server.NodeControl;
 import io.meshd.operator.control.services.CertificatesReport;
 import io.meshd.operator.control.services.SitesReport;
 import io.meshd.operator.control.services.WakeReport;
+import io.meshd.operator.control.trust.KeyRenewalReport;
+import io.meshd.operator.control.trust.TheftReport;
 import io.meshd.operator.history.HistoryFile;
 import io.meshd.operator.history.SeriesId;
 import io.meshd.operator.history.Timeline;

@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cases of a takeover that {@link TakeoverStory} does not tell. Alpha is the lost administrator. */
+@Tag("slow")
 class TakeoverTest {
     private final SimulatedHosts hosts = new SimulatedHosts(new Story(1, 5, List.of()));
     private final StoryMachine alpha = hosts.network.hosts.get(0);

@@ -415,7 +415,8 @@ final class Joining {
         Revocations.of(home).remove(invitation.inviter());
         RenewedKeys.of(home).refuse(invitation.inviter());
         Contact contact = answer.contact();
-        if (contact != null) {
+        // A member may have passed on its own request.
+        if (contact != null && !contact.key().equals(identity.publicKey())) {
             trustContact(contact, answer.at(), admission(granted, welcome.name()));
         }
     }

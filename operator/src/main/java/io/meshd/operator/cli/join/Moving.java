@@ -8,8 +8,8 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.Prompt;
 import io.meshd.operator.cli.common.Texts;
 import io.meshd.operator.control.ControlException;
-import io.meshd.operator.control.MoveReport;
 import io.meshd.operator.control.MoveRequest;
+import io.meshd.operator.control.trust.MoveReport;
 import io.meshd.protocol.Invitation;
 import io.meshd.trust.MoveCommands;
 import io.meshd.trust.log.Founders;
@@ -57,8 +57,8 @@ final class Moving {
             case UNRELATED -> throw notAMember();
             case FETCHING -> throw CommandException.failed("this host has not moved, because no member has sent it the "
                     + "decisions of " + inviter + ". Check that " + inviter + " is online, and that `meshd peers` "
-                    + "there lists this host. If this host is not listed or cannot connect, join with an invitation "
-                    + "from `meshd invite` on " + inviter);
+                    + "there lists this host. If this host has expired, was removed or cannot connect, join with an "
+                    + "invitation from `meshd invite` on " + inviter);
             case MOVED -> "This host already follows the administrator " + Texts.list(preview.administrators()) + ".";
             case COMPARING, READY -> confirm(preview);
         };

@@ -25,7 +25,7 @@ import io.meshd.operator.cli.trust.EphemeralPeers;
 import io.meshd.operator.cli.trust.TrustFiles;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
-import io.meshd.operator.control.KeyRenewalReport;
+import io.meshd.operator.control.trust.KeyRenewalReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

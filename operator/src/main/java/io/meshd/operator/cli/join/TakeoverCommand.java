@@ -10,8 +10,8 @@ import io.meshd.operator.cli.common.Prompt;
 import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.Delivery;
-import io.meshd.operator.control.TakeoverReport;
 import io.meshd.operator.control.TakeoverRequest;
+import io.meshd.operator.control.trust.TakeoverReport;
 import io.meshd.protocol.invitation.InvitationToken;
 import java.io.IOException;
 import java.util.List;
@@ -106,7 +106,8 @@ public final class TakeoverCommand implements Command {
 
     private static TakeoverReport begin(Invocation invocation, TakeoverReport preview)
             throws CommandException, ControlException, IOException {
-        invocation.note("This host will be the only administrator. These will be removed from the mesh: "
+        invocation.note("This host will be the only administrator, and its access will not expire.");
+        invocation.note("These will be removed from the mesh: "
                 + MeshDecisions.names(preview.removed()) + ".");
         invocation.note("Open invitations, ephemeral hosts and the mesh's root certificate cannot be kept.");
         if (preview.delivery().confirmed().isEmpty()) {

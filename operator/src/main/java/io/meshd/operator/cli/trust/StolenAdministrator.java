@@ -9,7 +9,7 @@ import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.DecideRequest;
 import io.meshd.operator.control.DecisionsReport;
 import io.meshd.operator.control.PolicyChangeReport;
-import io.meshd.operator.control.TheftReport;
+import io.meshd.operator.control.trust.TheftReport;
 import io.meshd.operator.control.services.CertificatesReport;
 import java.io.IOException;
 import java.time.Instant;

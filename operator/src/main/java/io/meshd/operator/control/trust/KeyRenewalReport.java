@@ -1,4 +1,4 @@
-package io.meshd.operator.control;
+package io.meshd.operator.control.trust;
 
 import java.util.List;
 

@@ -1,4 +1,4 @@
-package io.meshd.operator.control;
+package io.meshd.operator.control.trust;
 
 import io.meshd.trust.MoveCommands;
 import java.util.List;

@@ -1,5 +1,6 @@
-package io.meshd.operator.control;
+package io.meshd.operator.control.trust;
 
+import io.meshd.operator.control.Delivery;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
