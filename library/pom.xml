@@ -140,6 +140,7 @@
                   <exclude>com.google.zxing:*</exclude>
                   <exclude>org.apache.commons:*</exclude>
                   <exclude>commons-io:*</exclude>
+                  <exclude>commons-codec:*</exclude>
                   <exclude>org.jspecify:*</exclude>
                 </excludes>
               </artifactSet>

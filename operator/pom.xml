@@ -28,13 +28,6 @@
       <!-- Backups are tar files. -->
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-compress</artifactId>
-      <exclusions>
-        <exclusion>
-          <!-- Only other formats need it. -->
-          <groupId>commons-codec</groupId>
-          <artifactId>commons-codec</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>com.google.zxing</groupId>
