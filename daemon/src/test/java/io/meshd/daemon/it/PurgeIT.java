@@ -95,7 +95,8 @@ class PurgeIT {
         assertThat(shell("find /etc /var/lib /run -maxdepth 1 -name 'meshd*'")).isEmpty();
         assertThat(shell("stat -c '%U %a' " + copy(output))).isEqualTo("root 700\n");
 
-        shell(INSTALL + printed(output, "meshd restore"));
+        assertThat(shell(INSTALL)).contains(printed(output, "meshd restore"));
+        shell(printed(output, "meshd restore"));
 
         assertThat(shell("cat /var/lib/meshd/identity")).isEqualTo(key);
         await(Duration.ofSeconds(60),

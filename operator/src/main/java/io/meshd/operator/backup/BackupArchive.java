@@ -86,7 +86,8 @@ public final class BackupArchive {
     private static HostFiles requireAny(HostFiles host, String name) throws FileException {
         if (host.files.isEmpty() && host.unread.isEmpty()) {
             throw new FileException(name + " is not a backup of meshd: it has no files in " + BackupPath.ETC + " or "
-                    + BackupPath.LIB + ". Of a copied file system, name the directory that contains etc and var");
+                    + BackupPath.LIB
+                    + ". Name a directory that contains etc and var, such as /var/backups/meshd/purged-TIME");
         }
         return host;
     }

@@ -52,7 +52,16 @@ final class RestorePlan {
                 backup.add(file.copy(), file.read(first, config));
             }
         }
-        backup.requireUsable();
+        try {
+            backup.requireUsable();
+        } catch (FileException e) {
+            throw (IOException) new FileException("in the backup, " + e.getMessage() + ". You can correct the files in "
+                    + "a directory, or in an archive after you unpack it, and then restore that directory")
+                    .initCause(e);
+        }
+        if (backup.networks().size() == 1 && backup.peers("").isEmpty()) {
+            notes.add("the restored host has no peers. If you expected a mesh, restore another backup");
+        }
         for (String network : before.networks()) {
             LaterState later = new LaterState(backup, before, network);
             Optional.ofNullable(later.loss()).ifPresent(losses::add);
