@@ -113,14 +113,14 @@ class BackupIT {
     void aFullDiskChangesNothingAndNoDaemonStartsWithHalfOfTheFiles() {
         assertThat(type("alpha",
                 """
-                                $meshd identity init >&2; $meshd backup saved >&2
-                                mount -t tmpfs -o size=64k,mode=700 none /var/lib/meshd
-                                $meshd identity init >&2; cp /var/lib/meshd/identity before
-                                cat /dev/zero >/var/lib/meshd/meshd.log || $meshd restore saved 2>&1 || true
+                        $meshd identity init >&2; $meshd backup saved >&2
+                        mount -t tmpfs -o size=64k,mode=700 none /var/lib/meshd
+                        $meshd identity init >&2; cp /var/lib/meshd/identity before
+                        cat /dev/zero >/var/lib/meshd/meshd.log || $meshd restore saved 2>&1 || true
                         cmp /var/lib/meshd/identity before
-                                rm /var/lib/meshd/meshd.log; touch /var/lib/meshd/restoring
-                                $meshd up --detach 2>&1 || true
-                                """))
+                        rm /var/lib/meshd/meshd.log; touch /var/lib/meshd/restoring
+                        $meshd up --detach 2>&1 || true
+                        """))
                 .contains("nothing has changed: the disk with /var/lib/meshd is too full", "has not finished");
     }
 }
