@@ -151,6 +151,10 @@ final class FileOutput {
                 return host.state() == Roster.State.ON_HOLD ? "it is on hold" : name(host.by()) + " removed it";
             }
         }
+        LoggedMesh admitting = origin.anchor() == null ? null : memory.known(origin.anchor().log());
+        if (admitting != null && !meshes.choice.mayFollow(admitting)) {
+            return "it is not in the mesh to which this host has moved";
+        }
         return entry.introducer() || isAwaited(origin) ? null : "no administrator of this host admits it";
     }
 

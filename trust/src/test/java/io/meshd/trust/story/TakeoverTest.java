@@ -166,8 +166,9 @@ class TakeoverTest {
     @Test
     void aMistakenTakeoverCanBeUndoneAndRepeated() throws Exception {
         assertThat(move(gamma, takeOver(beta))).isEmpty();
+        invite(beta, epsilon);
         Founders former = Founders.of(alpha.key());
-        assertThat(move(gamma, former)).singleElement().asString().startsWith("alpha was removed");
+        assertThat(move(gamma, former)).anyMatch(line -> line.startsWith("alpha was removed"));
         for (StoryMachine host : List.of(beta, gamma)) {
             type(host, (keeper, local) -> {
                 MoveCommands commands = new MoveCommands(keeper, local);
