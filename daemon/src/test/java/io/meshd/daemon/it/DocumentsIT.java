@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  * <p>Most of the time is spent on program starts and waiting, so several pages are followed in parallel.
  */
 @NeedsLab
-@Needs("jq")
+@Needs({"dnsmasq", "jq"})
 class DocumentsIT {
     private static final int AT_A_TIME = 3;
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -194,7 +194,9 @@ class DocumentsIT {
         assertThat(typed.type("gamma", "meshd admin list").out()).isEqualTo("administrators: beta\n");
         typed.type("gamma", "meshd ping -c 1 alpha");
 
+        typed.type("nova", "meshd down");
         typed.follow(BACKUP, "Undo a takeover"::equals);
+        typed.type("gamma", "meshd admin takeover --undo --yes");
         start(typed, "alpha");
         typed.type("alpha", "meshd ping -c 1 beta");
         assertThat(typed.type("beta", "meshd admin list").out()).isEqualTo("administrators: alpha\n");
@@ -251,7 +253,7 @@ class DocumentsIT {
         assertThat(typed.type("alpha", "meshd netcheck").out()).contains("relay  usable");
     }
 
-    private static void exitNode(Lab lab, Walkthrough typed) {
+    private static void exitNode(Lab lab, Walkthrough typed) throws IOException {
         LabHost world = lab.host("world");
         LabHost alpha = lab.router("home", NatKind.PORT_RESTRICTED).host("alpha");
         wire(alpha, "192.168.70.1", lab.host("tv"), "192.168.70.30");
@@ -259,6 +261,11 @@ class DocumentsIT {
         alpha.run("sysctl", "-qw", "net.ipv4.ip_forward=1").orThrow();
         world.run("ip", "address", "add", "203.0.113.80/32", "dev", "lo").orThrow();
         lab.host("gate").run("ip", "route", "add", "default", "via", world.address()).orThrow();
+        world.start("dns.log", "dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--no-resolv", "--no-hosts",
+                "--user=root", "--pid-file=", "--address=/example.com/203.0.113.80");
+        for (LabHost host : List.of(alpha, lab.host("gate"))) {
+            host.resolvConf("nameserver 203.0.113.80");
+        }
         typed.type("alpha", "meshd identity init");
         typed.type("gate", "meshd identity init");
         typed.type("gate", "meshd trust 'ssh-ed25519 AAAAC3… alpha'");
