@@ -201,7 +201,8 @@ final class ExitRoutes {
                 ? closedV6(plan, interfaceIndex)
                 : "no connection to the internet, because the exit node in " + source + " is no longer trusted: it "
                         + "was removed or has expired, or its trust file is not valid. Nothing bypasses the exit node; to "
-                        + "use this host's own connection, run `meshd exit off`, and correct or delete an invalid trust file";
+                        + "use this host's own connection, run `meshd exit off`, and correct or delete an invalid "
+                        + "trust file";
     }
 
     /** The problem of a host with IPv6 whose exit node carries only IPv4. */
