@@ -12,7 +12,6 @@
   <name>meshd: daemon</name>
   <description>The daemon on its host, and the program that contains everything.</description>
   <properties>
-    <it.reruns>1</it.reruns>
     <!-- The simulator seeds the generators that scalecube draws from. -->
     <surefire.jvm>-Xmx1g -XX:+UseSerialGC -XX:MarkSweepAlwaysCompactCount=1 -XX:TieredStopAtLevel=${jit.level} --add-opens java.base/java.util=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</surefire.jvm>
     <!-- What everybody calls this architecture, for which the packages are; a profile below has the other. -->
@@ -241,8 +240,6 @@
             <!-- Most daemons live for seconds, in which compilers cost more than they save. Packages ignore this. -->
             <own_flags>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5</own_flags>
           </environmentVariables>
-          <!-- What passes the second time is listed as a flake, whose cause must be found. -->
-          <rerunFailingTestsCount>${it.reruns}</rerunFailingTestsCount>
           <properties>
             <!-- Each class has hosts of its own, and mostly waits for them. -->
             <configurationParameters>

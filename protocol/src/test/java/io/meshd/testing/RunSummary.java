@@ -23,7 +23,6 @@ public final class RunSummary {
     private static final int REASON_MAX = 160;
 
     private final List<String> failed = new ArrayList<>();
-    private final List<String> repeated = new ArrayList<>();
     /** For each reason, the class of each test. */
     private final Map<String, List<String>> skipped = new TreeMap<>();
     private int passed;
@@ -61,7 +60,6 @@ public final class RunSummary {
             skipped.computeIfAbsent(skip.get(), _ -> new ArrayList<>()).add(type);
         } else {
             passed++;
-            reason(test, "flakyFailure", "flakyError").ifPresent(first -> repeated.add(name + ": " + first));
         }
     }
 
@@ -87,8 +85,6 @@ public final class RunSummary {
         skipped.forEach((reason, tests) -> lines.add("skipped: %d of %s: %s".formatted(tests.size(), classes(tests),
                 reason)));
         failed.forEach(test -> lines.add("failed: " + test));
-        (repeated.isEmpty() ? List.of("none") : repeated)
-                .forEach(test -> lines.add("passed only at a second try: " + test));
         lines.add("%d passed, %d failed, %d skipped".formatted(passed, failed.size(),
                 skipped.values().stream().mapToInt(List::size).sum()));
         return lines;

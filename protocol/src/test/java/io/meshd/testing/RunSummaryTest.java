@@ -14,12 +14,12 @@ final class RunSummaryTest {
     private Path folder;
 
     @Test
-    void namesWhatFailedWasSkippedOrNeededASecondTry() throws Exception {
+    void namesWhatFailedOrWasSkipped() throws Exception {
         summary.read(Files.writeString(folder.resolve("report.xml"), """
                 <testsuite>
                 <testcase name="a" classname="it.NatIT"/>
-                <testcase name="b" classname="it.NatIT"><flakyFailure message="no&#10;  answer"/></testcase>
-                <testcase name="c" classname="it.NatIT"><failure message="1"/><rerunError message="2"/></testcase>
+                <testcase name="b" classname="it.NatIT"/>
+                <testcase name="c" classname="it.NatIT"><failure message="no&#10;  answer"/></testcase>
                 <testcase name="" classname="it.LanIT"><error>java.io.IOException&#10;at Lab</error></testcase>
                 <testcase name="d" classname="it.WebIT"><skipped message="needs root"/></testcase>
                 <testcase name="e" classname="SetupTest">
@@ -27,9 +27,8 @@ final class RunSummaryTest {
                 </testcase>
                 </testsuite>"""));
 
-        assertThat(summary.lines()).containsExactly("skipped: 2 of SetupTest, WebIT: needs root", "failed: NatIT#c: 1",
-                "failed: LanIT: java.io.IOException", "passed only at a second try: NatIT#b: no answer",
-                "2 passed, 2 failed, 2 skipped");
+        assertThat(summary.lines()).containsExactly("skipped: 2 of SetupTest, WebIT: needs root",
+                "failed: NatIT#c: no answer", "failed: LanIT: java.io.IOException", "2 passed, 2 failed, 2 skipped");
         assertThat(summary.isSuccess()).isFalse();
     }
 

@@ -24,7 +24,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
  * Marks a class whose tests build on each other, by their {@link Order}. After a failed step, the later ones fail at
- * once. A step that is run alone, as at a second try, gets the earlier ones first.
+ * once. A step that is run alone gets the earlier ones first.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
