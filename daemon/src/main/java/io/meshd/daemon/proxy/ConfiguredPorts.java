@@ -61,10 +61,11 @@ public final class ConfiguredPorts implements AutoCloseable {
     private record Exposed(PortForward forward, InetAddress at, boolean isHttps) implements Wanted {}
 
     /** For a host in user space. Also gives the sockets their names. */
-    public ConfiguredPorts(MeshSockets sockets, Home home, EventLog log, Faults faults, NodeQueries node)
+    public ConfiguredPorts(MeshSockets sockets, Home home, EventLog log, Faults faults, NodeQueries node,
+            StartPeriod start)
             throws IOException {
         this.log = log;
-        this.opener = new PortOpener(sockets, home, log, faults, node);
+        this.opener = new PortOpener(sockets, home, log, faults, node, start);
         this.exposer = opener.exposer;
         this.ofProgram = new ProgramPorts(opener);
     }

@@ -26,11 +26,9 @@ final class Dialer {
     /** For an address after which the name has further ones. */
     static final int NEXT_MILLIS = 8_000;
 
-    /** Scripts connect as soon as the daemon is ready, which is before it has found its peers. */
-    static final long START_NANOS = 10_000_000_000L;
     private static final long AGAIN_NANOS = 100_000_000L;
 
-    private final long startedNanos = System.nanoTime();
+    private final StartPeriod start;
     private final MeshSockets sockets;
     private final MeshResolver resolver;
     private final HostDialer host = new HostDialer();
@@ -52,7 +50,8 @@ final class Dialer {
         PROXY
     }
 
-    Dialer(MeshSockets sockets, MeshResolver resolver) {
+    Dialer(MeshSockets sockets, MeshResolver resolver, StartPeriod start) {
+        this.start = start;
         this.sockets = sockets;
         this.resolver = resolver;
     }
@@ -138,10 +137,12 @@ final class Dialer {
 
     private <T> T patiently(Attempt<T> attempt) throws IOException {
         while (true) {
+            // Asked first, because the route may appear while a slow attempt fails.
+            boolean isLast = start.isOver();
             try {
                 return attempt.make();
             } catch (NoRouteToHostException e) {
-                if (System.nanoTime() - startedNanos > START_NANOS || Thread.currentThread().isInterrupted()) {
+                if (isLast || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
                 LockSupport.parkNanos(AGAIN_NANOS);

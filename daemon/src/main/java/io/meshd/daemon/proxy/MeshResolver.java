@@ -38,7 +38,7 @@ final class MeshResolver implements MeshSockets.Resolver {
 
     private final MeshSockets sockets;
     private final NodeQueries node;
-    private final long startedNanos = System.nanoTime();
+    private final StartPeriod start;
     private volatile boolean isCurrent;
     private final Upstreams upstreams = new Upstreams(new SocketsToServers());
     private final HostDialer outside = new HostDialer();
@@ -72,7 +72,8 @@ final class MeshResolver implements MeshSockets.Resolver {
         }
     }
 
-    MeshResolver(MeshSockets sockets, NodeQueries node) {
+    MeshResolver(MeshSockets sockets, NodeQueries node, StartPeriod start) {
+        this.start = start;
         this.node = node;
         this.sockets = sockets;
     }
@@ -148,7 +149,7 @@ final class MeshResolver implements MeshSockets.Resolver {
     /** The mesh may have got this name, or its domain, while the host was off. */
     private void awaitNames(String name) throws InterruptedIOException {
         while (!isCurrent && !name.equals(PortForward.LOCALHOST) && isUnknown(name)) {
-            boolean hasCaughtUp = System.nanoTime() - startedNanos > Dialer.START_NANOS || node.hasDecisions();
+            boolean hasCaughtUp = start.isOver() || node.hasDecisions();
             try {
                 // Also lets the view follow the last decision.
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);

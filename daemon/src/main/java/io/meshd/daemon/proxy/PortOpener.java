@@ -34,7 +34,8 @@ final class PortOpener implements AutoCloseable {
     private final List<ServerSocket> proxies = new CopyOnWriteArrayList<>();
     private final int user;
 
-    PortOpener(MeshSockets sockets, Home home, EventLog log, Faults faults, NodeQueries node) throws IOException {
+    PortOpener(MeshSockets sockets, Home home, EventLog log, Faults faults, NodeQueries node, StartPeriod start)
+            throws IOException {
         this.sockets = sockets;
         this.home = home;
         this.exposer = new PortExposer(new MeshListener.OfStack(sockets),
@@ -42,8 +43,8 @@ final class PortOpener implements AutoCloseable {
                 faults);
         this.faults = faults;
         this.user = Owner.ofThisProcess().uid();
-        this.resolver = new MeshResolver(sockets, node);
-        this.dialer = new Dialer(sockets, resolver);
+        this.resolver = new MeshResolver(sockets, node, start);
+        this.dialer = new Dialer(sockets, resolver, start);
         sockets.resolver(resolver);
     }
 

@@ -143,10 +143,19 @@ public final class EmbeddedDaemon implements AutoCloseable {
     private void awaitPeers() throws InterruptedException {
         try {
             if (!snapshot().trust().peers().isEmpty()) {
-                Readiness _ = Readiness.await(() -> new ReadinessCheck(running()).look(), FIRST_PEER_MAX);
+                Readiness _ = Readiness.await(this::readiness, FIRST_PEER_MAX);
             }
         } catch (ControlException | IOException _) {
             // The daemon goes on looking.
+        }
+    }
+
+    /** A node that is too busy to answer is not ready yet. */
+    private Readiness readiness() throws InterruptedException {
+        try {
+            return new ReadinessCheck(running()).look();
+        } catch (ControlException _) {
+            return new Readiness(false, false, true, List.of(), false);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.runtime;
 
+import io.meshd.daemon.proxy.StartPeriod;
 import io.meshd.config.Config;
 import io.meshd.config.KnownPeers;
 import io.meshd.daemon.core.CleanupStack;
@@ -108,6 +109,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     private final @Nullable MeshSockets sockets;
     private final @Nullable ConfiguredPorts ports;
     private final HostServices services;
+    private final StartPeriod startPeriod = new StartPeriod(System::nanoTime);
     private final Pings pings = new Pings();
     private final ExtraSockets extras = new ExtraSockets();
     private final StickySources stickySources;
@@ -187,7 +189,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         HostResolver resolver = new HostResolver();
         this.stickySources = new StickySources(extras, returnPath, new Nat64(resolver::addresses));
         this.ports = sockets != null
-                ? new ConfiguredPorts(sockets, context.home(), log, faults, new RunningNodeQueries(this))
+                ? new ConfiguredPorts(sockets, context.home(), log, faults, new RunningNodeQueries(this), startPeriod)
                 : device != null && netlink instanceof Netlink kernel
                         ? new ConfiguredPorts(new MeshListener.OfInterface(this::addresses, this::interfaces, kernel),
                                 log, faults)
@@ -403,6 +405,9 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
 
     void phase(StatusReport.Phase now) {
         phase = now;
+        if (now == StatusReport.Phase.RUNNING) {
+            startPeriod.ready();
+        }
     }
 
     /** Reads everything again and applies all changes or none. */

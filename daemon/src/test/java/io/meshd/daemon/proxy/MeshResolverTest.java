@@ -1,5 +1,7 @@
 package io.meshd.daemon.proxy;
 
+import java.util.concurrent.atomic.AtomicLong;
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.sockets.MeshSockets;
@@ -20,11 +22,15 @@ class MeshResolverTest {
     }
 
     @Test
-    void justAfterTheStartAnUnknownNameWaitsForTheDecisions() throws IOException {
+    void justAfterASlowStartAnUnknownNameWaitsForTheDecisions() throws IOException {
+        AtomicLong nanos = new AtomicLong();
+        StartPeriod start = new StartPeriod(nanos::get);
         AtomicReference<MeshResolver> resolver = new AtomicReference<>();
         resolver.set(new MeshResolver(new MeshSockets(new SharedStack()), new RemoteNode(
-                () -> resolver.get().follow(with(new MeshZone.Host("web", List.of(WiredHost.DB)))))));
+                () -> resolver.get().follow(with(new MeshZone.Host("web", List.of(WiredHost.DB))))), start));
         resolver.get().follow(with());
+        nanos.set(Duration.ofMinutes(1).toNanos());
+        start.ready();
 
         assertThat(resolver.get().resolve("web")).containsExactly(WiredHost.DB.toInetAddress());
     }

@@ -51,7 +51,11 @@ final class WiredHost implements AutoCloseable {
         stack.configure(List.of(address), 1_420);
         Home home = Home.at(folder);
         Files.createDirectories(home.state());
-        ports = new ConfiguredPorts(sockets, home, log, faults, new RemoteNode(() -> {}));
+        AtomicLong nanos = new AtomicLong();
+        StartPeriod start = new StartPeriod(nanos::get);
+        start.ready();
+        nanos.set(Duration.ofHours(1).toNanos());
+        ports = new ConfiguredPorts(sockets, home, log, faults, new RemoteNode(() -> {}), start);
         configure(0, "", "");
     }
 
