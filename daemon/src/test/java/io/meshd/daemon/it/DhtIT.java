@@ -27,7 +27,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Homes behind routers that map no port, with no other host than the nodes of libtorrent. */
 @NeedsLab
 @Needs({"conntrack", "python3-libtorrent"})
-@Tag("nightly")
 class DhtIT {
     private static final System.Logger LOG = System.getLogger(DhtIT.class.getName());
     private static final Duration JOINING = Duration.ofMinutes(3);
@@ -71,7 +70,18 @@ class DhtIT {
         Stream.of(hosts).map(routers::get).forEach(Router::renumber);
     }
 
+    @Test
+    void twoHomesJoinWithoutAServer() throws IOException {
+        MeshdHost alpha = home("alpha", NatKind.PORT_RESTRICTED);
+        MeshdHost beta = home("beta", NatKind.PORT_RESTRICTED);
+
+        join(alpha, beta, "");
+
+        assertSucceeds(beta.ping(alpha.overlay(false)));
+    }
+
     @ParameterizedTest
+    @Tag("nightly")
     @CsvSource({"PORT_RESTRICTED, PORT_RESTRICTED", "SYMMETRIC_RANDOM, PORT_RESTRICTED", "UNFILTERED, UNFILTERED"})
     void twoHomesJoinAndFindEachOtherAgain(NatKind first, NatKind second) throws IOException {
         MeshdHost alpha = home("alpha", first);
@@ -91,6 +101,7 @@ class DhtIT {
     }
 
     @Test
+    @Tag("nightly")
     void laptopInUserSpaceReturnsFromAHotelWithABackupOlderThanItsAdministratorsKey() throws IOException {
         MeshdHost alpha = home("alpha", NatKind.PORT_RESTRICTED);
         MeshdHost laptop = home("laptop", NatKind.PORT_RESTRICTED);
@@ -118,6 +129,7 @@ class DhtIT {
     }
 
     @Test
+    @Tag("nightly")
     void twoHardNatsAreToldThatTheyNeedARelay() throws IOException {
         MeshdHost alpha = home("alpha", NatKind.SYMMETRIC_RANDOM);
         MeshdHost beta = home("beta", NatKind.SYMMETRIC_RANDOM);

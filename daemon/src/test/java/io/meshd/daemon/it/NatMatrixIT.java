@@ -27,7 +27,6 @@ import org.junit.jupiter.api.Test;
  * that both sides send.
  */
 @NeedsLab
-@Tag("nightly")
 class NatMatrixIT {
     private static final Duration FORMATION = Duration.ofSeconds(60);
     private static final Duration IMPROVEMENT = Duration.ofSeconds(60);
@@ -83,6 +82,16 @@ class NatMatrixIT {
     }
 
     @Test
+    void homeCarrierAndHardNatTalkAndDirectlyWherePunchingSuffices() throws IOException {
+        add(lab.host("relay"), "");
+        behind("masquerade", NatKind.MASQUERADE);
+        behind("random", NatKind.SYMMETRIC_RANDOM);
+        add(lab.router("rcgn", NatKind.PORT_RESTRICTED).router("rhome", NatKind.MASQUERADE).host("carrier"), "");
+        assertAllPairsTalk();
+    }
+
+    @Test
+    @Tag("nightly")
     void everyPairTalksAndDirectlyWherePunchingSuffices() throws IOException {
         add(lab.host("relay"), "");
         add(lab.host("open"), "[relay]\nserve = false\n");
@@ -97,6 +106,10 @@ class NatMatrixIT {
         add(forgetful.host("masquerade"), "");
         add(lab.router("rcgn", NatKind.PORT_RESTRICTED).router("rhome", NatKind.MASQUERADE).host("carrier"), "");
         add(lab.router("rsix", NatKind.PORT_RESTRICTED, false, Router.V6.FIREWALL).host("six"), "");
+        assertAllPairsTalk();
+    }
+
+    private void assertAllPairsTalk() throws IOException {
         trustEachOther();
         MeshdHost relay = hosts.getFirst();
         relay.up();
