@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -49,7 +50,6 @@ class FiveHostsIT {
     @Test
     @Order(1)
     void everyPairPingsBothFamiliesSoonAfterTheLastStart() {
-        long started = System.nanoTime();
         List<Pair> pairs = new ArrayList<>();
         for (MeshdHost to : hosts) {
             for (boolean v6 : new boolean[]{false, true}) {
@@ -57,10 +57,12 @@ class FiveHostsIT {
                 hosts.stream().filter(from -> from != to).forEach(from -> pairs.add(new Pair(from, to, address)));
             }
         }
-        for (Pair pair : pairs) {
-            Duration left = Duration.ofSeconds(5).minusNanos(System.nanoTime() - started);
-            await(left.isNegative() ? Duration.ZERO : left, () -> assertSucceeds(pair.from.ping(pair.address)));
-        }
+        assertWithin(Duration.ofSeconds(5), () -> {
+            while (!pairs.isEmpty()) {
+                assertSucceeds(pairs.getLast().from.ping(pairs.getLast().address));
+                pairs.removeLast();
+            }
+        });
     }
 
     @Test
@@ -73,12 +75,12 @@ class FiveHostsIT {
 
         victim.kill9();
 
-        await(Duration.ofSeconds(12), "gone from the others' alive peers",
+        assertWithin(Duration.ofSeconds(12),
                 () -> assertThat(others).map(other -> other.stateOf(victim)).doesNotContain("alive"));
 
         victim.up("--seed", hosts.getFirst().seed());
 
-        await(Duration.ofSeconds(3), "back at the others",
+        assertWithin(Duration.ofSeconds(3),
                 () -> assertThat(others).map(other -> other.stateOf(victim)).containsOnly("alive"));
     }
 
@@ -91,7 +93,8 @@ class FiveHostsIT {
 
         leaver.meshd("down").orThrow();
 
-        await(Duration.ofSeconds(2), () -> assertThat(others).map(other -> other.stateOf(leaver)).containsOnly("left"));
+        assertWithin(Duration.ofSeconds(2),
+                () -> assertThat(others).map(other -> other.stateOf(leaver)).containsOnly("left"));
         assertThat(machine.run("ip", "link", "show", "mesh0").status()).isNotZero();
         assertThat(machine.run("ip", "route").out()).doesNotContain("10.99.");
         assertThat(machine.home().resolve("run/meshd.sock")).doesNotExist();

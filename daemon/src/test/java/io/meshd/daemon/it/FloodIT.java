@@ -1,5 +1,7 @@
 package io.meshd.daemon.it;
 
+import io.meshd.daemon.lab.MachineLoad;
+import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,8 +36,7 @@ class FloodIT {
     private static final int DATAGRAMS_PER_SECOND = 5_000;
     private static final int ROUNDS = 3;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    /** A change takes effect within a second, but a busy machine may take longer. */
-    private static final Duration EFFECT = Duration.ofSeconds(3);
+    private static final Duration EFFECT = Duration.ofSeconds(1);
     private static final String FLOOD_LOG = "flood.log";
 
     @AutoClose
@@ -74,16 +75,17 @@ class FloodIT {
         assertThat(median(flooded)).isGreaterThan(0.8 * median(calm));
 
         beta.trust(carol);
-        await(EFFECT, "carol is known", () -> assertThat(peers(beta)).contains(carol.name()));
+        assertWithin(EFFECT, () -> assertThat(peers(beta)).contains(carol.name()));
         beta.meshd("untrust", mallory.name()).orThrow();
+        MachineLoad load = new MachineLoad();
         long untrustedMillis = System.currentTimeMillis();
-        await(EFFECT, "mallory is forgotten", () -> assertThat(peers(beta)).doesNotContain(mallory.name()));
+        assertWithin(EFFECT, () -> assertThat(peers(beta)).contains(alpha.name()).doesNotContain(mallory.name()));
 
         long sent = progress(mallory).sent();
         await(PATIENCE, () -> assertThat(progress(mallory).sent()).isGreaterThan(sent + 2 * DATAGRAMS_PER_SECOND));
         long answeredFor = progress(mallory).lastAnswerMillis() - untrustedMillis;
         LOG.log(System.Logger.Level.INFO, "the last answer came {0} ms after the end of trust", answeredFor);
-        assertThat(answeredFor).isLessThan(EFFECT.toMillis());
+        assertThat(answeredFor).isLessThan(Math.round(EFFECT.toMillis() * load.slowdown()));
     }
 
     private static List<String> peers(MeshdHost node) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -47,7 +48,7 @@ class LanIT {
 
     /** Fails unless a ping is answered within the time limit. */
     private static void assertMeets(MeshdHost from, String overlay) {
-        await(GOAL, () -> "%s pings %s".formatted(from.name(), overlay), () -> assertSucceeds(from.ping(overlay)));
+        assertWithin(GOAL, () -> assertSucceeds(from.ping(overlay)));
     }
 
     private static JsonNode lan(MeshdHost host) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.LabAssertions.assertFails;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
@@ -143,7 +144,7 @@ class MeshNamesIT {
         assertThat(dig(OTHER)).contains("status: REFUSED");
 
         alpha.meshd("untrust", "beta").orThrow();
-        await(Duration.ofSeconds(2), () -> assertThat(dig("beta.mesh")).contains("status: NXDOMAIN"));
+        assertWithin(Duration.ofSeconds(1), () -> assertThat(dig("beta.mesh")).contains("status: NXDOMAIN"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import io.meshd.daemon.lab.MachineLoad;
 import static io.meshd.daemon.lab.LabAssertions.assertPath;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
@@ -39,8 +40,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 class MultiHostIT {
     private static final Page TROUBLESHOOTING = Page.of("docs/troubleshooting.md");
     private static final Duration SETTLED_WITHIN = Duration.ofSeconds(20);
-    /** The goal is one second; docs/performance.md has measured values. */
-    private static final int GAP_MS_MAX = 5_000;
+    /** The goal; docs/performance.md has measured values. */
+    private static final int GAP_MS_MAX = 1_000;
 
     @AutoClose
     private final Lab lab = Lab.open(MultiHost.OUTSIDE);
@@ -116,6 +117,12 @@ class MultiHostIT {
         }
     }
 
+    /** The length of a gap is known only when it has ended. */
+    private static void awaitReplies(Flow flow) {
+        int before = flow.mark();
+        await(SETTLED_WITHIN, () -> assertThat(flow.mark()).isGreaterThan(before + Flow.PER_SECOND));
+    }
+
     @Test
     @Order(3)
     void cutDirectPathFallsBackToTheRelayAndReturnsWithoutAnyChangeOfPrefixes() {
@@ -125,19 +132,21 @@ class MultiHostIT {
                 MultiHost.address(beta))) {
             await(SETTLED_WITHIN, "flows", () -> assertThat(flow.mark()).isGreaterThan(3 * Flow.PER_SECOND));
 
+            MachineLoad load = new MachineLoad();
             int cut = flow.mark();
             network.cutDirectPath();
             await(SETTLED_WITHIN, "by relay", () -> assertPaths(alpha, beta, PathClass.RELAY));
-            LabHost.pause(Duration.ofSeconds(2));
-            assertThat(flow.since(cut).longestGapMs()).as(() -> flow.since(cut).toString()).isLessThan(GAP_MS_MAX);
+            awaitReplies(flow);
+            assertThat(flow.since(cut).longestGapMs()).as(() -> flow.since(cut).toString())
+                    .isLessThan(GAP_MS_MAX * load.slowdown());
             assertThat(routes()).isEqualTo(before);
 
             int restored = flow.mark();
             network.restoreDirectPath();
             await(SETTLED_WITHIN, "direct again", () -> assertPaths(alpha, beta, PathClass.DIRECT));
-            LabHost.pause(Duration.ofSeconds(1));
+            awaitReplies(flow);
             assertThat(flow.since(restored).longestGapMs()).as(() -> flow.since(restored).toString())
-                    .isLessThan(GAP_MS_MAX);
+                    .isLessThan(GAP_MS_MAX * load.slowdown());
         }
         assertThat(routes()).isEqualTo(before);
         JsonNode now = alpha.json("counters");

@@ -1,5 +1,8 @@
 package io.meshd.daemon.it;
 
+import io.meshd.daemon.lab.MachineLoad;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.BeforeEach;
 import static io.meshd.daemon.lab.LabAssertions.assertPath;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
@@ -39,19 +42,18 @@ import org.junit.jupiter.api.TestMethodOrder;
  * Measures how long packets are lost when a path fails or changes, on a flow of 100 packets a second between two hosts
  * behind port-restricted NATs, with two relays.
  *
- * <p>Reports all figures, and asserts values that even a busy machine reaches. With the property {@code meshd.rounds}
- * it measures more often, as for docs/performance.md, and asserts twice the goal.
+ * <p>Reports all figures, and asserts the goals. With the property {@code meshd.rounds} it measures more often, as for
+ * docs/performance.md.
  */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Needs("iperf3")
 @Tag("nightly")
+@Isolated("other tests would widen its limits")
 class PathGoalsIT {
     private static final int ROUNDS = Integer.getInteger("meshd.rounds", 1);
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    /** Factor for the goals, which apply to an idle machine. */
-    private static final int BUSY = ROUNDS > 1 ? 2 : 5;
     private static final Pattern BITRATE = Pattern.compile("([0-9.]+) Mbits/sec.*receiver");
 
     @AutoClose
@@ -64,6 +66,7 @@ class PathGoalsIT {
     private final MeshdHost beta = new MeshdHost(routerB.host("beta"), "[nat]\nport_mapping = false\n");
     private String addressA = "";
     private String addressB = "";
+    private MachineLoad load = new MachineLoad();
 
     @BeforeAll
     void start() {
@@ -78,6 +81,11 @@ class PathGoalsIT {
         }
         addressA = alpha.overlay(false);
         addressB = beta.overlay(false);
+    }
+
+    @BeforeEach
+    void watchLoad() {
+        load = new MachineLoad();
     }
 
     /** So that one failure does not fail the tests after it. */
@@ -112,6 +120,13 @@ class PathGoalsIT {
         LabHost.pause(Duration.ofMillis(millis));
     }
 
+    /** Waits for a reply first, because the length of a gap is known only when it has ended. */
+    private static double gapSeconds(Flow flow, int since) {
+        int before = flow.mark();
+        await(PATIENCE, "a reply", () -> assertThat(flow.mark()).isGreaterThan(before));
+        return flow.since(since).longestGapMs() / 1e3;
+    }
+
     /** Prints a row for the table of build/bench.sh. */
     private static void report(String what, List<Double> values) {
         System.out.printf(Locale.ROOT, "| %s | %.2f | %.2f |%n", what,
@@ -136,7 +151,7 @@ class PathGoalsIT {
                 routerA.impairment().blockUdp(routerB.address());
                 await(PATIENCE, "by relay", () -> assertRelayed());
                 idle(2_000);
-                gaps.add(flow.since(cut).longestGapMs() / 1e3);
+                gaps.add(gapSeconds(flow, cut));
                 long restored = System.nanoTime();
                 routerA.impairment().end();
                 await(PATIENCE, "straight again", () -> assertStraight());
@@ -145,8 +160,8 @@ class PathGoalsIT {
         }
         report("path cut: longest gap, s", gaps);
         report("restored: direct again after, s", returns);
-        assertThat(worst(gaps)).isLessThanOrEqualTo(1.0 * BUSY);
-        assertThat(worst(returns)).isLessThanOrEqualTo(10.0 * BUSY);
+        assertThat(worst(gaps)).isLessThanOrEqualTo(1.0 * load.slowdown());
+        assertThat(worst(returns)).isLessThanOrEqualTo(10.0 * load.slowdown());
     }
 
     @Test
@@ -159,11 +174,11 @@ class PathGoalsIT {
                 int changed = flow.mark();
                 alpha.host().renumber();
                 idle(4_000);
-                gaps.add(flow.since(changed).longestGapMs() / 1e3);
+                gaps.add(gapSeconds(flow, changed));
             }
         }
         report("own address changed: longest gap, s", gaps);
-        assertThat(worst(gaps)).isLessThanOrEqualTo(0.5 * BUSY);
+        assertThat(worst(gaps)).isLessThanOrEqualTo(0.5 * load.slowdown());
     }
 
     @Test
@@ -183,13 +198,13 @@ class PathGoalsIT {
                 await(PATIENCE, "straight again", () -> assertStraight());
                 returns.add((System.nanoTime() - rebound) / 1e9);
                 idle(2_000);
-                gaps.add(flow.since(changed).longestGapMs() / 1e3);
+                gaps.add(gapSeconds(flow, changed));
             }
         }
         report("NAT rebound: longest gap, s", gaps);
         report("NAT rebound: direct after, s", returns);
-        assertThat(worst(gaps)).isLessThanOrEqualTo(1.5 * BUSY);
-        assertThat(worst(returns)).isLessThanOrEqualTo(10.0 * BUSY);
+        assertThat(worst(gaps)).isLessThanOrEqualTo(1.5 * load.slowdown());
+        assertThat(worst(returns)).isLessThanOrEqualTo(10.0 * load.slowdown());
     }
 
     @Test
@@ -214,13 +229,13 @@ class PathGoalsIT {
                 routerA.impairment().end();
                 await(Duration.ofMinutes(2), "straight again", () -> assertStraight());
                 returns.add((System.nanoTime() - clean) / 1e9);
-                assertThat(flow.silentMs()).isLessThan(1_000 * BUSY);
+                assertThat(flow.silentMs()).isLessThan(1_000 * load.slowdown());
             }
         }
         report("20 % loss: by relay after, s", moves);
         report("20 % loss: changes of class at both ends meanwhile", changes);
         report("clean again: direct after, s", returns);
-        assertThat(worst(moves)).isLessThanOrEqualTo(10.0 * BUSY);
+        assertThat(worst(moves)).isLessThanOrEqualTo(10.0 * load.slowdown());
         // One change at each end. A lossy path passes a trial by chance once in thirty times, and is then left again.
         assertThat(worst(changes)).isLessThanOrEqualTo(4);
     }
@@ -254,8 +269,8 @@ class PathGoalsIT {
         report("first contact: first reply after, s", firsts);
         report("relay to direct, after the first reply, s", times);
         List<Double> sorted = times.stream().sorted().toList();
-        assertThat(sorted.get(sorted.size() / 2)).as(sorted.toString()).isLessThanOrEqualTo(0.5 * BUSY);
-        assertThat(worst(times)).as(sorted.toString()).isLessThanOrEqualTo(1.5 * BUSY);
+        assertThat(sorted.get(sorted.size() / 2)).as(sorted.toString()).isLessThanOrEqualTo(0.5 * load.slowdown());
+        assertThat(worst(times)).as(sorted.toString()).isLessThanOrEqualTo(1.5 * load.slowdown());
     }
 
     /**
@@ -303,7 +318,7 @@ class PathGoalsIT {
             }
         }
         report("narrow path: longest stall, s", stalls);
-        assertThat(worst(stalls)).isLessThanOrEqualTo(2.0 * BUSY);
+        assertThat(worst(stalls)).isLessThanOrEqualTo(2.0 * load.slowdown());
     }
 
     @Test
@@ -325,14 +340,14 @@ class PathGoalsIT {
                 int killed = flow.mark();
                 victim.kill9();
                 idle(3_000);
-                gaps.add(flow.since(killed).longestGapMs() / 1e3);
+                gaps.add(gapSeconds(flow, killed));
                 victim.up("--seed", relays.get(victim == relays.get(0) ? 1 : 0).seed());
             }
         }
         report("direct, Mbit/s", straight);
         report("by relay, Mbit/s", byRelay);
         report("relay killed: longest gap, s", gaps);
-        assertThat(worst(gaps)).isLessThanOrEqualTo(1.0 * BUSY);
+        assertThat(worst(gaps)).isLessThanOrEqualTo(1.0 * load.slowdown());
     }
 
     private long relayCandidates() {

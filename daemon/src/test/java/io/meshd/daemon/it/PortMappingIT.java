@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -158,7 +159,7 @@ class PortMappingIT {
         assertThat(router.forwards(PORT)).isFalse();
         router.start();
 
-        router.awaitForwards(PORT, true, SOON);
+        assertWithin(SOON, () -> assertThat(router.forwards(PORT)).as("the port is mapped again").isTrue());
     }
 
     @Test

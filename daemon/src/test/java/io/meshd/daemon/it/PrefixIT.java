@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.LabAssertions.assertFails;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
@@ -130,12 +131,12 @@ class PrefixIT {
     }
 
     @Test
-    void untrustedPeerIsGoneAtOnce() {
+    void untrustedPeerIsGoneWithinASecond() {
         String address = b.overlay(false);
 
         a.meshd("untrust", "b").orThrow();
 
-        await(Duration.ofSeconds(1), () -> assertFails(a.ping(address)));
+        assertWithin(Duration.ofSeconds(1), () -> assertFails(a.ping(address)));
         assertThat(a.stateOf(b)).isEqualTo("absent");
         assertThat(a.json("sessions").get("sessions")).isEmpty();
     }

@@ -1,5 +1,7 @@
 package io.meshd.daemon.it;
 
+import io.meshd.daemon.lab.MachineLoad;
+import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.LabAssertions.assertPath;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
@@ -79,8 +81,8 @@ class RelayIT {
 
     @Test
     @Order(1)
-    void hostsTalkThroughARelayAtOnceAndSayWhich() {
-        await(Duration.ofSeconds(5), () -> assertSucceeds(alpha.ping(gamma.overlay(false))));
+    void hostsTalkThroughARelayWithinFiveSecondsAndSayWhich() {
+        assertWithin(Duration.ofSeconds(5), () -> assertSucceeds(alpha.ping(gamma.overlay(false))));
         assertThat(gamma.pings(alpha.overlay(true))).isTrue();
         await(REPORT, () -> {
             PeersReport.Path path = alpha.pathTo(gamma);
@@ -149,18 +151,19 @@ class RelayIT {
 
     @Test
     @Order(4)
-    void endOfTheRelayInUseIsSurvived() {
+    void endOfTheRelayInUseCostsASecond() {
         await(REPORT, () -> assertPath(alpha, gamma, PathClass.RELAY));
         String used = alpha.pathTo(gamma).relay();
         MeshdHost victim = relays.stream().filter(relay -> relay.name().equals(used)).findFirst().orElseThrow();
         alpha.host().start("flow.log", "ping", "-n", "-i", "0.01", "-c", "900", gamma.overlay(false));
         await(Duration.ofSeconds(5), () -> assertThat(sequence(alpha.host().log("flow.log"))).isGreaterThan(300));
+        MachineLoad load = new MachineLoad();
         victim.kill9();
         await(Duration.ofSeconds(15), () -> assertThat(alpha.host().log("flow.log")).contains("packets transmitted"));
         String log = alpha.host().log("flow.log");
         assertThat(longestGap(log)).as("packets in a row that were lost, of 100 a second\n%s", tail(log))
-                .isLessThanOrEqualTo(500);
-        assertThat(sequence(log)).isGreaterThan(400);
+                .isLessThanOrEqualTo((int) (100 * load.slowdown()));
+        assertThat(sequence(log)).as("the last answer").isGreaterThan(800);
         await(REPORT, () -> assertThat(alpha.pathTo(gamma).relay()).isNotNull().isNotEqualTo(victim.name()));
     }
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -316,7 +317,7 @@ class StockWireGuardIT {
 
         deviceKnowsNode("endpoint", node.seed());
 
-        await(REKEY_ATTEMPT_TIME, "within one attempt", () -> assertSucceeds(device.host().ping(nodeV4)));
+        assertWithin(REKEY_ATTEMPT_TIME, () -> assertSucceeds(device.host().ping(nodeV4)));
         Attack.Progress then = Attack.Progress.last(stranger.log("flood.log"));
         assertThat(capturedCookie(device.host())).as("the device was sent a cookie").isTrue();
         // The flood must continue after the handshake at the same rate, so that the node is under load until the end.

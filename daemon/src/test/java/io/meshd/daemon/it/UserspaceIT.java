@@ -195,7 +195,7 @@ class UserspaceIT {
             assertThat(as(OTHER, "curl -fsS -x " + proxy + " db").out()).contains("db sees");
         }
         assertThat(as(OTHER, "pg_isready -h 127.0.0.1 -U postgres").out()).contains("no response");
-        String dig = "dig +short +time=1 +tries=2 -p 5300 @127.0.0.1 www.db.example";
+        String dig = "dig +short +time=3 +tries=1 -p 5300 @127.0.0.1 www.db.example";
         assertThat(type("meshd forward udp/5300 db:53; " + dig)).endsWith(db.host().address());
         assertThat(as(OTHER, dig).out()).contains("timed out");
         type("meshd forward udp/5300 db:53 --all-users");

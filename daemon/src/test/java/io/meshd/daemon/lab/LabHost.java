@@ -21,7 +21,7 @@ public final class LabHost {
     /** The difference between the numbers of a host's first and second address. */
     private static final int SECOND_FROM = 100;
     /** The factor by which things may take longer than on a quiet machine. Tests set it. */
-    private static final int SLACK = Integer.getInteger("meshd.slack", 1);
+    static final int SLACK = Integer.getInteger("meshd.slack", 1);
 
     private final String name;
     private final String namespace;

@@ -10,7 +10,8 @@ import java.util.function.Supplier;
  * Waits until assertions hold. A wait that fails throws the last failure of its assertions, which says what they
  * expected and what they saw.
  *
- * <p>A limit is meant for a machine without other load; {@link LabHost#await} multiplies it.
+ * <p>The limit of {@link #await} only ends a test that hangs, and is multiplied by {@code meshd.slack}. A time that meshd
+ * promises is asserted with {@link #assertWithin}.
  */
 public final class Waits {
 
@@ -52,13 +53,37 @@ public final class Waits {
         return Objects.requireNonNull(last.get());
     }
 
+    /**
+     * Asserts that a check passes within a promised time, which grows only by the {@link MachineLoad#slowdown} meanwhile. A
+     * check that begins in time may end later.
+     */
+    public static void assertWithin(Duration promise, Check check) {
+        MachineLoad load = new MachineLoad();
+        long begun = System.nanoTime();
+        while (true) {
+            long millis = Duration.ofNanos(System.nanoTime() - begun).toMillis();
+            Optional<AssertionError> failure = failure(check);
+            if (failure.isEmpty()) {
+                return;
+            }
+            if (millis > promise.toMillis() * load.slowdown()) {
+                throw new AssertionError(
+                        "Promised within %d ms, but after %d ms: %s".formatted(promise.toMillis(), millis,
+                                failure.get().getMessage()),
+                        failure.get());
+            }
+            LabHost.pause(Duration.ofMillis(50));
+        }
+    }
+
     /** Asserts that a check passes each time for this long. */
     public static void assertStays(Duration time, Check check) {
+        long end = System.nanoTime() + time.toNanos();
         boolean _ = LabHost.await(time, () -> {
             failure(check).ifPresent(failure -> {
                 throw failure;
             });
-            return false;
+            return System.nanoTime() - end >= 0;
         });
     }
 

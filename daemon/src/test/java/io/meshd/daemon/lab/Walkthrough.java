@@ -46,6 +46,8 @@ public final class Walkthrough {
     private final Map<String, String> words = new LinkedHashMap<>();
     private final Set<String> typed = new HashSet<>();
     private Duration patience = Duration.ZERO;
+    /** The host on which the last command was {@code join}, which promises that the first ping is answered. */
+    private String justJoined = "";
     private boolean mayFindFaults;
     private boolean repeatsNothing;
     private String token = "";
@@ -133,10 +135,12 @@ public final class Walkthrough {
         String real = real(host, command);
         List<String> shell = List.of(desk(host).resolve("bin/on").toString(), real);
         SystemCommands.Result result = SystemCommands.run(shell);
-        if (result.status() != 0 && ECHO.matcher(command).matches()) {
+        if (result.status() != 0 && ECHO.matcher(command).matches() && patience.isPositive()
+                && !name.equals(justJoined)) {
             Optional<AssertionError> _ = lastFailure(patience, () -> assertSucceeds(SystemCommands.run(shell)));
             result = SystemCommands.run(shell);
         }
+        justJoined = command.contains("meshd join ") ? name : "";
         Matcher printed = TOKEN.matcher(result.out());
         if (printed.find()) {
             token = printed.group();

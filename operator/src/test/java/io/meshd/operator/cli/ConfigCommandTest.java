@@ -86,7 +86,7 @@ final class ConfigCommandTest {
                 "error: " + file() + ":4: tun.mtu: expected a whole number from 1280 to 65455, found 5");
         Shell.Outcome asJson = shell.run("config", "validate", "--json");
         assertThat(asJson.status()).isEqualTo(2);
-        assertThat(asJson.json().path("valid").asBoolean()).isFalse();
+        assertThat(asJson.json().required("valid").asBoolean()).isFalse();
         assertThat(asJson.json().path("problems")).hasSize(2);
         assertThat(asJson.json().path("problems").get(0).path("line").asInt()).isEqualTo(2);
         assertThat(asJson.json().path("problems").get(0).path("key").asText()).isEqualTo("node.listen_prt");

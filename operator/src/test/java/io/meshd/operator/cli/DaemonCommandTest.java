@@ -169,7 +169,7 @@ final class DaemonCommandTest {
         assertThat(outcome.out()).contains("no reply from beta: seq=0", "1 sent, 0 received, 100 % lost");
         Shell.Outcome asJson = shell.run("-c", "1", "ping", "beta", "--json");
         assertThat(asJson.status()).isEqualTo(1);
-        assertThat(asJson.json().path("received").asInt()).isZero();
+        assertThat(asJson.json().required("received").asInt()).isZero();
     }
 
     @Test
@@ -330,7 +330,7 @@ final class DaemonCommandTest {
         assertThat(outcome.out()).isEqualTo("tun.name  mesh0  ->  mesh1  needs restart: it is made anew\n");
         assertThat(outcome.err())
                 .isEqualTo("error: `meshd reload` would apply nothing, because these keys need a restart: tun.name\n");
-        assertThat(shell.run("plan", "--json").json().path("accepted").asBoolean()).isFalse();
+        assertThat(shell.run("plan", "--json").json().required("accepted").asBoolean()).isFalse();
     }
 
     /** Imitates a further network of the running daemon. */

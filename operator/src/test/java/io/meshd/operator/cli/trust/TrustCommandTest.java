@@ -123,7 +123,7 @@ final class TrustCommandTest {
         assertThat(list.get(0).path("metric").asInt()).isEqualTo(5);
         assertThat(list.get(0).path("accept").asText()).isEqualTo("tcp/22,icmp");
         assertThat(list.get(0).path("psk_file").isNull()).isTrue();
-        assertThat(list.get(1).path("as")).isEmpty();
+        assertThat(list.get(1).required("as")).isEmpty();
         assertThat(list.get(1).path("accept").isNull()).isTrue();
         assertThat(list.get(2).path("psk_file").asText()).isEqualTo("gamma.psk");
         assertThat(lines.get(0)).endsWith("  OPTIONS");
