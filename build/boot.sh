@@ -29,14 +29,14 @@ make_system "$system" bookworm \
 
 package=${1:-}
 if [[ -z $package ]]; then
-    mvn -q -B -ntp -DskipTests package
+    build_packages
     package=$(ls daemon/target/dist/meshd_*_amd64.deb)
 fi
 
 mkdir -p "$system/story"
 rm -f "$system"/story/*
 cp "$package" "$system/story/meshd.deb"
-cp build/boot/{story,uplink}.sh "$system/story/"
+cp build/boot/story.sh build/boot/uplink.sh "$system/story/"
 cp build/boot/story.service "$system/etc/systemd/system/"
 ln -sf ../story.service "$system/etc/systemd/system/multi-user.target.wants/story.service"
 # Nobody logs in, and the console is for the story.

@@ -198,12 +198,18 @@ maven() {
     JAVA_HOME=$(find_java bin/javac) mvn -B -Dstyle.color=never "${options[@]}" "$@"
 }
 
+# Makes the packages of the present sources, in daemon/target/dist.
+build_packages() {
+    needs jdk mvn=maven
+    with_progress "building the packages" maven -T 2 -Punchecked,run -DskipTests -pl daemon -am package
+}
+
 # built_by_root CHECKOUT ACTION...: find(1) on root's files among those that builds write. It follows no link, and leaves
 # out whole systems, whose files must keep their owners.
 built_by_root() {
     local folder
     while IFS= read -r folder; do
-        find "$folder" -regex '.*/\.build/\(newcomer\|boot\|arm64\|trixie-programs.*\)' -prune \
+        find "$folder" -regex '.*/\.build/\(newcomer\|boot\|trixie-programs.*\)' -prune \
             -o -user 0 "${@:2}" 2>/dev/null || true
     done < <(find "$1" -maxdepth 2 -type d \( -name target -o -name .build \) -prune)
 }

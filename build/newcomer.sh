@@ -12,11 +12,8 @@ suite=${1:-trixie}
 kind=all
 [[ $suite == trixie ]] || kind=amd64
 
-package=$(ls daemon/target/dist/meshd_*_$kind.deb 2>/dev/null || true)
-if [[ -z $package ]]; then
-    mvn -q -B -ntp -DskipTests package
-    package=$(ls daemon/target/dist/meshd_*_$kind.deb)
-fi
+build_packages
+package=$(ls daemon/target/dist/meshd_*_$kind.deb)
 name=$(basename "$package")
 make_host_system "$suite"
 fetch_dependencies "$package"

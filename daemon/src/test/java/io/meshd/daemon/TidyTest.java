@@ -30,7 +30,7 @@ final class TidyTest {
     private static final Pattern WAIT_FOR_BOOLEAN = Pattern
             .compile("LabHost(\\.|::)await\\b|(?<!\\.)\\bawait\\(.*\\.is(True|False)\\(\\)");
     private static final Pattern LINK = Pattern.compile("\\[[^]]*]\\(([^)\\s]+)\\)");
-    private static final Path ROOT = root();
+    static final Path ROOT = root();
 
     /** The root folder of the repository: the nearest parent that contains the launcher. */
     private static Path root() {
