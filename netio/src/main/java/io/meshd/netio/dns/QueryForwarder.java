@@ -5,6 +5,7 @@ import io.meshd.identity.IpAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +35,7 @@ public final class QueryForwarder {
     /** More than a filter refuses for the advertisements of one page. */
     static final int FAILURES_MAX = 32;
 
-    private final Upstreams upstreams = new Upstreams(Upstreams.Sockets.OF_HOST);
+    private final Upstreams upstreams;
     private final InetSocketAddress local;
     private final Function<@Nullable MeshZone, List<InetSocketAddress>> configured;
     private final Function<@Nullable MeshZone, List<InetSocketAddress>> behindResolver;
@@ -57,15 +58,22 @@ public final class QueryForwarder {
     private record Question(Bytes message, boolean overTcp, Route route) {}
 
     public QueryForwarder() {
-        this(NameServers.LOCAL, NameServers.ofThisHost()::ofPrograms, NameServers.ofThisHost()::outside);
+        this(NameServers.LOCAL, NameServers.ofThisHost()::ofPrograms, NameServers.ofThisHost()::outside,
+                Upstreams.PATIENCE);
     }
 
     QueryForwarder(InetSocketAddress local, Function<@Nullable MeshZone, List<InetSocketAddress>> configured) {
-        this(local, configured, configured);
+        this(local, configured, Upstreams.PATIENCE);
     }
 
     QueryForwarder(InetSocketAddress local, Function<@Nullable MeshZone, List<InetSocketAddress>> configured,
-            Function<@Nullable MeshZone, List<InetSocketAddress>> behindResolver) {
+            Duration patience) {
+        this(local, configured, configured, patience);
+    }
+
+    QueryForwarder(InetSocketAddress local, Function<@Nullable MeshZone, List<InetSocketAddress>> configured,
+            Function<@Nullable MeshZone, List<InetSocketAddress>> behindResolver, Duration patience) {
+        this.upstreams = new Upstreams(Upstreams.Sockets.OF_HOST, patience);
         this.local = local;
         this.configured = configured;
         this.behindResolver = behindResolver;

@@ -32,13 +32,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Upstreams {
     /** As in dnsmasq. Programs ask again after 5 s, and a late answer serves that query too. */
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final long NEXT_SERVER_NANOS = 1_000_000_000L;
     /** So often, a silent server gets a copy of a query. */
     private static final long RETRY_NANOS = 10_000_000_000L;
     private static final long FORGET_NANOS = 600_000_000_000L;
 
     private final Sockets sockets;
+    private final Duration patience;
     /** When each silent server was last asked. */
     private final Map<InetSocketAddress, Long> silent = new ConcurrentHashMap<>();
 
@@ -59,7 +60,12 @@ public final class Upstreams {
     private record Outcome(InetSocketAddress server, @Nullable Bytes answer, boolean isClosed) {}
 
     public Upstreams(Sockets sockets) {
+        this(sockets, PATIENCE);
+    }
+
+    Upstreams(Sockets sockets, Duration patience) {
         this.sockets = sockets;
+        this.patience = patience;
     }
 
     /** Whether a server has lately left a query to others, or to nobody, and has answered none since. */
@@ -76,7 +82,7 @@ public final class Upstreams {
     byte @Nullable [] ask(RawQuery query, List<InetSocketAddress> servers, boolean overTcp)
             throws IOException, InterruptedException {
         long now = System.nanoTime();
-        long endNanos = now + PATIENCE.toNanos();
+        long endNanos = now + patience.toNanos();
         silent.values().removeIf(askedNanos -> now - askedNanos >= FORGET_NANOS);
         Map<Boolean, List<InetSocketAddress>> bySilence = servers.stream().distinct()
                 .collect(Collectors.partitioningBy(silent::containsKey));

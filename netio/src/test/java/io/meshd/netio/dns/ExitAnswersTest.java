@@ -126,7 +126,9 @@ final class ExitAnswersTest {
             passed.incrementAndGet();
             return List.of(next.get());
         };
-        try (DnsServer itself = start(PEER::equals, round)) {
+        QueryForwarder forwarder = new QueryForwarder(ANY_PORT, _ -> round.get(), MeshAnswersTest.SHORT_TIMEOUT);
+        try (DnsServer itself = DnsServer.start(ANY_PORT, loop,
+                new ExitAnswers(PEER::equals, PEER::equals, () -> null, forwarder))) {
             next.set(itself.address());
             RawQuery query = parsed("bank.example");
 

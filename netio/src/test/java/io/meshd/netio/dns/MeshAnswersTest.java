@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class MeshAnswersTest {
+    /** For tests that wait until a query times out. Longer than the wait before the next server is asked. */
+    static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
+
     private static final IpAddress OWN = address("10.99.1.1");
     private static final IpAddress NAS = address("10.99.1.2");
     private static final IpAddress PHONE = address("10.99.0.17");
@@ -66,6 +70,11 @@ final class MeshAnswersTest {
     private static MeshZone zone(Map<String, List<InetSocketAddress>> domains) {
         return new MeshZone("mesh", new MeshZone.Host("hq", List.of(OWN)), List.of(), List.of(),
                 List.of(new MeshZone.Host("wiki", List.of(NAS))), new ForwardedDomains(domains, Set.of()));
+    }
+
+    private MeshAnswers withShortTimeout(InetSocketAddress local) {
+        return new MeshAnswers(() -> zone, PHONE::equals,
+                new QueryForwarder(local, _ -> List.of(internet.at()), SHORT_TIMEOUT));
     }
 
     /** Returns the address, or else the response code. */
@@ -111,13 +120,14 @@ final class MeshAnswersTest {
     @Test
     @Tag("slow")
     void aDomainThatLeadsBackFailsAlone() throws Exception {
+        MeshAnswers host = withShortTimeout(closed());
         EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
         try (DnsServer server = DnsServer.start(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), loop,
-                answers)) {
+                host)) {
             zone = zone(Map.of("loop.example", List.of(server.address()), "corp.example", List.of(office.at())));
 
-            assertThat(ask(answers, PHONE, "a.loop.example")).isEqualTo("code 2");
-            assertThat(ask(answers, PHONE, "files.corp.example")).isEqualTo("192.0.2.2");
+            assertThat(ask(host, PHONE, "a.loop.example")).isEqualTo("code 2");
+            assertThat(ask(host, PHONE, "files.corp.example")).isEqualTo("192.0.2.2");
             assertThat(NameServerCheck.forwards(server.address(), "corp.example")).isTrue();
             assertThat(NameServerCheck.forwards(internet.at(), "corp.example")).isFalse();
         } finally {
@@ -142,7 +152,7 @@ final class MeshAnswersTest {
     void theHostsResolverFiltersForOthersAndTellsStrangersNoForwardedDomain() throws Exception {
         try (NameServer resolver = new NameServer(Map.of("A files.corp.example", NAS.bytes()), RawAnswer.NXDOMAIN)) {
             QueryForwarder home = new QueryForwarder(closed(), _ -> List.of(resolver.at()),
-                    _ -> List.of(internet.at()));
+                    _ -> List.of(internet.at()), Upstreams.PATIENCE);
             ExitAnswers exit = new ExitAnswers(_ -> true, _ -> false, () -> zone, home);
 
             assertThat(ask(new MeshAnswers(() -> zone, PHONE::equals, home), PHONE, "bank.example"))
@@ -195,10 +205,7 @@ final class MeshAnswersTest {
                     assertThat(packet.getData()).asString(StandardCharsets.ISO_8859_1).contains("files");
                 }
             }).isInstanceOf(SocketTimeoutException.class);
-            assertThat(
-                    ask(new MeshAnswers(() -> zone, PHONE::equals, new QueryForwarder(at, _ -> List.of(internet.at()))),
-                            PHONE, "bank.example"))
-                    .isEqualTo("code 2");
+            assertThat(ask(withShortTimeout(at), PHONE, "bank.example")).isEqualTo("code 2");
             assertThat(internet.questions).isEmpty();
         }
     }
