@@ -216,9 +216,10 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <properties>
+            <!-- More classes than cores, because many of them wait for sockets and timers. -->
             <configurationParameters>
               ${junit.parallel}
-              junit.jupiter.execution.parallel.config.fixed.parallelism = 2
+              junit.jupiter.execution.parallel.config.fixed.parallelism = 4
             </configurationParameters>
           </properties>
         </configuration>

@@ -60,6 +60,8 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Resources;
 
 /** The test is both the caller anna and the service, and sees each byte. A bar stands for the end of a line. */
 @Tag("slow")
@@ -284,7 +286,10 @@ class HttpsServerTest {
                 .isEqualTo(480_000);
     }
 
+    /** Runs alone: the flood needs a core for several seconds. */
     @Test
+    @Tag("long")
+    @ResourceLock(Resources.GLOBAL)
     void tinyFramesCannotFillTheHeap() throws IOException, InterruptedException {
         Socket caller = postByHttp2(1, 3, 5);
         assertEndedAlone(() -> caller.getOutputStream().write((frame(DATA, 0, 1, "x") + frame(DATA, 0, 3, "x")

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.config.UserspaceConfig;
 import io.meshd.daemon.core.EventLog;
+import io.meshd.daemon.runtime.FreePort;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.HttpHead;
 import io.meshd.node.sim.LiveHeap;
@@ -29,13 +30,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Resources;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The host laptop has the ports. Its stack is wired to that of db, where the test has a server at port 80. */
-@Isolated("measures the heap")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ConfiguredPortsTest {
 
@@ -58,9 +59,7 @@ class ConfiguredPortsTest {
         ports = laptop.ports;
         log = laptop.log;
         server = db.sockets.listen(80);
-        try (ServerSocket free = new ServerSocket(0, 1, LOOPBACK)) {
-            port = free.getLocalPort();
-        }
+        port = FreePort.find();
     }
 
     private void configure(int proxy, String forward, String expose) {
@@ -196,8 +195,10 @@ class ConfiguredPortsTest {
         }
     }
 
+    /** Measures the heap, so no other test runs meanwhile. */
     @Test
-    @Tag("slow")
+    @Tag("long")
+    @ResourceLock(Resources.GLOBAL)
     void fiveThousandIdleConnectionsTakeLessThanFiftyMegabytes() throws IOException {
         configure(port, "", "");
         List<Socket> clients = new ArrayList<>();

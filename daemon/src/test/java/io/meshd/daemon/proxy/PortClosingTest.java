@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.config.UserspaceConfig;
+import io.meshd.daemon.runtime.FreePort;
 import io.meshd.daemon.sockets.StackSocket;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -79,10 +80,7 @@ class PortClosingTest {
 
     @Test
     void aRemovedPortStillDelivers() throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
+        int port = FreePort.find();
         laptop.configure(0, port + "=db:80", "");
         try (ServerSocket listener = db.sockets.listen(80);
                 Socket client = new Socket(UserspaceConfig.LOOPBACK, port);
