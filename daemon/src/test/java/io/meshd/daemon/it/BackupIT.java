@@ -8,6 +8,7 @@ import io.meshd.daemon.lab.Waits;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Backups of real daemons return on the same machine, and on others with another hostname and layout. */
@@ -78,6 +79,7 @@ class BackupIT {
     }
 
     @Test
+    @Tag("nightly")
     void anAdministratorKeepsWhatOnlyItHasDecidedSinceTheBackup() {
         MeshdHost alpha = mesh.found("alpha");
         MeshdHost beta = mesh.join(alpha, "beta");

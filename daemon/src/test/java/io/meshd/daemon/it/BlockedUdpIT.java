@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A host whose network allows only TCP to port 443 reaches the mesh through a relay. */
@@ -78,7 +77,6 @@ class BlockedUdpIT {
     }
 
     @Test
-    @Tag("story")
     void hostBehindAPortFilterJoinsAndGoesBackToUdp() {
         start("listen_tcp = \"0.0.0.0\"\n");
         block("tcp dport 443 accept; add rule inet office filtered tcp sport 443");

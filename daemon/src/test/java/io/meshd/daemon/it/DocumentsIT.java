@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
  */
 @NeedsLab
 @Needs({"dnsmasq", "jq"})
+@Order(2)
 class DocumentsIT {
     private static final int AT_A_TIME = 3;
     private static final Duration PATIENCE = Duration.ofSeconds(20);

@@ -15,14 +15,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One command on each side sends a host's internet traffic through a peer, until one command ends it. */
 @NeedsLab
-@Tag("story")
-@Order(100)
 class ExitChoiceIT {
     private static final Duration SOON = Duration.ofSeconds(30);
 

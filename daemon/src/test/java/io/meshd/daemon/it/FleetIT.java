@@ -86,6 +86,7 @@ class FleetIT {
     }
 
     @Test
+    @Tag("nightly")
     void anOperatorCanRefuseAnEphemeralHostButAFileDoesNotFreeItFromThePolicy() {
         MeshdHost alpha = mesh.found("alpha");
         MeshdHost web = mesh.join(alpha, "web");
@@ -111,6 +112,7 @@ class FleetIT {
     }
 
     @Test
+    @Tag("nightly")
     void aStartRepeatsAJoinAfterWhichNoDaemonHasRun() {
         MeshdHost alpha = mesh.found("alpha");
         String token = alpha.json("invite", "--uses", "2").get("token").asText();

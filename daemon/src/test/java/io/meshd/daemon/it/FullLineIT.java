@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -82,7 +81,6 @@ class FullLineIT {
     }
 
     @Test
-    @Tag("story")
     void pingsAndVideoPassAnUploadWhoseDropsAreCounted() throws IOException {
         MeshdHost office = office();
         office.host().start("video.log", "iperf3", "-s", "-p", "5202");

@@ -10,6 +10,7 @@ import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** {@code meshd claim} opens exactly the claimed network, beside every firewall, and takes back exactly that. */
 @NeedsLab
 @Needs({"wg", "wg-quick", "wireguard-go"})
+@Order(100)
 class GatewayIT extends GatewayLab {
     /** Reload firewalls in the ways of their operators. */
     @ParameterizedTest
@@ -131,6 +133,7 @@ class GatewayIT extends GatewayLab {
     }
 
     @Test
+    @Tag("nightly")
     void hostsOfTheLanBeginConnectionsBesideDockerAndNobodyComplains() throws IOException {
         firewall("docker");
         connect();
@@ -149,6 +152,7 @@ class GatewayIT extends GatewayLab {
     }
 
     @Test
+    @Tag("nightly")
     void aMemberInsideTheClaimedNetworkHasNoWarning() {
         connect();
         claim(LAN);
@@ -165,6 +169,7 @@ class GatewayIT extends GatewayLab {
     }
 
     @Test
+    @Tag("nightly")
     void lanOfARouterThatUsesAnExitNodeReachesTheInternetAndNoPeer() {
         String web = "11.22.33.44";
         connect();

@@ -19,7 +19,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -113,7 +112,6 @@ class GroupIT {
     }
 
     @Test
-    @Tag("story")
     void membersChangeNothing() throws IOException {
         Map<String, String> before = files();
         for (String command : List.of("reload", "down", "invite", "invite cancel gamma", "untrust beta",

@@ -21,11 +21,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A host without native access, /proc and POSIX permissions is a whole member. */
 @NeedsLab
 @Needs({"curl", "nginx"})
+@Tag("nightly")
 class JdkAloneIT {
     private static final Duration SOON = Duration.ofSeconds(30);
 

@@ -137,6 +137,7 @@ class JoinIT {
     }
 
     @Test
+    @Tag("nightly")
     void hostWithoutIpv6JoinsByATokenThatHasSuchAnAddress() {
         MeshdHost alpha = host("alpha");
         MeshdHost beta = host("beta");
@@ -167,6 +168,7 @@ class JoinIT {
     }
 
     @Test
+    @Tag("nightly")
     void eachNameMeansOneHostOnAllMembers() throws IOException {
         MeshdHost alpha = new MeshdHost(lab.host("alpha"), "");
         MeshdHost beta = new MeshdHost(lab.host("beta"), "");
@@ -231,6 +233,7 @@ class JoinIT {
     }
 
     @Test
+    @Tag("nightly")
     void newcomerGetsAFreeAddressIfItsOwnIsTaken() throws IOException {
         MeshdHost alpha = new MeshdHost(lab.host("alpha"), "");
         MeshdHost beta = new MeshdHost(lab.host("beta"), "");
@@ -261,6 +264,7 @@ class JoinIT {
     }
 
     @Test
+    @Tag("nightly")
     void inviterBehindARouterThatMapsItsPortIsReached() {
         MappingRouter router = new MappingRouter(lab, "router", "enable_natpmp=yes\n");
         LabHost inside = lab.host("alpha");

@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code leave} on hosts that joined by invitation. */
@@ -75,7 +74,6 @@ class LeaveIT {
     }
 
     @Test
-    @Tag("story")
     void leavesOnlyTheFurtherNetwork() {
         MeshdHost alpha = host("alpha");
         MeshdHost beta = host("beta");

@@ -22,8 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -33,7 +31,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * each direction.
  */
 @NeedsLab
-@Order(100)
 @Needs("turnserver")
 class MeetIT {
     private static final System.Logger LOG = System.getLogger(MeetIT.class.getName());
@@ -71,7 +68,6 @@ class MeetIT {
 
     @ParameterizedTest
     @EnumSource(names = {"PORT_RESTRICTED", "UNFILTERED"})
-    @Tag("story")
     void twoHostsBehindNatsMeet(NatKind kind) {
         MeshdHost alpha = behind("ra", kind, "alpha");
         MeshdHost beta = behind("rb", kind, "beta");

@@ -180,6 +180,7 @@ class MemberDeviceIT {
     }
 
     @Test
+    @Tag("nightly")
     void newMeshDoesNotTakeInTheDevicesOfALostOne() throws IOException {
         alpha.up();
         join();
@@ -196,6 +197,7 @@ class MemberDeviceIT {
     }
 
     @Test
+    @Tag("nightly")
     void testsGuardTheGroupsOfADeviceThatExistsOrHasExpired() throws IOException {
         alpha.up();
         type(alpha, "peer add phone --group guests");

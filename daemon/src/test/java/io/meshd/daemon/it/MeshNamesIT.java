@@ -345,6 +345,7 @@ class MeshNamesIT {
     @ParameterizedTest
     @EnumSource(Kind.class)
     @Needs({"dbus-daemon", "debian-resolvconf", "dnsmasq", "openresolv", "systemd-resolved", "unbound"})
+    @Tag("nightly")
     void namesAreFoundWithoutAnotherNameServer(Kind kind) throws Exception {
         Path files = TestPrograms
                 .unpacked(kind.preparation.startsWith(RECORDS) ? kind.name().toLowerCase(Locale.ROOT) : "unbound");

@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What administrators do to a policy over time. */
 @NeedsLab
+@Order(100)
 class PolicyIT {
     @AutoClose
     private final LabOffice office = new LabOffice();
@@ -117,6 +119,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aHostKeepsItsRulesWithANewKeyWhileNoAdministratorRuns() {
         MeshdHost nas = office.member("nas");
         MeshdHost bob = office.member("bob", "--group", "staff");
@@ -194,6 +197,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void theRemovalOfAGroupCancelsEachInvitationForItsNames() {
         office.member("carl");
         office.invite("--name carl --group contractors");
@@ -337,6 +341,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aGatewayThatJoinsAgainKeepsItsAddressAndItsClaim() {
         MeshdHost bob = office.member("bob");
         type(bob, "peer add tablet");
@@ -362,6 +367,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aDeviceIsToldThatItsHostDoesNotForwardIntoItsOwnLan() {
         hq.up();
         office.inLan("192.168.50.30");
@@ -446,6 +452,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void aHostThatLeavesKeepsNoDeviceWithAnExpiry() {
         hq.up();
         type(hq, "peer add guest --expires 1h");

@@ -100,6 +100,7 @@ class PortMappingIT {
     }
 
     @Test
+    @Tag("nightly")
     void peerOfAFurtherNetworkConfirmsThePortThere() {
         MappingRouter router = new MappingRouter(lab, "router", ALL);
         MeshdHost node = behind(router, "");
@@ -123,6 +124,7 @@ class PortMappingIT {
     }
 
     @Test
+    @Tag("nightly")
     void mappingThatCarriesNothingIsNotConfirmedUntilItDoes() {
         MappingRouter router = new MappingRouter(lab, "router", ALL);
         MeshdHost peer = outside("peer", 9);
@@ -163,6 +165,7 @@ class PortMappingIT {
     }
 
     @Test
+    @Tag("nightly")
     void reloadSwitchesMappingOffAndOn() {
         MappingRouter router = new MappingRouter(lab, "router", ALL);
         MeshdHost node = behind(router, "");

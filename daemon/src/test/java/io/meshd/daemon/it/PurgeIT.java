@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.condition.EnabledIf;
@@ -107,6 +108,7 @@ class PurgeIT {
     }
 
     @Test
+    @Tag("nightly")
     void anotherInstallationKeepsItsDaemonAndItsFiles() {
         assertThat(shell(INSTALL + "other up --detach; dpkg -P meshd; other down"))
                 .contains("the daemon of another installation", "stopped meshd");

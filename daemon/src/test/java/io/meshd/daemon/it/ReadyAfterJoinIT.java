@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.daemon.lab.MeshdHost;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A host that has joined reaches its servers at the first attempt. {@code -Dmeshd.jobs=50} tries fifty CI jobs. */
@@ -24,7 +23,6 @@ class ReadyAfterJoinIT {
     }
 
     @Test
-    @Tag("story")
     void jobsReachAServerByNameAtOnce() {
         office.member("nas", "--group", "servers");
         String token = office.invite("--uses any --group ci --ephemeral");

@@ -14,10 +14,12 @@ import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** Nodes of the first released version and of the present one form one mesh. */
 @NeedsLab
+@Order(5)
 class ReleasedVersionIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final int TRANSFER_BYTES = 8 << 20;

@@ -129,6 +129,7 @@ class RemovalIT {
 
     /** The installer starts a daemon before the owner unpacks the backup. */
     @Test
+    @Tag("nightly")
     void aDaemonWithAnotherKeyLeavesARestoredBackupAlone() {
         MeshdHost alpha = mesh.found("alpha");
         MeshdHost beta = mesh.join(alpha, "beta");

@@ -141,7 +141,7 @@ class RenewIT {
 
     /** Whoever was voted out must not decide again with a new key, nor take others with it. */
     @Test
-    @Tag("story")
+    @Tag("nightly")
     void formerAdministratorRenewsItsKeyAsAnOrdinaryHost() {
         MeshdHost alpha = host("alpha");
         alpha.up();
@@ -167,6 +167,7 @@ class RenewIT {
 
     /** The host that gets a new key has no configuration file. */
     @Test
+    @Tag("nightly")
     void hostsWithoutAdministratorFollow() {
         MeshdHost bare = MeshdHost.onBareHost(lab.host("beta"));
         bare.meshd("identity", "init").orThrow();

@@ -16,11 +16,13 @@ import io.meshd.daemon.lab.Router;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two LANs that are routed without NAT, so each approved LAN contains the endpoint of its gateway. */
 @NeedsLab
+@Tag("nightly")
 class RoutedSitesIT {
     private static final String ROUTING = "ip rule; ip -6 rule; ip route show table all";
 

@@ -19,6 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.TestInstance;
  */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Order(5)
 class RoutesIT {
     private static final String PREFIX = "10.42.7.0/24";
     private static final String ADDRESS = "10.42.7.1";

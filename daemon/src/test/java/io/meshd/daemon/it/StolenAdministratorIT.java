@@ -9,6 +9,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Somebody steals alpha, which has invited all hosts, and keeps it running. The owners keep the mesh. */
@@ -47,6 +48,7 @@ class StolenAdministratorIT {
     }
 
     @Test
+    @Tag("nightly")
     void twoOtherAdministratorsUndoTheTheft() {
         LabMesh.type(alpha, recovery, "admin", "add", "gamma", "--recovery").orThrow();
         mesh.awaitAdministrators(List.of(beta, gamma, delta), alpha, beta, gamma);

@@ -17,11 +17,13 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The only administrator loses its files, and nobody has a backup. */
 @NeedsLab
+@Order(5)
 class TakeoverIT {
     private static final String LAN = "192.168.77.0/24";
 

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests port rules, and networks that exist at two sites, with real programs. */
@@ -56,7 +55,6 @@ class TrafficIT {
     }
 
     @Test
-    @Tag("story")
     void peerReachesThePortsOfItsRulesAndIsToldOfTheOthers() throws IOException {
         MeshdHost.trustEachOther(List.of(alpha, beta));
         alpha.up();

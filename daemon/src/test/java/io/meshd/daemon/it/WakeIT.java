@@ -14,11 +14,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** nas is off, but for a card that waits for its magic packet. */
 @NeedsLab
 @Needs({"curl", "dropbear", "python3", "ssh", "ssh-keygen"})
+@Order(2)
 class WakeIT {
 
     private static final String CARD = """

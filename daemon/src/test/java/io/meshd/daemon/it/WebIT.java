@@ -52,6 +52,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Needs({"chromium", "curl"})
+@Order(5)
 class WebIT {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final String PAGE = "http://127.0.0.1:8821";

@@ -14,15 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Hosts behind real routers report why they reach each other as they do, and what would change it. */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Order(100)
 class WhyIT {
     private static final Duration FORMATION = Duration.ofSeconds(20);
     private static final Duration INSIGHT = Duration.ofSeconds(40);
@@ -74,7 +71,6 @@ class WhyIT {
     }
 
     @Test
-    @Tag("story")
     void twoSymmetricNatsAreNamedAsTheReasonForTheRelay() {
         String overlay = beta.overlay(false);
         await(FORMATION, () -> assertSucceeds(alpha.ping(overlay)));
@@ -153,7 +149,6 @@ class WhyIT {
     }
 
     @Test
-    @Tag("story")
     void directPathIsNamedAsSuch() {
         await(FORMATION, () -> assertSucceeds(alpha.ping(relays.getFirst().overlay(false))));
 
@@ -166,7 +161,6 @@ class WhyIT {
     }
 
     @Test
-    @Tag("story")
     void mistypedNameIsCorrected() {
         for (String command : List.of("why", "ping")) {
             assertThat(alpha.meshd(command, "zetta").err()).as(command).contains("did you mean \"zeta\"?");

@@ -11,11 +11,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the library's jars bring into a program. */
-@Tag("story")
 class LibraryJarIT {
 
     private static final String JAR = System.getProperty("meshd.library");
