@@ -47,6 +47,8 @@ apt-config dump Acquire | { grep -i proxy || true; } >"$system/etc/apt/apt.conf.
 echo "127.0.0.1 localhost $HOSTNAME" >"$system/etc/hosts"
 echo 'MAVEN_OPTS=-Dmaven.repo.local.tail=/srv/downloads' >"$system/etc/mavenrc"
 echo 'user ALL=(ALL) NOPASSWD: ALL' >"$system/etc/sudoers.d/user"
+# The system is thrown away, so dpkg need not wait for the disk.
+echo force-unsafe-io >"$system/etc/dpkg/dpkg.cfg.d/unsafe-io"
 # A server would listen in this machine's network.
 printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$system/usr/sbin/policy-rc.d"
 git bundle create --quiet "$system/srv/meshd.bundle" HEAD
