@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.meshd.config.files.Home;
+import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ final class ConfigFuzzTest {
     void readsMutationsOfTheTemplate() throws IOException {
         byte[] template = ConfigTemplate.text("alpha", "home-net", null, 24, Path.of("/id"))
                 .replace("# ", "").getBytes(StandardCharsets.UTF_8);
-        SplittableRandom random = new SplittableRandom(7);
+        SplittableRandom random = TestSeeds.random(7);
         int refused = 0;
         for (int i = 0; i < 400; i++) {
             byte[] content = template.clone();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Parsed;
+import io.meshd.testing.TestSeeds;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,7 +48,7 @@ final class HttpsUrlTest {
 
     @Test
     void anyTextIsReadOrRefused() {
-        Random random = new Random(1);
+        Random random = new Random(TestSeeds.varied(1));
         String marks = "a.:/[]@%1-_ \u00fc?#";
         for (int i = 0; i < 20_000; i++) {
             StringBuilder text = new StringBuilder();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Parsed;
+import io.meshd.testing.TestSeeds;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Map;
@@ -92,7 +93,7 @@ final class ProxySettingTest {
 
     @Test
     void anyTextIsReadOrRefused() {
-        Random random = new Random(2);
+        Random random = new Random(TestSeeds.varied(2));
         String marks = "a.:/[]@%1-, *\u00fc";
         for (int i = 0; i < 20_000; i++) {
             StringBuilder text = new StringBuilder();

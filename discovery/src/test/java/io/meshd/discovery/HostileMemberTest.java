@@ -12,6 +12,7 @@ import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.MemberState;
 import io.meshd.testing.Property;
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -218,7 +219,7 @@ class HostileMemberTest {
 
     @Test
     void countBombsAndSummariesOfStrangersAreHarmless() {
-        SplittableRandom random = new SplittableRandom(5);
+        SplittableRandom random = TestSeeds.random(5);
         for (int i = 0; i < 40; i++) {
             List<SwimMessage.Entry> entries = new ArrayList<>();
             for (int k = 0; k < 200; k++) {
@@ -240,7 +241,7 @@ class HostileMemberTest {
 
     @Test
     void rubbishOfEveryKindIsHarmless() {
-        SplittableRandom random = new SplittableRandom(6);
+        SplittableRandom random = TestSeeds.random(6);
         List<byte[]> samples = SwimCodecTest.samples().stream().map(SwimCodec::encode).toList();
         for (int i = 0; i < 3000; i++) {
             hostile.send(mesh.nodes.get(random.nextInt(4)),

@@ -13,6 +13,7 @@ import io.meshd.protocol.MemberState;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import io.meshd.testing.discovery.ScalecubeSeeding;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -510,7 +511,8 @@ final class MembershipSimulation {
     }
 
     MembershipSimulation(long seed, int size, boolean realSignatures) {
-        this.random = new SplittableRandom(seed);
+        this.random = TestSeeds.random(seed);
+        ScalecubeSeeding.seed(seed);
         this.realSignatures = realSignatures;
         this.checksTables = size <= 16;
         for (int i = 0; i < size; i++) {

@@ -9,6 +9,7 @@ import io.meshd.protocol.Capability;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.testing.RecordingOutbox;
+import io.meshd.testing.TestSeeds;
 import io.scalecube.cluster.Member;
 import io.scalecube.cluster.membership.MemberStatus;
 import java.net.InetSocketAddress;
@@ -60,7 +61,7 @@ class PartsTest {
 
     @Test
     void inALargeMeshTheSameFewMembersAreTargets() {
-        SplittableRandom random = new SplittableRandom(6);
+        SplittableRandom random = TestSeeds.random(6);
         MemberTable table = new MemberTable(A, () -> 0, _ -> {});
         TreeSet<PublicKey> keys = new TreeSet<>();
         for (int i = 0; i < 300; i++) {

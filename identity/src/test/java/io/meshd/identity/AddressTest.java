@@ -3,6 +3,8 @@ package io.meshd.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.meshd.testing.Property;
+import io.meshd.testing.TestSeeds;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -92,8 +94,8 @@ class AddressTest {
     @Test
     void agreesWithTheJdkOnAnyText() {
         List<String> originals = List.of("10.42.1.255", "2001:db8::1:ff", "1:2:3:4:5:6:7:8", "::", "::1.2.3.4");
-        RandomSeeds.forAll(20_000, random -> {
-            String text = RandomSeeds.mutated(random, originals.get(random.nextInt(originals.size())));
+        Property.forAll(20_000, random -> {
+            String text = RandomInputs.mutated(random, originals.get(random.nextInt(originals.size())));
             IpAddress mine = IpAddress.parse(text).orNull();
             if (mine != null) {
                 assertThat(mine.toInetAddress()).isEqualTo(InetAddress.ofLiteral(text));
@@ -103,7 +105,7 @@ class AddressTest {
 
     @Test
     void everyAddressSurvivesItsText() {
-        RandomSeeds.forAll(5_000, random -> {
+        Property.forAll(5_000, random -> {
             IpAddress address = anyAddress(random);
             String text = address.toString();
             boolean mapped = address.isV6() && address.high() == 0 && address.low() >>> 32 == 0xffff;
@@ -124,8 +126,8 @@ class AddressTest {
 
     @Test
     void maskingClearsTheRest() {
-        RandomSeeds.forAll(2_000, random -> {
-            byte[] bytes = RandomSeeds.bytes(random, random.nextBoolean() ? 4 : 16);
+        Property.forAll(2_000, random -> {
+            byte[] bytes = RandomInputs.bytes(random, random.nextBoolean() ? 4 : 16);
             int length = random.nextInt(bytes.length * 8 + 1);
             byte[] naive = bytes.clone();
             for (int bit = length; bit < bytes.length * 8; bit++) {
@@ -137,9 +139,9 @@ class AddressTest {
 
     @Test
     void orderIsThatOfTheBytes() {
-        RandomSeeds.forAll(2_000, random -> {
-            byte[] a = RandomSeeds.bytes(random, 16);
-            byte[] b = random.nextBoolean() ? RandomSeeds.bytes(random, 16) : a.clone();
+        Property.forAll(2_000, random -> {
+            byte[] a = RandomInputs.bytes(random, 16);
+            byte[] b = random.nextBoolean() ? RandomInputs.bytes(random, 16) : a.clone();
             b[random.nextInt(16)]++;
             assertThat(Integer.signum(IpAddress.of(a).compareTo(IpAddress.of(b))))
                     .isEqualTo(Integer.signum(Arrays.compareUnsigned(a, b)));
@@ -156,7 +158,7 @@ class AddressTest {
 
     @Test
     void prefixesContainAndOverlapAsTheirAddressesDo() {
-        RandomSeeds.forAll(3_000, random -> {
+        Property.forAll(3_000, random -> {
             Prefix a = nearPrefix(random);
             Prefix b = nearPrefix(random);
             boolean naive = a.address().isV6() == b.address().isV6()
@@ -198,7 +200,7 @@ class AddressTest {
 
     @Test
     void sortedPrefixesFollowThoseThatContainThem() {
-        RandomSeeds.forAll(200, random -> {
+        Property.forAll(200, random -> {
             List<Prefix> prefixes = new ArrayList<>();
             for (int i = 0; i < 30; i++) {
                 prefixes.add(nearPrefix(random));
@@ -246,7 +248,7 @@ class AddressTest {
 
     @Test
     void prefixWithoutOthersHasExactlyTheAddressesInNoneOfThem() {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         for (int round = 0; round < 200; round++) {
             List<Prefix> some = Stream.generate(() -> Prefix.around(new IpAddress(false, 0, random.nextInt(256)),
                     random.nextInt(24, 33))).limit(4).toList();

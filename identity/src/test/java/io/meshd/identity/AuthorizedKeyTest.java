@@ -3,6 +3,7 @@ package io.meshd.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.meshd.testing.Property;
 import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -12,9 +13,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AuthorizedKeyTest {
-    private static final PublicKey KEY = RandomSeeds.key(1);
+    private static final PublicKey KEY = RandomInputs.key(1);
     private static final String SSH = new OpenSshKey(KEY, "beta").line();
-    private static final TunnelKey PHONE = RandomSeeds.key(2).tunnelKey();
+    private static final TunnelKey PHONE = RandomInputs.key(2).tunnelKey();
     private static final String WIREGUARD = "wireguard-x25519 " + PHONE.base64() + " phone";
     private static final String FULL = "prefix=\"10.42.1.0/24,fd42:1::/64\",relay,introducer,expires=\"2027-01-01\","
             + "seed=\"beta.example.org:51821\",psk-file=\"beta.psk\" " + SSH;
@@ -148,14 +149,14 @@ class AuthorizedKeyTest {
 
     @Test
     void whatIsWrittenIsRead() {
-        RandomSeeds.forAll(500, random -> {
+        Property.forAll(500, random -> {
             AuthorizedKey entry = random.nextInt(3) == 0 ? stock(random) : member(random);
             assertThat(AuthorizedKey.parse(entry.name(), entry.text())).isEqualTo(Parsed.valid(entry));
         });
     }
 
     private static AuthorizedKey member(SplittableRandom random) {
-        return new AuthorizedKey.Member("n" + random.nextInt(9), RandomSeeds.key(random.nextInt(500)), prefixes(random),
+        return new AuthorizedKey.Member("n" + random.nextInt(9), RandomInputs.key(random.nextInt(500)), prefixes(random),
                 random.nextBoolean(), random.nextBoolean(),
                 random.nextBoolean() ? null : Expiry.at(Instant.ofEpochMilli(random.nextLong(1L << 42))),
                 random.nextBoolean() ? null : new HostPort("h" + random.nextInt(9), random.nextInt(1, 65536)),
@@ -164,7 +165,7 @@ class AuthorizedKeyTest {
     }
 
     private static AuthorizedKey stock(SplittableRandom random) {
-        return new AuthorizedKey.Stock("n" + random.nextInt(9), RandomSeeds.key(random.nextInt(500)).tunnelKey(),
+        return new AuthorizedKey.Stock("n" + random.nextInt(9), RandomInputs.key(random.nextInt(500)).tunnelKey(),
                 prefixes(random), TrafficOptions.NONE, random.nextBoolean(),
                 random.nextBoolean() ? null : new HostPort("2001:db8::1", random.nextInt(1, 65536)),
                 random.nextInt(65536), random.nextBoolean() ? null : "k.psk", random.nextBoolean() ? "" : "my phone");
@@ -196,8 +197,8 @@ class AuthorizedKeyTest {
     @Test
     void survivesMutation() {
         List<String> originals = List.of(FULL, FULL_STOCK, "# c\n" + SSH + "\n");
-        RandomSeeds.forAll(10_000, random -> {
-            String content = RandomSeeds.mutated(random, originals.get(random.nextInt(originals.size())));
+        Property.forAll(10_000, random -> {
+            String content = RandomInputs.mutated(random, originals.get(random.nextInt(originals.size())));
             if (AuthorizedKey.parse("b", content) instanceof Parsed.Valid<AuthorizedKey>(var entry)) {
                 assertThat(AuthorizedKey.parse("b", entry.text())).isEqualTo(Parsed.valid(entry));
             }

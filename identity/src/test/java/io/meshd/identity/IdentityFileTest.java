@@ -2,6 +2,7 @@ package io.meshd.identity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.Property;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -28,7 +29,7 @@ class IdentityFileTest {
 
     @Test
     void derivedLinesBelongToTheSeed() {
-        PublicKey other = RandomSeeds.key(7);
+        PublicKey other = RandomInputs.key(7);
         PublicKey own = IDENTITY.publicKey();
         assertFault(CONTENT.replace(own.base64(), other.base64()),
                 "line 4: public_key does not match the seed, whose public_key is " + own.base64());
@@ -71,8 +72,8 @@ class IdentityFileTest {
 
     @Test
     void survivesMutation() {
-        RandomSeeds.forAll(3_000, random -> {
-            String mutated = RandomSeeds.mutated(random, CONTENT);
+        Property.forAll(3_000, random -> {
+            String mutated = RandomInputs.mutated(random, CONTENT);
             if (parse(mutated) instanceof Parsed.Valid<Identity>(var identity)) {
                 assertThat(identity).isEqualTo(IDENTITY);
             }

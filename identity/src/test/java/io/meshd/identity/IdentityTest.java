@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import io.meshd.testing.TestSeeds;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -91,7 +92,7 @@ class IdentityTest {
 
     @Test
     void bothWaysToTheTunnelKeyAgree() {
-        RandomGenerator random = new SplittableRandom(1);
+        RandomGenerator random = TestSeeds.random(1);
         for (int i = 0; i < 100; i++) {
             Identity identity = Identity.generate(random);
             assertThat(identity.publicKey().tunnelKey()).isEqualTo(identity.tunnelPrivateKey().publicKey());

@@ -3,6 +3,7 @@ package io.meshd.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.KeyCheck.Weakness;
+import io.meshd.testing.TestSeeds;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -16,7 +17,7 @@ class KeyCheckTest {
 
     @Test
     void generatedKeysAreSound() {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         for (int i = 0; i < 200; i++) {
             Identity identity = Identity.generate(random);
             assertThat(KeyCheck.weakness(identity.publicKey())).isNull();
@@ -60,7 +61,7 @@ class KeyCheckTest {
     @Test
     void sumsWithPointsOfSmallOrderAreRefused() {
         EdwardsPoint torsion = decoded("26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc85");
-        SplittableRandom random = new SplittableRandom(2);
+        SplittableRandom random = TestSeeds.random(2);
         for (int i = 0; i < 20; i++) {
             EdwardsPoint point = decoded(Identity.generate(random).publicKey());
             for (int times = 1; times < 8; times++) {
@@ -120,7 +121,7 @@ class KeyCheckTest {
         assertThat(twin.tunnelKey()).isEqualTo(GOOD.tunnelKey());
         assertThat(KeyCheck.areTwins(GOOD, twin)).isTrue();
         assertThat(KeyCheck.areTwins(GOOD, GOOD)).isFalse();
-        assertThat(KeyCheck.areTwins(GOOD, RandomSeeds.key(1))).isFalse();
+        assertThat(KeyCheck.areTwins(GOOD, RandomInputs.key(1))).isFalse();
     }
 
     /** The seven u-coordinates of small order, reduced or not, as published in WireGuard's netns.sh and by djb. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.meshd.testing.Property;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -78,10 +79,10 @@ class OverlayAddressesTest {
     /** In every range, each derived address is inside, and is neither the first address nor, for IPv4, the last. */
     @Test
     void staysInsideAnyRange() {
-        RandomSeeds.forAll(400, random -> {
-            PublicKey key = PublicKey.of(RandomSeeds.bytes(random, 32));
+        Property.forAll(400, random -> {
+            PublicKey key = PublicKey.of(RandomInputs.bytes(random, 32));
             for (int length = 8; length <= 30; length++) {
-                Prefix range = Prefix.around(IpAddress.of(RandomSeeds.bytes(random, 4)), length);
+                Prefix range = Prefix.around(IpAddress.of(RandomInputs.bytes(random, 4)), length);
                 IpAddress address = Objects.requireNonNull(new OverlayAddresses(range, null).v4Of(key));
                 assertThat(range.contains(address)).as("%s in %s", address, range).isTrue();
                 assertThat(address).isNotEqualTo(range.address());
@@ -89,7 +90,7 @@ class OverlayAddressesTest {
                 assertThat(address.low()).isNotEqualTo(last);
             }
             for (int length = 16; length <= 126; length++) {
-                Prefix range = Prefix.around(IpAddress.of(RandomSeeds.bytes(random, 16)), length);
+                Prefix range = Prefix.around(IpAddress.of(RandomInputs.bytes(random, 16)), length);
                 IpAddress address = Objects.requireNonNull(new OverlayAddresses(null, range).v6Of(key));
                 assertThat(range.contains(address)).as("%s in %s", address, range).isTrue();
                 assertThat(address).isNotEqualTo(range.address());

@@ -3,6 +3,7 @@ package io.meshd.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.meshd.testing.Property;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -105,7 +106,7 @@ class PublicKeyTextTest {
         assertRefused("wireguard-x25519 AAAA x",
                 "this is the key of a WireGuard device: use `meshd peer add");
         // Most WireGuard keys are not valid Ed25519 keys, such as this one.
-        assertRefused(RandomSeeds.key(3).tunnelKey().base64(),
+        assertRefused(RandomInputs.key(3).tunnelKey().base64(),
                 "this is not the key of a meshd host; for a WireGuard device"
                         + " use `meshd peer add NAME --wireguard KEY`");
     }
@@ -160,8 +161,8 @@ class PublicKeyTextTest {
     @Test
     void survivesMutation() {
         List<String> originals = List.of(LINE, KEY.key().base64(), KEY.key().peerId());
-        RandomSeeds.forAll(3_000, random -> {
-            String mutated = RandomSeeds.mutated(random, originals.get(random.nextInt(originals.size())));
+        Property.forAll(3_000, random -> {
+            String mutated = RandomInputs.mutated(random, originals.get(random.nextInt(originals.size())));
             if (PublicKeyText.parse(mutated) instanceof PublicKeyText.Recognised(var key, var _, var comment)) {
                 OpenSshKey written = new OpenSshKey(key, comment);
                 assertThat(OpenSshKey.parse(written.line())).isEqualTo(Parsed.valid(written));

@@ -2,6 +2,7 @@ package io.meshd.identity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.TestSeeds;
 import java.util.Base64;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -11,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SecretTextTest {
     @Test
     void keysAndTokensAreHidden() {
-        SplittableRandom random = new SplittableRandom(3);
+        SplittableRandom random = TestSeeds.random(3);
         for (int i = 0; i < 1_000; i++) {
             byte[] secret = new byte[32];
             random.nextBytes(secret);

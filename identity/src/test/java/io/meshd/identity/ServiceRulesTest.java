@@ -3,6 +3,7 @@ package io.meshd.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.ServiceRules.Protocol;
+import io.meshd.testing.TestSeeds;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -92,7 +93,7 @@ class ServiceRulesTest {
 
     @Test
     void whatIsWrittenIsReadAsTheSame() {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         for (int round = 0; round < 2_000; round++) {
             ServiceRules rules = random(random);
             assertThat(ServiceRules.parse(rules.toString()).orThrow()).isEqualTo(rules);
@@ -105,7 +106,7 @@ class ServiceRulesTest {
                 .hasToString("tcp/22-65535,icmp");
         assertThat(ServiceRules.parse("!udp").orThrow().and(ServiceRules.parse("!tcp/25").orThrow()))
                 .hasToString("!tcp/25,!udp");
-        SplittableRandom random = new SplittableRandom(2);
+        SplittableRandom random = TestSeeds.random(2);
         for (int round = 0; round < 1_000; round++) {
             ServiceRules one = random(random);
             ServiceRules other = random(random);

@@ -2,6 +2,7 @@ package io.meshd.identity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.Property;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,11 +16,11 @@ import org.junit.jupiter.api.Test;
 
 class TrustTest {
     private static final Instant NOW = Instant.parse("2026-12-01T00:00:00Z");
-    private static final PublicKey SELF_KEY = RandomSeeds.key(100);
+    private static final PublicKey SELF_KEY = RandomInputs.key(100);
     private static final Trust.Self SELF = self();
-    private static final PublicKey ALPHA = RandomSeeds.key(1);
-    private static final PublicKey BETA = RandomSeeds.key(2);
-    private static final PublicKey GAMMA = RandomSeeds.key(3);
+    private static final PublicKey ALPHA = RandomInputs.key(1);
+    private static final PublicKey BETA = RandomInputs.key(2);
+    private static final PublicKey GAMMA = RandomInputs.key(3);
 
     @Test
     void peersOwnTheirPrefixesOrTheirDerivedAddresses() {
@@ -56,8 +57,8 @@ class TrustTest {
         assertThat(trust.peer(ALPHA)).isSameAs(alpha);
         assertThat(trust.peer(ALPHA.tunnelKey())).isSameAs(alpha);
         assertThat(trust.peer("phone")).isSameAs(phone);
-        assertThat(trust.peer(RandomSeeds.key(4).tunnelKey())).isSameAs(phone);
-        assertThat(trust.peer(RandomSeeds.key(4))).isNull();
+        assertThat(trust.peer(RandomInputs.key(4).tunnelKey())).isSameAs(phone);
+        assertThat(trust.peer(RandomInputs.key(4))).isNull();
         assertThat(trust.find("phone")).isEqualTo(new Trust.Found(phone));
         assertThat(trust.find(ALPHA.peerId())).isEqualTo(new Trust.Found(alpha));
         assertThat(trust.find(ALPHA.peerId().substring(0, 6))).isEqualTo(new Trust.Found(alpha));
@@ -181,8 +182,8 @@ class TrustTest {
         Trust.Self self = new Trust.Self(SELF_KEY, List.of(prefix("10.200.0.0/24")), narrow);
         List<PublicKey> colliding = new ArrayList<>();
         for (int seed = 1; colliding.size() < 3; seed++) {
-            if (new IpAddress(false, 0, 0x0a07_0705).equals(narrow.v4Of(RandomSeeds.key(seed)))) {
-                colliding.add(RandomSeeds.key(seed));
+            if (new IpAddress(false, 0, 0x0a07_0705).equals(narrow.v4Of(RandomInputs.key(seed)))) {
+                colliding.add(RandomInputs.key(seed));
             }
         }
         Trust.Consistent result = (Trust.Consistent) Trust.build(self, List.of(member("c", colliding.get(2)),
@@ -241,7 +242,7 @@ class TrustTest {
     /** Compares the result with a model that checks every pair. */
     @Test
     void findsExactlyTheOverlapsThatThereAre() {
-        RandomSeeds.forAll(500, random -> {
+        Property.forAll(500, random -> {
             Trust.Self self = self(random.nextBoolean() ? new String[0] : new String[]{someRange(random)});
             List<TrustEntry> entries = new ArrayList<>();
             for (int i = 0; i < 6; i++) {
@@ -249,7 +250,7 @@ class TrustTest {
                 for (int j = random.nextInt(4); j > 0; j--) {
                     prefixes.add(someRange(random));
                 }
-                entries.add(member("p" + i, RandomSeeds.key(i), prefixes.toArray(String[]::new)));
+                entries.add(member("p" + i, RandomInputs.key(i), prefixes.toArray(String[]::new)));
             }
             Set<String> expected = naiveOverlaps(self, entries);
             Set<String> found = new LinkedHashSet<>();
@@ -326,7 +327,7 @@ class TrustTest {
     }
 
     private static TrustEntry stock(String name, int seed, String... prefixes) {
-        return new TrustEntry(new AuthorizedKey.Stock(name, RandomSeeds.key(seed).tunnelKey(),
+        return new TrustEntry(new AuthorizedKey.Stock(name, RandomInputs.key(seed).tunnelKey(),
                 Arrays.stream(prefixes).map(TrustTest::prefix).toList(), null, 0, null, ""), name + ".pub");
     }
 

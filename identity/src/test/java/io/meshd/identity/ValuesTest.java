@@ -3,6 +3,7 @@ package io.meshd.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.meshd.testing.Property;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -30,8 +31,8 @@ class ValuesTest {
 
     @Test
     void base32EqualsTheNumberInBase32() {
-        RandomSeeds.forAll(500, random -> {
-            byte[] bytes = RandomSeeds.bytes(random, 5 * (1 + random.nextInt(10)));
+        Property.forAll(500, random -> {
+            byte[] bytes = RandomInputs.bytes(random, 5 * (1 + random.nextInt(10)));
             String digits = new BigInteger(1, bytes).toString(32);
             StringBuilder expected = new StringBuilder("a".repeat(bytes.length / 5 * 8 - digits.length()));
             digits.chars().forEach(c -> expected.append(
@@ -54,7 +55,7 @@ class ValuesTest {
 
     @Test
     void presharedKeysAreReadFromTheFileOfWg() {
-        byte[] secret = RandomSeeds.key(1).bytes();
+        byte[] secret = RandomInputs.key(1).bytes();
         String text = Base64Text.encode(secret);
         PresharedKey expected = PresharedKey.of(secret);
         for (String file : List.of(text, text + "\n", "  " + text + " \r\n\n")) {
@@ -69,7 +70,7 @@ class ValuesTest {
 
     @Test
     void tunnelKeysAreReadAsWgPrintsThem() {
-        TunnelKey key = RandomSeeds.key(1).tunnelKey();
+        TunnelKey key = RandomInputs.key(1).tunnelKey();
         assertThat(TunnelKey.ofBase64(key.base64())).isEqualTo(key);
         assertThat(TunnelKey.ofBase64(key.base64().toLowerCase(Locale.ROOT) + "=")).isNull();
         assertThat(key).hasToString(key.base64()).hasSameHashCodeAs(TunnelKey.of(key.bytes()));
@@ -121,8 +122,8 @@ class ValuesTest {
         assertThat(NodeName.isValid("a".repeat(64))).isFalse();
         assertThat(NodeName.fit("A".repeat(70))).isEqualTo("a".repeat(63));
         assertThat(NodeName.fit("a".repeat(62) + "-" + "b")).isEqualTo("a".repeat(62));
-        RandomSeeds.forAll(5_000, random -> {
-            String text = RandomSeeds.mutated(random, "Some Host.example_9");
+        Property.forAll(5_000, random -> {
+            String text = RandomInputs.mutated(random, "Some Host.example_9");
             assertThat(NodeName.isValid(text)).isEqualTo(text.matches(NodeName.RULE));
             assertThat(NodeName.fit(text)).matches(NodeName.RULE);
             assertThat(NodeName.fit(NodeName.fit(text))).isEqualTo(NodeName.fit(text));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.meshd.protocol.Endpoint;
+import io.meshd.testing.TestSeeds;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +70,7 @@ final class CandidateSetTest {
 
     @Test
     void staysBoundedWhateverIsNamed() {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         CandidateKind[] kinds = CandidateKind.values();
         for (int step = 0; step < 5_000; step++) {
             Candidate candidate = candidate(random.nextInt(1_000), kinds[random.nextInt(kinds.length)]);

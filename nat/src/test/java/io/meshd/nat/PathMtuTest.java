@@ -3,6 +3,7 @@ package io.meshd.nat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,7 +14,7 @@ class PathMtuTest {
     private static final long SECONDS = 1_000 * MILLIS;
     private static final long TIMEOUT_NANOS = 100 * MILLIS;
 
-    private final SplittableRandom random = new SplittableRandom(11);
+    private final SplittableRandom random = TestSeeds.random(11);
     private final PathMtu mtu = new PathMtu();
     private long now = -SECONDS;
     private int carried = 1_420;

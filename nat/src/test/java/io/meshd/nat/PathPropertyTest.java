@@ -7,6 +7,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,7 +27,7 @@ final class PathPropertyTest {
     private static final int PEERS = 5;
     private static final int ENDPOINTS = 60;
 
-    private final SplittableRandom random = new SplittableRandom(42);
+    private final SplittableRandom random = TestSeeds.random(42);
     private long now = Long.MAX_VALUE - 1_000_000 * MILLIS;
     private final Paths paths = new Paths(TwoNodes.key(0), random.split());
     private final Map<PublicKey, Facts> facts = new HashMap<>();

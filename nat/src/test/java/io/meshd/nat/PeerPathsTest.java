@@ -9,6 +9,7 @@ import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.PathClass;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -296,7 +297,7 @@ final class PeerPathsTest {
     @Test
     void namingVictimsBringsThemFewProbes() {
         establish(FIRST);
-        SplittableRandom random = new SplittableRandom(3);
+        SplittableRandom random = TestSeeds.random(3);
         CandidateKind[] kinds = {CandidateKind.RECORD, CandidateKind.REFLEXIVE, CandidateKind.LOCAL,
                 CandidateKind.PORT_MAPPED};
         for (int second = 0; second < 60; second++) {

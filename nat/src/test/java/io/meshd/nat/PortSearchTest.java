@@ -13,6 +13,7 @@ import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.SignalStatement;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.testing.RecordingOutbox;
+import io.meshd.testing.TestSeeds;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ class PortSearchTest {
     private static final Endpoint.Direct RELAY_PLACE = TwoNodes.direct("198.51.100.99");
     private static final String VICTIM = "203.0.113.50";
 
-    private final SplittableRandom random = new SplittableRandom(7);
+    private final SplittableRandom random = TestSeeds.random(7);
     private final Identity self = Identity.generate(random);
     private final PublicKey relay = Identity.generate(random).publicKey();
     private final Paths paths = new Paths(self.publicKey(), random);

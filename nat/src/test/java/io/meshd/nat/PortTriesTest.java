@@ -2,13 +2,14 @@ package io.meshd.nat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.TestSeeds;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class PortTriesTest {
-    private final SplittableRandom random = new SplittableRandom(5);
+    private final SplittableRandom random = TestSeeds.random(5);
     private final PortTries tries = new PortTries();
 
     private Set<Integer> all() {

@@ -3,6 +3,7 @@ package io.meshd.nat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -66,7 +67,7 @@ final class ProbeWindowTest {
     @Test
     void agreesWithPlainModel() {
         for (int seed = 0; seed < 20; seed++) {
-            SplittableRandom random = new SplittableRandom(seed);
+            SplittableRandom random = TestSeeds.random(seed);
             ProbeWindow window = new ProbeWindow();
             Model model = new Model();
             long now = -3_000 * MILLIS;

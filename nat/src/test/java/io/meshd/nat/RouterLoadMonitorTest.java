@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Frame;
 import io.meshd.testing.RecordingOutbox;
+import io.meshd.testing.TestSeeds;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.Set;
@@ -17,7 +18,7 @@ class RouterLoadMonitorTest {
     private static final PublicKey THIRD = TwoNodes.key(3);
 
     private final Set<Integer> open = new HashSet<>();
-    private final SplittableRandom random = new SplittableRandom(3);
+    private final SplittableRandom random = TestSeeds.random(3);
     private final RecordingOutbox out = new RecordingOutbox();
     private long now = -MILLIS;
     private boolean areNewFlowsAnswered = true;

@@ -13,6 +13,7 @@ import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.SignalStatement;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.testing.RecordingOutbox;
+import io.meshd.testing.TestSeeds;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ class SignallingTest {
     private static final long SECONDS = 1_000 * MILLIS;
     private static final Endpoint.Direct SOMEWHERE = TwoNodes.direct("198.51.100.99");
 
-    private final SplittableRandom random = new SplittableRandom(7);
+    private final SplittableRandom random = TestSeeds.random(7);
     private final Host alpha = new Host();
     private final Host beta = new Host();
     private final Host relay = new Host();

@@ -7,6 +7,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -45,7 +46,7 @@ final class TwoNodes {
     private long turns;
 
     TwoNodes(long seed) {
-        this.random = new SplittableRandom(seed);
+        this.random = TestSeeds.random(seed);
         this.a = new Node("a", key(1), key(2));
         this.b = new Node("b", key(2), key(1));
     }

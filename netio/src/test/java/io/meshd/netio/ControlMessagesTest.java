@@ -2,6 +2,7 @@ package io.meshd.netio;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.TestSeeds;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -44,7 +45,7 @@ class ControlMessagesTest {
 
     @Test
     void neverReadsBeyondTheEnd() {
-        SplittableRandom random = new SplittableRandom(5);
+        SplittableRandom random = TestSeeds.random(5);
         for (int i = 0; i < 50_000; i++) {
             random.nextBytes(buffer.array());
             buffer.putLong(0, random.nextInt(40));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.protocol.PacketCipher;
+import io.meshd.testing.TestSeeds;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.GeneralSecurityException;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class NativeCipherTest {
     private static final int TAG = 16;
 
-    private final SplittableRandom random = new SplittableRandom(7);
+    private final SplittableRandom random = TestSeeds.random(7);
 
     @BeforeEach
     void needsTheLibrary() {

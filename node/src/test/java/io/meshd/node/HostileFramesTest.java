@@ -18,6 +18,7 @@ import io.meshd.protocol.LeaveStatement;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.testing.Property;
+import io.meshd.testing.TestSeeds;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +34,7 @@ class HostileFramesTest {
     private static final InetSocketAddress PLACE = new InetSocketAddress("192.0.2.7", 51_821);
     private static final Endpoint VIA = new Endpoint.Direct(PLACE);
 
-    private final SplittableRandom random = new SplittableRandom(8);
+    private final SplittableRandom random = TestSeeds.random(8);
     private final Identity self = Identity.generate(random);
     private final Identity member = Identity.generate(random);
     private final List<Frame.EchoReply> replies = new ArrayList<>();

@@ -7,6 +7,7 @@ import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
 import io.meshd.protocol.invitation.InvitationToken;
+import io.meshd.testing.TestSeeds;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 final class ContactCodecTest {
     private static final HostPort PLACE = HostPort.parse("198.51.100.1:51821").orThrow();
 
-    private final SplittableRandom random = new SplittableRandom(1);
+    private final SplittableRandom random = TestSeeds.random(1);
     private final Identity inviter = Identity.generate(random);
     private final Contact relay = new Contact(Samples.key(random), "relay",
             List.of(Prefix.parse("10.42.1.0/24").orThrow()), true, List.of(PLACE));

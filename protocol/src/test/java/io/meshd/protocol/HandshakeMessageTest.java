@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.meshd.identity.Bytes;
+import io.meshd.testing.TestSeeds;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -105,7 +106,7 @@ class HandshakeMessageTest {
 
     @Test
     void encodesWhatItParsedForRandomInput() {
-        SplittableRandom random = new SplittableRandom(7);
+        SplittableRandom random = TestSeeds.random(7);
         int[] lengths = {148, 92, 64};
         for (int round = 0; round < 3_000; round++) {
             byte[] datagram = new byte[lengths[round % 3]];

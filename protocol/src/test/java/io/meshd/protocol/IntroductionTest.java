@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.testing.Property;
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -32,7 +33,7 @@ class IntroductionTest {
 
     @Test
     void pagesFitAPacketAndMakeTheSetAgain() {
-        SplittableRandom random = new SplittableRandom(3);
+        SplittableRandom random = TestSeeds.random(3);
         Identity introducer = Identity.generate(random);
         List<Introduction> all = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
@@ -71,7 +72,7 @@ class IntroductionTest {
 
     @Test
     void setIsBounded() {
-        SplittableRandom random = new SplittableRandom(5);
+        SplittableRandom random = TestSeeds.random(5);
         List<Introduction> many = new ArrayList<>();
         for (int i = 0; i < IntroductionSet.INTRODUCTIONS_MAX + 5; i++) {
             many.add(new Introduction(Samples.key(random), Samples.key(random), "net", "name", List.of(), false, false,

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.meshd.protocol.ip.IcmpPackets;
 import io.meshd.protocol.ip.IpPacket;
+import io.meshd.testing.TestSeeds;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -51,8 +52,8 @@ class IpStackTest {
     @Test
     @Tag("slow")
     void survivesSeededDamage() {
-        SplittableRandom random = new SplittableRandom(1);
-        for (int i = 0; i < 10 * Integer.getInteger("meshd.simulation.seeds", 100); i++) {
+        SplittableRandom random = TestSeeds.random(1);
+        for (int i = 0; i < 1_000; i++) {
             byte[] damage = new byte[600];
             random.nextBytes(damage);
             survivesDamage(damage);

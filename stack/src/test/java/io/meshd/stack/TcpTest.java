@@ -43,7 +43,7 @@ class TcpTest {
     @Test
     @Tag("slow")
     void bytesArriveOnceAndInOrderDespiteLossReorderingAndDuplicates() {
-        for (long seed = 0; seed < Long.getLong("meshd.simulation.seeds", 200); seed++) {
+        for (long seed = 0; seed < 200; seed++) {
             try {
                 exchangeOnRandomLine(new TwoStacks(seed, seed % 2 == 0));
             } catch (RuntimeException | AssertionError e) {

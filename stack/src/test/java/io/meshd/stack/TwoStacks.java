@@ -6,6 +6,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.IpAddress;
 import io.meshd.protocol.ip.IpPacket;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -49,7 +50,7 @@ final class TwoStacks {
 
     /** The sequence numbers of both begin shortly before they wrap, as signed or as unsigned numbers. */
     TwoStacks(long seed, boolean isV6) {
-        random = new SplittableRandom(seed);
+        random = TestSeeds.random(seed);
         clientAddress = IpAddress.parse(isV6 ? "fd00::1" : "10.0.0.1").orThrow();
         serverAddress = IpAddress.parse(isV6 ? "fd00::2" : "10.0.0.2").orThrow();
         InitialSequence nearWrap = (_, _) -> random.nextInt(2) * Integer.MIN_VALUE - random.nextInt(50_000);

@@ -9,6 +9,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
+import io.meshd.testing.TestSeeds;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -27,7 +28,7 @@ class AdmissionTest {
 
     @Test
     void newNodesGetAFreeAddressInPlaceOfOneThatAnotherHas() {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         PublicKey own = Identity.generate(random).publicKey();
         Set<IpAddress> used = new HashSet<>(Set.of(Objects.requireNonNull(SMALL.v4Of(own))));
         List<TrustEntry> entries = new ArrayList<>();

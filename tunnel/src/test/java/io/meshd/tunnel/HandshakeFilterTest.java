@@ -9,6 +9,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.HandshakeMessage;
 import io.meshd.protocol.HandshakeMessage.CookieReply;
 import io.meshd.protocol.HandshakeMessage.Initiation;
+import io.meshd.testing.TestSeeds;
 import io.meshd.tunnel.TunnelSimulation.Host;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ class HandshakeFilterTest {
     private final Host b = tunnelSimulation.host(2);
     private final HandshakeFilter handshakeFilter = b.tunnel.handshakeFilter();
     private final List<byte[]> replies = new ArrayList<>();
-    private final SplittableRandom random = new SplittableRandom(7);
+    private final SplittableRandom random = TestSeeds.random(7);
 
     private @Nullable DropReason ask(byte[] message, Endpoint from, boolean underLoad) {
         return handshakeFilter.refuse(tunnelSimulation.nowNanos, message, 0, message.length, from, underLoad,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.ip.IpPacket;
+import io.meshd.testing.TestSeeds;
 import io.meshd.tunnel.TunnelSimulation.Datagram;
 import io.meshd.tunnel.TunnelSimulation.Host;
 import java.util.Arrays;
@@ -73,7 +74,7 @@ class HostileInputTest {
         List<byte[]> originals = conversation();
         assertThat(originals.stream().map(datagram -> datagram[0]).distinct().sorted()).containsExactly((byte) 1,
                 (byte) 2, (byte) 3, (byte) 4);
-        SplittableRandom random = new SplittableRandom(21);
+        SplittableRandom random = TestSeeds.random(21);
         for (int i = 0; i < 4_000; i++) {
             byte[] mutated = originals.get(random.nextInt(originals.size())).clone();
             for (int flips = random.nextInt(1, 4); flips > 0; flips--) {
@@ -101,7 +102,7 @@ class HostileInputTest {
     @Test
     void ignoresForgedHandshakesWithAValidFirstMac() {
         List<byte[]> originals = conversation();
-        SplittableRandom random = new SplittableRandom(22);
+        SplittableRandom random = TestSeeds.random(22);
         for (int i = 0; i < 300; i++) {
             byte[] forged = originals.get(random.nextInt(originals.size())).clone();
             if (forged[0] == 1 || forged[0] == 2) {

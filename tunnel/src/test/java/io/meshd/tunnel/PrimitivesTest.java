@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.protocol.TransportHeader;
+import io.meshd.testing.TestSeeds;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -141,7 +142,7 @@ class PrimitivesTest {
     @Test
     void opensWhatItSealedWithEveryPadding() {
         TransportCipher cipher = new TransportCipher(PacketCiphers.ofJdk());
-        SplittableRandom random = new SplittableRandom(3);
+        SplittableRandom random = TestSeeds.random(3);
         byte[] secret = new byte[32];
         random.nextBytes(secret);
         SessionKey key = new SessionKey(secret);

@@ -2,6 +2,7 @@ package io.meshd.tunnel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.TestSeeds;
 import io.meshd.tunnel.ReplayWindow.Verdict;
 import java.util.HashSet;
 import java.util.Set;
@@ -101,7 +102,7 @@ class ReplayWindowTest {
 
     @Test
     void agreesWithASetThatForgetsNothing() {
-        SplittableRandom random = new SplittableRandom(11);
+        SplittableRandom random = TestSeeds.random(11);
         for (int round = 0; round < 20; round++) {
             ReplayWindow tested = new ReplayWindow();
             Set<Long> seen = new HashSet<>();

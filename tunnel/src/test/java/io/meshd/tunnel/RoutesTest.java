@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
+import io.meshd.testing.TestSeeds;
 import io.meshd.tunnel.Routes.Route;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -118,7 +119,7 @@ class RoutesTest {
 
     @Test
     void agreesWithALinearSearchForRandomTables() {
-        SplittableRandom random = new SplittableRandom(12);
+        SplittableRandom random = TestSeeds.random(12);
         for (int round = 0; round < 60; round++) {
             boolean isV6 = round % 2 == 0;
             Map<Prefix, Integer> owners = new LinkedHashMap<>();

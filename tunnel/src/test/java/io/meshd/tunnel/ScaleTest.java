@@ -8,6 +8,7 @@ import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.TransportHeader;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import io.meshd.tunnel.TunnelSimulation.Host;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -183,7 +184,7 @@ class ScaleTest {
     void findsTheEarliestDeadlineAmongManyPeers() {
         TunnelSimulation tunnelSimulation = new TunnelSimulation(18);
         Host a = tunnelSimulation.host(1);
-        SplittableRandom random = new SplittableRandom(3);
+        SplittableRandom random = TestSeeds.random(3);
         List<Peer> peers = new ArrayList<>();
         for (int round = 0; round < 3_000; round++) {
             int choice = random.nextInt(10);

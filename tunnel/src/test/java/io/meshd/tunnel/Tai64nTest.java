@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Outbox;
+import io.meshd.testing.TestSeeds;
 import io.meshd.tunnel.TunnelSimulation.Host;
 import java.lang.reflect.Proxy;
 import java.util.HexFormat;
@@ -39,7 +40,7 @@ class Tai64nTest {
 
     @Test
     void ordersLikeItsBytes() {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         for (int i = 0; i < 2000; i++) {
             byte[] a = new byte[12];
             byte[] b = new byte[12];
@@ -86,7 +87,7 @@ class Tai64nTest {
 
     @Test
     void neverDecreasesAndIsAheadOnlyAfterACrash() {
-        SplittableRandom random = new SplittableRandom(65);
+        SplittableRandom random = TestSeeds.random(65);
         for (int story = 0; story < 200; story++) {
             boolean isClockRight = story % 2 == 0;
             Tai64n[] stored = {Tai64n.NONE};

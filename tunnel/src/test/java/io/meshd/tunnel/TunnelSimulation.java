@@ -14,6 +14,7 @@ import io.meshd.protocol.fragment.Reassembler;
 import io.meshd.protocol.fragment.ReassemblyResult;
 import io.meshd.protocol.ip.IpPacket;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import io.meshd.testing.TunnelOutbox;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -83,7 +84,7 @@ final class TunnelSimulation {
     private record Arrival(long atNanos, long sequence, Datagram datagram) {}
 
     TunnelSimulation(long seed) {
-        random = new SplittableRandom(seed);
+        random = TestSeeds.random(seed);
         nowNanos = random.nextLong(-SECONDS, SECONDS);
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -188,7 +189,7 @@ final class AtomicFileTest {
     void aWriterThatIsKilledLeavesAWholeFileAndTheNextClearsUp() throws Exception {
         Path file = directory.resolve("file");
         boolean leftSomething = false;
-        long seed = Long.getLong("meshd.seed", System.nanoTime());
+        long seed = TestSeeds.varied(1);
         SplittableRandom random = new SplittableRandom(seed);
         for (int kill = 0; kill < KILLS; kill++) {
             Process writer = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
+import io.meshd.testing.TestSeeds;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -30,7 +31,7 @@ final class DisjointPrefixesTest {
     /** Against the definition: each address has the value of the longest prefix that contains it. */
     @Test
     void everyAddressKeepsItsValue() {
-        SplittableRandom random = new SplittableRandom(5);
+        SplittableRandom random = TestSeeds.random(5);
         for (int run = 0; run < 300; run++) {
             Map<Prefix, Integer> table = new HashMap<>();
             for (int number = 0; number < random.nextInt(1, 12); number++) {

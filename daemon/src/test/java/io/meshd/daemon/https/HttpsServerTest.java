@@ -19,6 +19,7 @@ import io.meshd.identity.Digests;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
+import io.meshd.testing.TestSeeds;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;
@@ -394,7 +395,7 @@ class HttpsServerTest {
 
     @Test
     void damagedRequestsNeverCarryAForgedName() {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         ServedSite site = new ServedSite("wiki.mesh", HttpsSite.parse("wiki=1").orThrow(), null);
         for (int round = 0; round < 5_000; round++) {
             StringBuilder text = new StringBuilder(

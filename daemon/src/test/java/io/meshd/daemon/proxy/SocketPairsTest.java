@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import io.meshd.config.UserspaceConfig;
 import io.meshd.daemon.sockets.StackSocket;
+import io.meshd.testing.TestSeeds;
 import java.lang.management.ManagementFactory;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -41,7 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Generated pairs of programs observe the same on each way through user space as over the kernel. {@code
- * -Dmeshd.simulation.seeds=N} runs more, and {@code -Dmeshd.seed=N} one.
+ * -Dmeshd.runs=N} runs more, and {@code -Dmeshd.seed=N} one.
  */
 @EnabledOnOs(OS.LINUX)
 @Tag("slow")
@@ -61,8 +62,19 @@ class SocketPairsTest {
     }
 
     static LongStream seeds() {
-        Long one = Long.getLong("meshd.seed");
-        return one != null ? LongStream.of(one) : LongStream.range(0, Long.getLong("meshd.simulation.seeds", 36));
+        return TestSeeds.of(12);
+    }
+
+    static LongStream furtherSeeds() {
+        return LongStream.concat(LongStream.of(0), LongStream.range(13, 36));
+    }
+
+    @ParameterizedTest
+    @MethodSource("furtherSeeds")
+    @Execution(ExecutionMode.CONCURRENT)
+    @Tag("long")
+    void agreeInFurtherAndLongStories(long seed) throws Exception {
+        agree(seed);
     }
 
     @ParameterizedTest

@@ -12,6 +12,7 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.Prefix;
 import io.meshd.node.PeerGrant;
+import io.meshd.testing.TestSeeds;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -33,7 +34,7 @@ class TrustUpdatesTest {
         Home home = Home.at(directory.resolve("home"));
         Files.createDirectories(home.operatorTrust());
         Files.writeString(home.config(), "[node]\nname = \"alpha\"\n[tun]\nenabled = false\n");
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         for (String name : new String[]{"beta", "gamma"}) {
             Files.writeString(home.operatorTrust().resolve(name + ".pub"), (name.equals("gamma") ? WIDE : "")
                     + new OpenSshKey(Identity.generate(random).publicKey(), name).line() + "\n");

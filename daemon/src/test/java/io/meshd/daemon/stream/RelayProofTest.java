@@ -3,6 +3,7 @@ package io.meshd.daemon.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.TunnelKey;
+import io.meshd.testing.TestSeeds;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Random;
@@ -57,7 +58,7 @@ final class RelayProofTest {
             changed[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
             assertThat(proof.isValid(Base64.getEncoder().encodeToString(changed))).as("bit %d", bit).isFalse();
         }
-        Random source = new Random(3);
+        Random source = new Random(TestSeeds.varied(3));
         for (int i = 0; i < 10_000; i++) {
             byte[] guess = new byte[16];
             source.nextBytes(guess);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.config.HttpsUrl;
 import io.meshd.identity.TunnelKey;
 import io.meshd.netio.EventLoops;
+import io.meshd.testing.TestSeeds;
 import io.netty.channel.EventLoopGroup;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
@@ -118,7 +119,7 @@ final class StrangerTest {
 
     @Test
     void whoSpeaksNoTlsIsLetGo() throws IOException {
-        Random random = new Random(5);
+        Random random = new Random(TestSeeds.varied(5));
         for (int i = 0; i < 100; i++) {
             byte[] noise = new byte[1 + random.nextInt(2_000)];
             random.nextBytes(noise);

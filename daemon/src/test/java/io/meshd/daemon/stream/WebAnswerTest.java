@@ -3,6 +3,7 @@ package io.meshd.daemon.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.TunnelKey;
+import io.meshd.testing.TestSeeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -122,7 +123,7 @@ final class WebAnswerTest {
     /** Sends damaged requests in pieces. Each must get an answer or end the connection, and no exception may escape. */
     @Test
     void anyBytesAreAnsweredOrEndTheConnection() {
-        Random random = new Random(4);
+        Random random = new Random(TestSeeds.varied(4));
         byte[] sample = (UPGRADE
                 + "dGhlIHNhbXBsZSBub25jZQ==\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n\r\n"
                 + "GET /x HTTP/1.1\r\nHost: x\r\n\r\n").getBytes(StandardCharsets.ISO_8859_1);

@@ -9,6 +9,7 @@ import io.meshd.config.Setup;
 import io.meshd.config.files.Home;
 import io.meshd.daemon.core.ConfigurationSources;
 import io.meshd.daemon.office.OfficeStory;
+import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,11 +24,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code -Dmeshd.stories=N} tells N stories about the policy; {@code -Dmeshd.story=SEED} only that one. */
+/** {@code -Dmeshd.runs=N} tells N stories about the policy; {@code -Dmeshd.seed=SEED} only that one. */
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class OfficeStoriesTest {
-    private static final int STORIES = 20;
+    private static final int STORIES = 10;
+    private static final int NIGHTLY_STORIES = 160;
     private static final int STEPS = 30;
 
     @AutoClose
@@ -49,11 +51,7 @@ class OfficeStoriesTest {
 
     @Test
     void packetsAndCommandsAgreeWithTheModel() {
-        Long only = Long.getLong("meshd.story");
-        play(only == null
-                ? LongStream.range(0, Integer.getInteger("meshd.stories", STORIES)).parallel()
-                : LongStream.of(only),
-                SimulatedOfficeHosts.Fault.NONE);
+        play(TestSeeds.of(STORIES).parallel(), SimulatedOfficeHosts.Fault.NONE);
     }
 
     @Test
@@ -65,7 +63,7 @@ class OfficeStoriesTest {
     @Tag("long")
     @Tag("nightly")
     void theyAgreeInFurtherStories() {
-        play(LongStream.range(STORIES, 8 * STORIES).parallel(), SimulatedOfficeHosts.Fault.NONE);
+        play(LongStream.range(STORIES, NIGHTLY_STORIES).parallel(), SimulatedOfficeHosts.Fault.NONE);
     }
 
     @ParameterizedTest
@@ -74,7 +72,7 @@ class OfficeStoriesTest {
     @Tag("long")
     @Tag("nightly")
     void hostsThatBreakARuleFailAStory(SimulatedOfficeHosts.Fault fault, String complaint) {
-        assertThatThrownBy(() -> play(LongStream.range(0, 8 * STORIES), fault))
+        assertThatThrownBy(() -> play(LongStream.range(0, NIGHTLY_STORIES), fault))
                 .hasMessageFindingMatch("=> .*\\[.*(" + complaint + ")");
     }
 }

@@ -2,6 +2,7 @@ package io.meshd.node.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.TestSeeds;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("long")
 @Isolated("seeds the generators of the membership library")
 class CrowdTest {
-    private final SimulatedNetwork network = new SimulatedNetwork(Long.getLong("meshd.seed", 1));
+    private final SimulatedNetwork network = new SimulatedNetwork(TestSeeds.varied(1));
 
     @Test
     void allAreBackSoonAfterTheRestartOfASlowSeed() {

@@ -14,6 +14,7 @@ import io.meshd.protocol.Contact;
 import io.meshd.protocol.DatagramKind;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.invitation.InvitationToken;
+import io.meshd.testing.TestSeeds;
 import io.meshd.trust.AdministratorCommands;
 import io.meshd.trust.Facts;
 import io.meshd.trust.HostCommands;
@@ -38,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 @Isolated("seeds the generators of the membership library")
 class FleetTest {
-    private final SimulatedNetwork network = new SimulatedNetwork(Long.getLong("meshd.seed", 1));
+    private final SimulatedNetwork network = new SimulatedNetwork(TestSeeds.varied(1));
     @AutoClose
     private final SimulatedFleet mesh = new SimulatedFleet(network);
     private final SimulatedHost alpha = mesh.alpha;

@@ -9,6 +9,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.SlotSecret;
 import io.meshd.protocol.WireWriter;
 import io.meshd.testing.Property;
+import io.meshd.testing.TestSeeds;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
@@ -84,7 +85,7 @@ class DhtFormatTest {
 
     @Test
     void changedAnswersAreDroppedOrHaveTheSameEntries() {
-        SplittableRandom seeded = new SplittableRandom(2);
+        SplittableRandom seeded = TestSeeds.random(2);
         SlotKey key = new SlotKey(SlotSecret.generate(seeded), 1);
         List<Bytes> entries = List.of(hex("0102"), hex("03"));
         byte[] answer = answer(key.item(7, entries, false, seeded), NODE);

@@ -8,6 +8,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.testing.Property;
+import io.meshd.testing.TestSeeds;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -171,7 +172,7 @@ class LanDiscoveryTest {
 
     @Test
     void thousandPeersTakeTurns() {
-        SplittableRandom random = new SplittableRandom(5);
+        SplittableRandom random = TestSeeds.random(5);
         for (int i = 0; i < 300; i++) {
             alpha.trusted.add(Identity.generate(random).publicKey());
             beta.trusted.add(Identity.generate(random).publicKey());

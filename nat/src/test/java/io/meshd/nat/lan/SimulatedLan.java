@@ -5,6 +5,7 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -119,7 +120,7 @@ final class SimulatedLan {
     }
 
     SimulatedLan(long seed) {
-        this.random = new SplittableRandom(seed);
+        this.random = TestSeeds.random(seed);
     }
 
     static InetAddress address(String text) {

@@ -3,6 +3,7 @@ package io.meshd.nat.mapping;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.IpAddress;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
-import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -85,7 +85,7 @@ final class RouterSimulation implements MappingOutbox {
         this.router = address(router);
         this.local = address(local);
         this.gateway = new Gateway(this.router, this.local);
-        this.machine = new PortMappings(PORT, SECRET, new SplittableRandom(7));
+        this.machine = new PortMappings(PORT, SECRET, TestSeeds.random(7));
     }
 
     static InetAddress address(String text) {
@@ -103,7 +103,7 @@ final class RouterSimulation implements MappingOutbox {
     /** Simulates a daemon that was killed and started again. */
     void restartHost() {
         arrivals.clear();
-        machine = new PortMappings(PORT, SECRET, new SplittableRandom(8));
+        machine = new PortMappings(PORT, SECRET, TestSeeds.random(8));
         start();
     }
 

@@ -16,6 +16,7 @@ import io.meshd.nat.observed.OwnEndpoint;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.testing.RecordingOutbox;
+import io.meshd.testing.TestSeeds;
 import java.net.InetSocketAddress;
 import java.util.HexFormat;
 import java.util.List;
@@ -175,7 +176,7 @@ class StunClientTest {
 
     @Test
     void randomPortsHaveNoOrder() {
-        SplittableRandom random = new SplittableRandom(4);
+        SplittableRandom random = TestSeeds.random(4);
         world.mapping = MappingBehaviour.ADDRESS_AND_PORT_DEPENDENT;
         world.nextPort = _ -> random.nextInt(1_024, 65_536);
         begin(FIRST_PLACE, SECOND_PLACE);

@@ -8,6 +8,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.testing.RecordingOutbox;
+import io.meshd.testing.TestSeeds;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,7 +16,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +28,7 @@ final class StunSimulation {
     static final InetSocketAddress SECOND_SERVER = StunCodecTest.address("198.51.100.7", 3_478);
 
     final OwnEndpoints own = new OwnEndpoints();
-    final StunClient client = new StunClient(new SplittableRandom(1), own);
+    final StunClient client = new StunClient(TestSeeds.random(1), own);
     /** All messages that the node has sent, with time and destination. */
     final List<Sent> sent = new ArrayList<>();
     MappingBehaviour mapping = MappingBehaviour.ENDPOINT_INDEPENDENT;

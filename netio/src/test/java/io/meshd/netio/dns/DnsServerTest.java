@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.identity.IpAddress;
+import io.meshd.testing.TestSeeds;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -114,7 +115,7 @@ final class DnsServerTest {
     /** Sends queries with some bytes changed, removed or added; the message of a failure contains the seed. */
     @Test
     void nonsenseCostsNothingButItself() throws IOException {
-        long seed = Long.getLong("meshd.seed", new SplittableRandom().nextLong());
+        long seed = TestSeeds.varied(1);
         SplittableRandom random = new SplittableRandom(seed);
         try (DatagramSocket socket = new DatagramSocket()) {
             for (int turn = 0; turn < 2_000; turn++) {

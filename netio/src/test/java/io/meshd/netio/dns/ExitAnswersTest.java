@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.identity.IpAddress;
+import io.meshd.testing.TestSeeds;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -164,7 +165,7 @@ final class ExitAnswersTest {
     /** Sends queries with some bytes changed, removed or added; the message of a failure contains the seed. */
     @Test
     void nonsenseCostsNothingButItself() throws IOException {
-        long seed = Long.getLong("meshd.seed", new SplittableRandom().nextLong());
+        long seed = TestSeeds.varied(1);
         SplittableRandom random = new SplittableRandom(seed);
         for (int turn = 0; turn < 20_000; turn++) {
             byte[] query = query("bank.example");

@@ -5,7 +5,7 @@ import org.junit.jupiter.api.Test;
 
 /** No packet of a host bypasses its exit node, whenever its daemons are stopped, killed and started. */
 final class ExitRestartTest {
-    private static final int SEEDS = Integer.getInteger("meshd.simulation.seeds", 50);
+    private static final int SEEDS = 50;
 
     @Test
     void nothingLeavesBesideTheExitNode() throws IOException {

@@ -9,6 +9,7 @@ import io.meshd.netio.netlink.NetlinkException;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteType;
 import io.meshd.netio.netlink.RoutingRule;
+import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -216,7 +217,7 @@ final class ExitSimulation implements RoutingModel.Observer {
     private int left = -1;
 
     ExitSimulation(long seed) {
-        random = new SplittableRandom(seed);
+        random = TestSeeds.random(seed);
         ignoresLinkdown = random.nextBoolean();
         host.setIgnoresLinkdown(ignoresLinkdown);
         int bridge = host.plug("docker0", "bridge");

@@ -3,6 +3,7 @@ package io.meshd.netio.netlink;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.TunnelKey;
+import io.meshd.testing.TestSeeds;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -71,7 +72,7 @@ class KernelWireGuardTest {
         int length = answer();
         byte[] sound = new byte[length];
         buffer.get(0, sound);
-        SplittableRandom random = new SplittableRandom(7);
+        SplittableRandom random = TestSeeds.random(7);
         for (int run = 0; run < 20_000; run++) {
             buffer.put(0, sound);
             for (int change = 0; change < 4; change++) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.netio.Errno;
+import io.meshd.testing.TestSeeds;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
@@ -159,7 +160,7 @@ class NetlinkParserTest {
                 .attribute(Rtnetlink.RTA_DST, address("10.0.0.0")).finish()));
         seeds.add(copy(request(Rtnetlink.NEW_RULE).u8(2).u8(0).u16(0).u32(254).u32(2)
                 .attributeU32(Rtnetlink.FRA_TABLE, 5).finish()));
-        SplittableRandom random = new SplittableRandom(11);
+        SplittableRandom random = TestSeeds.random(11);
         int events = 0;
         for (int i = 0; i < 100_000; i++) {
             byte[] mutated = seeds.get(random.nextInt(seeds.size())).clone();

@@ -2,6 +2,7 @@ package io.meshd.netio.netlink;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.TestSeeds;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.SplittableRandom;
@@ -40,7 +41,7 @@ class NftSetsTest {
 
     @Test
     void survivesAnyAnswer() {
-        SplittableRandom random = new SplittableRandom(2);
+        SplittableRandom random = TestSeeds.random(2);
         for (int run = 0; run < 5_000; run++) {
             NetlinkMessage message = answer(2);
             int length = 16 + message.bodyLength();

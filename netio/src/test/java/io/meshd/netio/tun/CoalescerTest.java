@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.netio.NativeMemory;
 import io.meshd.netio.TestPackets;
 import io.meshd.protocol.ip.DeferredChecksum;
+import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -178,7 +179,7 @@ class CoalescerTest {
 
     @Test
     void keepsTheOrderOfEveryFlow() {
-        SplittableRandom random = new SplittableRandom(7);
+        SplittableRandom random = TestSeeds.random(7);
         int joined = 0;
         for (int round = 0; round < 60; round++) {
             writes.clear();
@@ -193,7 +194,7 @@ class CoalescerTest {
 
     @Test
     void survivesAnyBytes() {
-        SplittableRandom random = new SplittableRandom(8);
+        SplittableRandom random = TestSeeds.random(8);
         for (int i = 0; i < 20_000; i++) {
             List<byte[]> two = stream(random.nextBoolean(), 2, 1 + random.nextInt(100), 1);
             byte[] mutated = two.get(1);

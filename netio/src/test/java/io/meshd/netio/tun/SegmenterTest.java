@@ -3,6 +3,7 @@ package io.meshd.netio.tun;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.netio.TestPackets;
+import io.meshd.testing.TestSeeds;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -20,7 +21,7 @@ class SegmenterTest {
 
     @Test
     void splitsSuperPacketsLikeTheNaiveModel() {
-        SplittableRandom random = new SplittableRandom(SEED);
+        SplittableRandom random = TestSeeds.random(SEED);
         for (int i = 0; i < 400; i++) {
             TestPackets.Builder builder = randomBuilder(random);
             int size = 1 + random.nextInt(1400);
@@ -64,7 +65,7 @@ class SegmenterTest {
 
     @Test
     void finishesTheChecksumOfASinglePacket() {
-        SplittableRandom random = new SplittableRandom(SEED);
+        SplittableRandom random = TestSeeds.random(SEED);
         for (int i = 0; i < 200; i++) {
             TestPackets.Builder builder = randomBuilder(random);
             builder.payload = TestPackets.bytes(random, random.nextInt(1400));
@@ -98,7 +99,7 @@ class SegmenterTest {
 
     @Test
     void neverFailsOnHostileHeaders() {
-        SplittableRandom random = new SplittableRandom(SEED);
+        SplittableRandom random = TestSeeds.random(SEED);
         PacketBatch batch = PacketBatch.forReading();
         int refused = 0;
         for (int i = 0; i < 20_000; i++) {

@@ -14,6 +14,7 @@ import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class KeyRenewalsTest {
     private static final long SECOND = 1_000_000_000L;
 
-    private final SplittableRandom random = new SplittableRandom(7);
+    private final SplittableRandom random = TestSeeds.random(7);
     private final Map<PublicKey, Host> hosts = new LinkedHashMap<>();
     private final Queue<Runnable> line = new ArrayDeque<>();
     private final Identity former = Identity.generate(random);

@@ -6,6 +6,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.ServiceRules;
+import io.meshd.testing.TestSeeds;
 import io.meshd.trust.policy.AccessPlan;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
@@ -61,7 +62,7 @@ class RandomPolicyTest {
     void packetsAndCommandsAgreeWithThePlainEvaluator() {
         int allowed = 0;
         for (int seed = 0; seed < POLICIES; seed++) {
-            random = new SplittableRandom(seed);
+            random = TestSeeds.random(seed);
             allowed += compare("seed " + seed, invent());
         }
         assertThat(allowed).as("allowed packets").isBetween(POLICIES * PACKETS / 10, POLICIES * PACKETS * 9 / 10);

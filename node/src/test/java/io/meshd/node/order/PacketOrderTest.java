@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.node.order.ReorderingPath.Delivery;
 import io.meshd.protocol.ip.IpPacket;
+import io.meshd.testing.TestSeeds;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -109,7 +110,7 @@ class PacketOrderTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     void deliversEverythingOnceWhateverCountersAndSequenceNumbersAPeerChooses(long seed) {
-        SplittableRandom random = new SplittableRandom(seed);
+        SplittableRandom random = TestSeeds.random(seed);
         ReorderingPath path = new ReorderingPath(seed).with(2 * MILLI, 0.1, 0.1);
         long counter = random.nextLong();
         for (int i = 0; i < MESSAGES; i++) {

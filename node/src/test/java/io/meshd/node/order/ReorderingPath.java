@@ -4,6 +4,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.protocol.ip.IpPacket;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.PeerSettings;
 import io.meshd.tunnel.Tai64n;
@@ -46,7 +47,7 @@ final class ReorderingPath {
     }
 
     ReorderingPath(long seed) {
-        random = new SplittableRandom(seed);
+        random = TestSeeds.random(seed);
         Tunnel tunnel = new Tunnel(Identity.generate(random).tunnelPrivateKey(), random, Tai64n.NONE, 0);
         peer = tunnel.add(0, PeerSettings.meshd(Identity.generate(random).tunnelPrivateKey().publicKey()));
     }

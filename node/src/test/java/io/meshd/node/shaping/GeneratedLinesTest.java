@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * On generated lines, traffic is never much worse off with the queue than without. {@code -Dmeshd.simulation.seeds=N} runs
+ * On generated lines, traffic is never much worse off with the queue than without. {@code -Dmeshd.runs=N} runs
  * more, and {@code -Dmeshd.seed=N} one.
  */
 @Tag("slow")

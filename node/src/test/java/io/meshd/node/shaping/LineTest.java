@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.ip.IpPacket;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -275,7 +276,7 @@ class LineTest {
 
     @Test
     void absurdReportsGiveNoAbsurdLimit() {
-        Random random = new Random(3);
+        Random random = new Random(TestSeeds.varied(3));
         Line line = new Line();
         int limits = 0;
         for (long now = 0; now < 5_000 * SECOND; now += 50 * MILLI) {

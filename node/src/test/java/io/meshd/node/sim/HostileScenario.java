@@ -12,7 +12,7 @@ final class HostileScenario {
     private HostileScenario() {}
 
     static void run(String name, Consumer<SimulatedNetwork> scenario) {
-        Simulation.run("hostile-" + name, Integer.getInteger("meshd.simulation.seeds", SEEDS), scenario);
+        Simulation.run("hostile-" + name, SEEDS, scenario);
     }
 
     static HostileMember settle(SimulatedNetwork network) {

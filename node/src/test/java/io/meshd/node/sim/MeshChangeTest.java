@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Measures how long a flow of 100 packets a second is interrupted when the network changes. Round trips take 40 ms. */
 class MeshChangeTest {
-    private static final int SEEDS = Integer.getInteger("meshd.simulation.seeds", 8);
+    private static final int SEEDS = 8;
     private static final LinkConditions WEATHER = LinkConditions.CLEAN.withDelay(20 * MILLI, 4 * MILLI);
 
     /** Two hosts in separate home networks behind NATs of one kind, and a relay on the internet. */

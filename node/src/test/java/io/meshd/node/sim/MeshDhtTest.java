@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Hosts behind NATs that have only a hostile DHT. {@code -Dmeshd.simulation.seeds=N} runs more networks, and the log has
+ * Hosts behind NATs that have only a hostile DHT. {@code -Dmeshd.runs=N} runs more networks, and the log has
  * the figures.
  */
 class MeshDhtTest {
@@ -38,7 +38,7 @@ class MeshDhtTest {
     private static final long DAY_BYTES = 25_000_000;
 
     private static int seeds(int usual) {
-        return Integer.getInteger("meshd.simulation.seeds", usual);
+        return usual;
     }
 
     private static void run(String name, Consumer<DhtHomes> scenario) {

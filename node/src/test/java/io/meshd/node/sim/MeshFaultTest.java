@@ -5,6 +5,7 @@ import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Bytes;
+import io.meshd.testing.TestSeeds;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -27,7 +28,7 @@ class MeshFaultTest {
 
     @Test
     void exceptionCostsTheFrameThatCausedIt() {
-        SimulatedNetwork network = new SimulatedNetwork(1);
+        SimulatedNetwork network = new SimulatedNetwork(TestSeeds.varied(1));
         List<SimulatedHost> hosts = mesh(network);
         SimulatedHost alpha = brittle(hosts);
         SimulatedHost beta = hosts.get(1);
@@ -45,7 +46,7 @@ class MeshFaultTest {
 
     @Test
     void peerThatCausesManyIsNotHeardForAWhileAndOthersAre() {
-        SimulatedNetwork network = new SimulatedNetwork(2);
+        SimulatedNetwork network = new SimulatedNetwork(TestSeeds.varied(2));
         List<SimulatedHost> hosts = mesh(network);
         SimulatedHost alpha = brittle(hosts);
         SimulatedHost beta = hosts.get(1);
@@ -72,7 +73,7 @@ class MeshFaultTest {
 
     @Test
     void nodeThatWasReplacedIsReachedWithinASecond() {
-        SimulatedNetwork network = new SimulatedNetwork(3);
+        SimulatedNetwork network = new SimulatedNetwork(TestSeeds.varied(3));
         List<SimulatedHost> hosts = mesh(network);
         SimulatedHost alpha = hosts.get(0);
         SimulatedHost gamma = hosts.get(2);

@@ -13,6 +13,7 @@ import io.meshd.identity.Identity;
 import io.meshd.protocol.Decoded;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.FrameCodec;
+import io.meshd.testing.TestSeeds;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 class MeshHostileTest {
     @Test
     void everyKindOfFrameIsSaid() {
-        SimulatedNetwork network = new SimulatedNetwork(1);
+        SimulatedNetwork network = new SimulatedNetwork(TestSeeds.varied(1));
         HostileFrames frames = new HostileFrames(network.random, Identity.generate(network.random), network.mesh(2));
         assertThat(Set.<Class<?>>copyOf(frames.kinds())).as("kinds that HostileFrames makes")
                 .isEqualTo(records(Frame.class).collect(Collectors.toSet()));

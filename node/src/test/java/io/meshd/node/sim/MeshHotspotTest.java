@@ -8,12 +8,10 @@ import io.meshd.node.sim.DhtHomes.Gate;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Gossip brings a home back to all laptops as soon as one has found it through the DHT, but gives the others no path. */
-@Isolated("simulations share the generator of Collections.shuffle, so a seed repeats only alone")
 @Tag("long")
 class MeshHotspotTest {
     private static final System.Logger LOG = System.getLogger(MeshHotspotTest.class.getName());
@@ -21,7 +19,7 @@ class MeshHotspotTest {
     @ParameterizedTest
     @CsvSource({"1, 3", "3, 1", "2, 2"})
     void allLaptopsBehindOneHardNatReachAllHostsAtHome(int servers, int travellers) {
-        Simulation.run("dht-hotspot", Integer.getInteger("meshd.simulation.seeds", 1), network -> {
+        Simulation.run("dht-hotspot", 1, network -> {
             DhtHomes homes = new DhtHomes(network);
             NatBox hotspot = homes.router(Gate.HARD);
             List<SimulatedHost> home = homes.lan("server", servers, homes.router(Gate.EASY));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks in random networks with NATs that all hosts can communicate that have a possible path, directly where that is
- * possible. There are few seeds by default: {@code -Dmeshd.simulation.seeds=N} runs more networks, in about a second
+ * possible. There are few seeds by default: {@code -Dmeshd.runs=N} runs more networks, in about a second
  * each.
  */
 class MeshNatTest {
@@ -34,7 +34,7 @@ class MeshNatTest {
     @Test
     @Tag("long")
     void whoCanTalkDoes() {
-        Simulation.run("nat", Integer.getInteger("meshd.simulation.seeds", SEEDS), network -> {
+        Simulation.run("nat", SEEDS, network -> {
             start(network, new RandomTopology(network).settle());
             network.run(SETTLING_NANOS);
 
@@ -45,7 +45,7 @@ class MeshNatTest {
     @Test
     @Tag("long")
     void hostsThatRoamAndBoxesThatRestartAreFoundAgain() {
-        Simulation.run("nat-change", Integer.getInteger("meshd.simulation.seeds", SEEDS / 3), network -> {
+        Simulation.run("nat-change", SEEDS / 3, network -> {
             RandomTopology topology = new RandomTopology(network);
             List<SimulatedHost> hosts = topology.settle();
             start(network, hosts);
@@ -152,7 +152,7 @@ class MeshNatTest {
     void whoKnowsThatItsNatIsHardIsSearched() {
         List<String> missed = new ArrayList<>();
         int[] searched = new int[1];
-        Simulation.run("nat-search", Integer.getInteger("meshd.simulation.seeds", SEEDS), network -> {
+        Simulation.run("nat-search", SEEDS, network -> {
             start(network, new RandomTopology(network).settle());
             network.run(SETTLING_NANOS);
             for (SimulatedHost hard : network.hosts()) {

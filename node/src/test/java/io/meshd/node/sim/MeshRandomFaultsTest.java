@@ -9,7 +9,7 @@ class MeshRandomFaultsTest {
     @Test
     @Tag("long")
     void meshSurvivesWeather() {
-        Simulation.run("weather", Integer.getInteger("meshd.simulation.seeds", SEEDS),
+        Simulation.run("weather", SEEDS,
                 network -> new RandomFaults(network).run());
     }
 }

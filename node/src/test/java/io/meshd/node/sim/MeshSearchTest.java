@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class MeshSearchTest {
     /** The required success rate is stated for 1,000 searches. Each takes half a second here, so builds make fewer. */
-    private static final int SEARCHES = Integer.getInteger("meshd.searches", 40);
+    private static final int SEARCHES = 40;
     private static final int FOUND_PERCENT_MIN = 95;
     private static final int FLOWS_A_SECOND_MAX = 200;
     /** The probes of a search, predicted ports, and the node's usual traffic during the search. */

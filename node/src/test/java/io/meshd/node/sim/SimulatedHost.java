@@ -427,6 +427,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
         timeoutAtNanos = Deadlines.NEVER;
         asleep = false;
         leaving = false;
+        ScalecubeSeeding.seed(epoch);
         MeshNode fresh = new MeshNode(identity, plan(),
                 new NodeStartState(clockNanos(), wallNanos() - clockNanos(), epoch, disk.timestampSeconds,
                         disk.timestampNanos, disk.knownPeers, disk.dht),

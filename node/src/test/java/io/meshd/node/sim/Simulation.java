@@ -1,5 +1,6 @@
 package io.meshd.node.sim;
 
+import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -9,38 +10,38 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a scenario with several seeds, and tells how to repeat those that failed. */
 final class Simulation {
-    private static final String SEED = "meshd.seed";
-    private static final String FIRST = "meshd.simulation.first";
     private static final Path REPORTS = Path.of("target", "simulation");
 
     private Simulation() {}
 
-    /**
-     * Runs a scenario with this many seeds, beginning with 1 or {@code -Dmeshd.simulation.first}. With
-     * {@code -Dmeshd.seed}, runs only that seed. Reports all seeds that fail.
-     */
+    /** Runs a scenario with this many of the {@link TestSeeds}. */
     static void run(String name, int seeds, Consumer<SimulatedNetwork> scenario) {
-        Long only = Long.getLong(SEED);
+        run(name, TestSeeds.of(seeds), scenario);
+    }
+
+    /** Reports all seeds that fail. {@code -Dmeshd.trace=true} keeps all their events, and not only the last ones. */
+    static void run(String name, LongStream seeds, Consumer<SimulatedNetwork> scenario) {
+        long[] all = seeds.toArray();
         List<String> failures = new ArrayList<>();
         @Nullable
         Throwable first = null;
-        long begin = only == null ? Long.getLong(FIRST, 1) : only;
-        for (long seed = begin; seed < begin + (only == null ? seeds : 1); seed++) {
-            SimulatedNetwork network = new SimulatedNetwork(seed, only != null);
+        for (long seed : all) {
+            SimulatedNetwork network = new SimulatedNetwork(seed, Boolean.getBoolean("meshd.trace"));
             Throwable failure = failure(network, scenario);
             if (failure != null) {
                 first = first == null ? failure : first;
                 Path report = report(name, seed, network, failure);
                 failures.add(name + " with seed " + seed + ": " + failure.getMessage() + "\n  report: " + report
-                        + "\n  repeat: ./test node 'Mesh*Test' -D" + SEED + "=" + seed);
+                        + "\n  " + TestSeeds.repeat(seed));
             }
         }
         if (first != null) {
-            throw new AssertionError(failures.size() + " of " + seeds + " seeds failed\n" + String.join("\n", failures),
+            throw new AssertionError(failures.size() + " of " + all.length + " seeds failed\n" + String.join("\n", failures),
                     first);
         }
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
+import io.meshd.testing.TestSeeds;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -115,7 +116,7 @@ final class BackupArchiveTest {
 
     @Test
     void randomDamageIsRefusedOrHarmless() throws IOException {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         byte[] tar = sample();
         byte[] expected = BackupArchive.write(read(gzip(tar)));
         Home home = Home.at(Path.of("home").toAbsolutePath());

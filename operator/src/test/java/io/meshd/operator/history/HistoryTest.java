@@ -12,6 +12,7 @@ import io.meshd.operator.control.HistoryReport.LineState;
 import io.meshd.operator.control.HistoryReport.PeerState;
 import io.meshd.operator.control.HistoryRequest;
 import io.meshd.operator.control.Json;
+import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -276,7 +277,7 @@ final class HistoryTest {
         host.run(HOUR, 10).stop();
         Path path = state.resolve(HistoryFile.NAME);
         byte[] sound = Arrays.copyOf(Files.readAllBytes(path), 60 * HistorySlots.BYTES);
-        SplittableRandom random = new SplittableRandom(29);
+        SplittableRandom random = TestSeeds.random(29);
         for (int round = 0; round < 12; round++) {
             ByteBuffer content = ByteBuffer.wrap(sound.clone());
             for (int at = 0; at < sound.length; at += HistorySlots.BYTES) {

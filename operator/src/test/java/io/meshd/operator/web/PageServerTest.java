@@ -9,6 +9,7 @@ import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.FakeNode;
 import io.meshd.operator.control.Json;
 import io.meshd.operator.control.server.ControlServer;
+import io.meshd.testing.TestSeeds;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -286,7 +287,7 @@ final class PageServerTest {
     @Test
     void damagedRequestsCauseNoInternalError() throws IOException {
         String secret = session();
-        SplittableRandom random = new SplittableRandom(29);
+        SplittableRandom random = TestSeeds.random(29);
         for (int i = 0; i < 300; i++) {
             byte[] request = i % 2 == 0
                     ? request("POST /api/action", secret, "{\"action\":\"invite\",\"name\":\"a\",\"endpoint\":\"b:1\"}")

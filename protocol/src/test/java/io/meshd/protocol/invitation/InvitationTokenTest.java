@@ -12,6 +12,7 @@ import io.meshd.protocol.JoinStatement;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.Samples;
 import io.meshd.testing.Property;
+import io.meshd.testing.TestSeeds;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -69,7 +70,7 @@ class InvitationTokenTest {
 
     @Test
     void anyOtherCharacterAnywhereIsFoundOut() {
-        SplittableRandom random = new SplittableRandom(5);
+        SplittableRandom random = TestSeeds.random(5);
         String text = token(random).text();
         for (int at = InvitationToken.SCHEME.length(); at < text.length(); at++) {
             char other = LETTERS.charAt((LETTERS.indexOf(text.charAt(at)) + 1 + random.nextInt(63)) % 64);

@@ -11,6 +11,7 @@ import io.meshd.protocol.Meeting;
 import io.meshd.protocol.Samples;
 import io.meshd.testing.Mails;
 import io.meshd.testing.Property;
+import io.meshd.testing.TestSeeds;
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 final class MailedLineTest {
     private static final List<HostPort> PLACES = List.of(HostPort.parse("198.51.100.1:51821").orThrow());
 
-    private final SplittableRandom seeded = new SplittableRandom(1);
+    private final SplittableRandom seeded = TestSeeds.random(1);
 
     private static String token(SplittableRandom random, boolean hasContact) {
         Identity inviter = Identity.generate(random);

@@ -7,13 +7,14 @@ import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
 import io.meshd.protocol.JoinStatement;
 import io.meshd.protocol.Meeting;
+import io.meshd.testing.TestSeeds;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class MeetingAnswerTest {
-    private final SplittableRandom random = new SplittableRandom(5);
+    private final SplittableRandom random = TestSeeds.random(5);
     private final Identity newcomer = Identity.generate(random);
     private final Identity guest = Identity.generate(random);
     private final Identity inviter = Identity.generate(random);

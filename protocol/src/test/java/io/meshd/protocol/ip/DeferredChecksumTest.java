@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PrefixMapping;
+import io.meshd.testing.TestSeeds;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -36,7 +37,7 @@ class DeferredChecksumTest {
 
     @Test
     void receiverComputesWhatTheSenderLeftOut() {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         for (int i = 0; i < 2_000; i++) {
             int ip = i % 2 == 0 ? V4 : V6;
             byte[] packet = segment(random, ip);
@@ -50,7 +51,7 @@ class DeferredChecksumTest {
 
     @Test
     void otherPacketsStayAsTheyAre() {
-        SplittableRandom random = new SplittableRandom(2);
+        SplittableRandom random = TestSeeds.random(2);
         byte[] wrong = segment(random, V4);
         byte[] fragment = segment(random, V4);
         fragment[IpPacket.V4_FRAGMENT_AT + 1] = 9;

@@ -2,6 +2,7 @@ package io.meshd.protocol.ip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.TestSeeds;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -68,7 +69,7 @@ class TcpSegmentTest {
         byte[] udp = packet(53, 1, 0, 20);
         udp[9] = IpPacket.UDP;
         assertThat(read(udp)).isFalse();
-        SplittableRandom random = new SplittableRandom(7);
+        SplittableRandom random = TestSeeds.random(7);
         for (int i = 0; i < 100_000; i++) {
             byte[] bytes = new byte[20 + random.nextInt(60)];
             random.nextBytes(bytes);

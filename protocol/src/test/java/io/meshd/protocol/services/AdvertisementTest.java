@@ -8,6 +8,7 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.RecordExtension;
+import io.meshd.testing.TestSeeds;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,7 @@ class AdvertisementTest {
     private static final WakeTarget TARGET = new WakeTarget(true, false, 0xee01_0203_04f5L,
             Prefix.parse("192.168.1.0/24").orThrow(), 7);
 
-    private final SplittableRandom random = new SplittableRandom(1);
+    private final SplittableRandom random = TestSeeds.random(1);
     private final Identity identity = Identity.generate(random);
 
     private NodeRecord record(Bytes extension) {

@@ -2,6 +2,7 @@ package io.meshd.protocol.time;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -22,7 +23,7 @@ class DeadlineHeapTest {
 
     @Test
     void knowsTheEarliestOfDeadlinesThatComeMoveAndGo() {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         List<Alarm> alarms = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             alarms.add(new Alarm());

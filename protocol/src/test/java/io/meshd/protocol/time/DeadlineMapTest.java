@@ -2,6 +2,7 @@ package io.meshd.protocol.time;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.TestSeeds;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -49,7 +50,7 @@ class DeadlineMapTest {
 
     @Test
     void itAgreesWithAPlainMap() {
-        SplittableRandom random = new SplittableRandom(3);
+        SplittableRandom random = TestSeeds.random(3);
         DeadlineMap<Integer> tested = new DeadlineMap<>();
         Map<Integer, Long> model = new TreeMap<>();
         for (long now = 0; now < 20_000; now++) {

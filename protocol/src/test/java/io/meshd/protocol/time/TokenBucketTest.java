@@ -2,6 +2,7 @@ package io.meshd.protocol.time;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.TestSeeds;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -27,7 +28,7 @@ final class TokenBucketTest {
 
     @Test
     void neverGivesMoreThanBurstAndRateOverAnyTime() {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         TokenBucket bucket = new TokenBucket(10, 4);
         long start = -100 * SECONDS;
         long now = start;

@@ -8,6 +8,7 @@ import io.meshd.identity.Digests;
 import io.meshd.identity.Identity;
 import io.meshd.protocol.WireReader;
 import io.meshd.protocol.WireWriter;
+import io.meshd.testing.TestSeeds;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.SplittableRandom;
@@ -17,7 +18,7 @@ class MeshRootTest {
 
     private static final Instant NOW = Instant.parse("2031-01-01T00:00:00Z");
 
-    private final SplittableRandom random = new SplittableRandom(1);
+    private final SplittableRandom random = TestSeeds.random(1);
     private final CertificateKey issuer = CertificateKey.generate(random);
     private final MeshRoot root = MeshRoot.create("mesh", NOW, issuer, random);
     private final LeafCertificate leaf = new LeafCertificate(root, "wiki", CertificateKey.generate(random).point(),

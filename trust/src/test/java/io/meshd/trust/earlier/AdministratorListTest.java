@@ -6,6 +6,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.AdministratorList;
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Two administrators, or the recovery key, decide who is one; all nodes come to the same list. */
 class AdministratorListTest {
-    private final SplittableRandom random = new SplittableRandom(7);
+    private final SplittableRandom random = TestSeeds.random(7);
     private final Identity alpha = Identity.generate(random);
     private final Identity beta = Identity.generate(random);
     private final Identity gamma = Identity.generate(random);

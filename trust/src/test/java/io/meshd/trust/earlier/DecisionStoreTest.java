@@ -9,6 +9,7 @@ import io.meshd.protocol.Introduction;
 import io.meshd.protocol.MemberDecision;
 import io.meshd.protocol.Removal;
 import io.meshd.testing.Property;
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Decisions lead to the same result in whatever order they arrive. */
 class DecisionStoreTest {
-    private final SplittableRandom random = new SplittableRandom(11);
+    private final SplittableRandom random = TestSeeds.random(11);
     private final Identity alpha = Identity.generate(random);
     private final Identity beta = Identity.generate(random);
     private final Identity recovery = Identity.generate(random);

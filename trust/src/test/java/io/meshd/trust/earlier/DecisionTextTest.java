@@ -7,6 +7,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.Introduction;
 import io.meshd.protocol.Removal;
+import io.meshd.testing.TestSeeds;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** What a daemon knows of decisions comes back after a restart, and a damaged line costs only itself. */
 class DecisionTextTest {
-    private final SplittableRandom random = new SplittableRandom(3);
+    private final SplittableRandom random = TestSeeds.random(3);
     private final Identity alpha = Identity.generate(random);
     private final Identity beta = Identity.generate(random);
     private final PublicKey phone = Identity.generate(random).publicKey();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.protocol.Frame;
+import io.meshd.testing.TestSeeds;
 import io.meshd.trust.Facts;
 import java.time.Instant;
 import java.util.Arrays;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TicketsTest {
-    private final SplittableRandom random = new SplittableRandom(1);
+    private final SplittableRandom random = TestSeeds.random(1);
     private final Identity signer = Identity.generate(random);
     private final Identity host = Identity.generate(random);
     private final Tickets tickets = new Tickets();

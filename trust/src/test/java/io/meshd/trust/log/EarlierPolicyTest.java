@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.PublicKey;
+import io.meshd.testing.TestSeeds;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.Ports;
 import io.meshd.trust.policy.Statement;
@@ -67,7 +68,7 @@ class EarlierPolicyTest {
     }
 
     private Signer play(int seed, boolean areApart) {
-        random = new SplittableRandom(seed);
+        random = TestSeeds.random(seed);
         Signer alpha = new Signer(random);
         alpha.decide(Signer.admission(alpha.key, "alpha"));
         alpha.decide(new Change.Begin());

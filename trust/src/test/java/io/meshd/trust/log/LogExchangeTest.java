@@ -3,6 +3,7 @@ package io.meshd.trust.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.TestSeeds;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
@@ -42,7 +43,7 @@ final class LogExchangeTest {
         mesh.run(300 * SECOND);
         assertThat(slow.bytes).isLessThan(10_000);
 
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         mesh.loses = _ -> random.nextInt(3) == 0;
         mesh.run(600 * SECOND);
 

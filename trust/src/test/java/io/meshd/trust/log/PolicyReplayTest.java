@@ -10,6 +10,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.WireReader;
 import io.meshd.protocol.WireWriter;
+import io.meshd.testing.TestSeeds;
 import io.meshd.trust.Facts;
 import io.meshd.trust.TakenNames;
 import io.meshd.trust.policy.MeshPolicy;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.Test;
 
 class PolicyReplayTest {
 
-    private final SplittableRandom random = new SplittableRandom(1);
+    private final SplittableRandom random = TestSeeds.random(1);
     private final Identity recovery = Identity.generate(random);
     private final Signer alpha = new Signer(random);
     private final Signer beta;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
+import io.meshd.testing.TestSeeds;
 import io.meshd.trust.Facts;
 import io.meshd.trust.replay.Roster;
 import java.time.Instant;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** What a thief can sign beyond the commands changes nothing that the rules of trust promise. */
 final class ReplayTest {
-    private final SplittableRandom random = new SplittableRandom(1);
+    private final SplittableRandom random = TestSeeds.random(1);
     private final Identity recovery = Identity.generate(random);
     private final Signer alpha = new Signer(random);
     private final Signer beta;

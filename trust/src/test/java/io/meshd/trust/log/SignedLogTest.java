@@ -9,6 +9,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.WireWriter;
+import io.meshd.testing.TestSeeds;
 import io.meshd.trust.Facts;
 import io.meshd.trust.TrustMemory;
 import io.meshd.trust.TrustText;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** What a log takes from peers, and what it keeps over a restart. */
 final class SignedLogTest {
-    private final SplittableRandom random = new SplittableRandom(1);
+    private final SplittableRandom random = TestSeeds.random(1);
     private final Signer alpha = new Signer(random);
     private final Signer beta = alpha.admit("beta", random);
     private final Signer gamma = alpha.admit("gamma", random);

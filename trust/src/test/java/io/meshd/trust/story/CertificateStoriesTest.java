@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.PublicKey;
+import io.meshd.testing.TestSeeds;
 import io.meshd.trust.CertificateCommands;
 import io.meshd.trust.PolicyCommands;
 import io.meshd.trust.certificates.CertificateKey;
@@ -112,7 +113,7 @@ class CertificateStoriesTest {
     }
 
     static LongStream seeds() {
-        return LongStream.range(0, Integer.getInteger("meshd.stories", 4));
+        return TestSeeds.of(4);
     }
 
     @ParameterizedTest

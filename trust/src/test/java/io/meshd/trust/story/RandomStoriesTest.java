@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.meshd.testing.TestSeeds;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
@@ -16,39 +17,39 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** {@code -Dmeshd.stories=N} tells N stories and N/3 of offices; {@code -Dmeshd.story=SEED} only that one. */
+/** Compares hosts with the model in generated stories. A story with a negative seed is about an office. */
 @Tag("slow")
 class RandomStoriesTest {
-    private static final int STORIES = 100;
-    private static final int TAKEOVERS = 60;
+    private static final int STORIES = 30;
+    private static final int OFFICES = 12;
+    private static final int TAKEOVERS = 30;
     private static final int SEARCHED_MAX = 500;
     /** Four hosts need six steps to meet, and three more to become administrators. */
     private static final int SHRUNK_STEPS_MAX = 14;
 
     @Test
     void hostsAgreeWithTheModel() {
-        Long only = Long.getLong("meshd.story");
-        int stories = Integer.getInteger("meshd.stories", STORIES);
-        agree(only == null ? LongStream.range(-stories / 3, stories) : LongStream.of(only));
+        agree(TestSeeds.of(STORIES));
+    }
+
+    @Test
+    void hostsOfAnOfficeAgreeWithTheModel() {
+        agree(TestSeeds.of(OFFICES).map(seed -> -seed));
     }
 
     @Test
     @Tag("long")
     @Tag("nightly")
     void hostsAgreeInFurtherStories() {
-        agree(LongStream.range(STORIES, 3 * STORIES));
+        agree(LongStream.range(-10 * OFFICES, 10 * STORIES));
     }
 
     @Test
+    @Tag("long")
     void aMemberTakesOverFromLostAdministrators() {
-        Long only = Long.getLong("meshd.story");
-        int stories = Integer.getInteger("meshd.stories", TAKEOVERS);
-        Set<TakeoverStory.Turn> seen = (only == null
-                ? LongStream.range(-stories / 2, stories / 2)
-                : LongStream.of(only))
-                .parallel().mapToObj(seed -> new TakeoverStory(seed, false).play()).flatMap(Set::stream)
+        Set<TakeoverStory.Turn> seen = TestSeeds.of(TAKEOVERS).flatMap(seed -> LongStream.of(seed, -seed)).parallel().mapToObj(seed -> new TakeoverStory(seed, false).play()).flatMap(Set::stream)
                 .collect(Collectors.toSet());
-        if (only == null) {
+        if (TestSeeds.areUsual()) {
             assertThat(seen).containsExactlyInAnyOrder(TakeoverStory.Turn.values());
         }
     }
@@ -63,8 +64,8 @@ class RandomStoriesTest {
     private static void agree(LongStream seeds) {
         seeds.parallel().mapToObj(StoryGenerator::story).map(story -> story.play(new SimulatedHosts(story)))
                 .filter(Optional::isPresent).findFirst().flatMap(Function.identity())
-                .ifPresent(failure -> fail("%s%nrepeat it with: ./test trust RandomStoriesTest -Dmeshd.story=%d",
-                        Story.shrink(failure, SimulatedHosts::new), failure.story().seed()));
+                .ifPresent(failure -> fail("%s%nrepeat it with: ./test trust RandomStoriesTest -Dmeshd.seed=%d",
+                        Story.shrink(failure, SimulatedHosts::new), Math.abs(failure.story().seed())));
     }
 
     @ParameterizedTest

@@ -8,6 +8,7 @@ import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.KeyRenewal;
+import io.meshd.testing.TestSeeds;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.ThisHost;
 import io.meshd.trust.TrustDisk;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Another thread of the daemon saves the new keys that peers tell. */
 final class RenewalRaceTest {
-    private final SplittableRandom random = new SplittableRandom(1);
+    private final SplittableRandom random = TestSeeds.random(1);
     private final MemoryDisk disk = new MemoryDisk(Identity.generate(random), "alpha");
 
     @Test

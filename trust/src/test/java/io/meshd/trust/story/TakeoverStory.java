@@ -81,8 +81,8 @@ final class TakeoverStory {
             tell();
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(
-                    "%s%n  then:%n  %s%n=> %s%nrepeat it with: ./test trust RandomStoriesTest -Dmeshd.story=%d"
-                            .formatted(story, String.join("\n  ", transcript), e, seed),
+                    "%s%n  then:%n  %s%n=> %s%nrepeat it with: ./test trust RandomStoriesTest -Dmeshd.seed=%d"
+                            .formatted(story, String.join("\n  ", transcript), e, Math.abs(seed)),
                     e);
         }
         return turns;

@@ -15,6 +15,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.TunnelPrivateKey;
 import io.meshd.operator.cli.Shell;
 import io.meshd.operator.cli.common.NodeRunner;
+import io.meshd.testing.TestSeeds;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -348,7 +349,7 @@ final class DeviceCommandTest {
     /** With the usual mask pattern, the tenth of these codes could not be read. */
     @Test
     void qrCodeIsReadWhateverTheKeys() throws Exception {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = TestSeeds.random(1);
         for (int i = 0; i < 10; i++) {
             byte[] keys = new byte[96];
             random.nextBytes(keys);

@@ -20,8 +20,9 @@ import io.meshd.operator.control.NotRunningException;
 import io.meshd.operator.control.PingReport;
 import io.meshd.operator.control.PingRequest;
 import io.meshd.operator.control.PlanRequest;
-import io.meshd.operator.control.ReloadReport;
 import io.meshd.operator.control.PolicyRequest;
+import io.meshd.operator.control.ReloadReport;
+import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
@@ -270,7 +271,7 @@ final class ControlServerTest {
     @Test
     void survivesRandomBytes() throws Exception {
         start();
-        SplittableRandom random = new SplittableRandom(42);
+        SplittableRandom random = TestSeeds.random(42);
         for (int i = 0; i < 200; i++) {
             byte[] bytes = new byte[random.nextInt(300)];
             random.nextBytes(bytes);

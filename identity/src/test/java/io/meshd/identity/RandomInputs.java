@@ -3,27 +3,9 @@ package io.meshd.identity;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 
-/**
- * Checks properties with many random seeds and reports the seed that broke one; {@code -Dmeshd.seed=N} runs only that
- * seed.
- */
-final class RandomSeeds {
-    interface Check {
-        void with(SplittableRandom random) throws Exception;
-    }
-
-    private RandomSeeds() {}
-
-    static void forAll(int runs, Check check) {
-        Long only = Long.getLong("meshd.seed");
-        for (long seed = only == null ? 0 : only; seed < (only == null ? runs : only + 1); seed++) {
-            try {
-                check.with(new SplittableRandom(seed));
-            } catch (Exception | AssertionError e) {
-                throw new AssertionError("with -Dmeshd.seed=" + seed + ": " + e.getMessage(), e);
-            }
-        }
-    }
+/** Makes random input for the parsers of this module. */
+final class RandomInputs {
+    private RandomInputs() {}
 
     /** A text with some characters changed, deleted or inserted. Most new characters have a meaning to parsers. */
     static String mutated(SplittableRandom random, String original) {

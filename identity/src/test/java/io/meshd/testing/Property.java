@@ -2,13 +2,8 @@ package io.meshd.testing;
 
 import java.util.Arrays;
 import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Checks a property with many random seeds, the same in every run, and reports the seed that broke it.
- *
- * <p>{@code -Dmeshd.seed=N} runs only that seed; {@code -Dmeshd.runs=N} multiplies the number of seeds, for long runs.
- */
+/** Checks a property with many random cases. {@link TestSeeds} says which. */
 public final class Property {
     /** One check with its own random generator. It throws when the property does not hold. */
     @FunctionalInterface
@@ -16,35 +11,17 @@ public final class Property {
         void with(SplittableRandom random) throws Exception;
     }
 
-    private static final String SEED = "meshd.seed";
-    private static final String RUNS = "meshd.runs";
-
     private Property() {}
 
-    /** Checks with the seeds 0 to {@code runs} − 1. */
+    /** Checks so many cases, each with a generator of its own. */
     public static void forAll(int runs, Check check) {
-        Long only = Long.getLong(SEED);
-        if (only != null) {
-            run(only, check);
-            return;
-        }
-        long all = (long) runs * Integer.getInteger(RUNS, 1);
-        for (long seed = 0; seed < all; seed++) {
-            run(seed, check);
-        }
-    }
-
-    private static void run(long seed, Check check) {
-        @Nullable
-        Throwable failure = null;
-        try {
-            check.with(new SplittableRandom(seed));
-        } catch (Exception | AssertionError e) {
-            failure = e;
-        }
-        if (failure != null) {
-            throw new AssertionError("with seed " + seed + " (repeat with -D" + SEED + "=" + seed + "): "
-                    + failure.getMessage(), failure);
+        long first = TestSeeds.varied(0);
+        for (long seed = first; seed < first + runs; seed++) {
+            try {
+                check.with(new SplittableRandom(seed));
+            } catch (Exception | AssertionError e) {
+                throw new AssertionError("with SplittableRandom(" + seed + "): " + e.getMessage(), e);
+            }
         }
     }
 
