@@ -383,7 +383,7 @@ public final class PortSearch {
             // A laptop without a relay needs a search each time that it wakes.
             if (current.isSpent && isOnlyWay && peerPaths != null
                     && peerPaths.isAliveAt(at -> at.getAddress().equals(current.outside))) {
-                budget.refund(current.peer, current.outside);
+                budget.refund(nowNanos, current.peer, current.outside);
             }
             end(nowNanos, current, "a direct path works", out);
             return;

@@ -3,7 +3,9 @@ package io.meshd.nat;
 import io.meshd.identity.PublicKey;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -31,11 +33,22 @@ final class SearchBudget {
 
     /** Most of these to one address from one network of this node, so that several hosts of a home have their turn. */
     static final int PER_TARGET_MAX = 3;
+    /**
+     * Replaces both limits where a search has found the peer before, because no victim is there. A search also fails if a
+     * laptop sleeps or a host is busy with another, and that happens three times in a row.
+     */
+    static final int PER_FOUND_PEER_MAX = 6;
+    /** Providers give an address to somebody else after a day. */
+    static final long FOUND_NANOS = 24 * PERIOD_NANOS;
 
     /** Pause after a search that a busy router or host ended soon after it began. */
     static final long PAUSE_NANOS = 30_000_000_000L;
 
     private final ArrayDeque<Spent> spent = new ArrayDeque<>();
+    /** Where a search has last found each peer. */
+    private final Map<PublicKey, Found> found = new HashMap<>();
+
+    private record Found(InetAddress address, long atNanos) {}
 
     /** One search; {@code target} is null if nothing was sent. */
     private record Spent(PublicKey peer, Set<InetAddress> network, @Nullable InetAddress target, long atNanos,
@@ -52,9 +65,13 @@ final class SearchBudget {
         }
         List<Spent> here = spent.stream().filter(past -> past.network.equals(network)).toList();
         List<Spent> there = here.stream().filter(past -> target.equals(past.target)).toList();
-        return spent.size() < SEARCHES_MAX && there.size() < PER_TARGET_MAX
+        found.values().removeIf(one -> nowNanos - one.atNanos >= FOUND_NANOS);
+        Found last = found.get(peer);
+        boolean wasThere = last != null && last.address.equals(target);
+        return spent.size() < SEARCHES_MAX && (wasThere || there.size() < PER_TARGET_MAX)
                 && there.stream().noneMatch(past -> past.peer.equals(peer) && nowNanos - past.againNanos < 0)
-                && here.stream().filter(past -> past.peer.equals(peer)).count() < PER_PEER_MAX;
+                && here.stream().filter(past -> past.peer.equals(peer))
+                        .count() < (wasThere ? PER_FOUND_PEER_MAX : PER_PEER_MAX);
     }
 
     /**
@@ -76,7 +93,8 @@ final class SearchBudget {
     }
 
     /** Takes back the searches for a peer that has answered from this address. So it is no victim's. */
-    void refund(PublicKey peer, InetAddress target) {
+    void refund(long nowNanos, PublicKey peer, InetAddress target) {
+        found.put(peer, new Found(target, nowNanos));
         spent.removeIf(past -> past.peer.equals(peer) && (past.target == null || past.target.equals(target)));
     }
 

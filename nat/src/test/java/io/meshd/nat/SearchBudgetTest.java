@@ -94,4 +94,26 @@ class SearchBudgetTest {
         }
         assertThat(allowed).isEqualTo(SearchBudget.SEARCHES_MAX);
     }
+
+    @Test
+    void aPeerGetsFurtherSearchesOnlyWhereItWasFoundWithinADay() {
+        budget.refund(now, ALPHA, place(50));
+
+        assertThat(failedSearchesInAnHour(ALPHA, 50)).isEqualTo(SearchBudget.PER_FOUND_PEER_MAX);
+        assertThat(failedSearchesInAnHour(ALPHA, 51)).isEqualTo(SearchBudget.PER_PEER_MAX);
+        assertThat(failedSearchesInAnHour(BETA, 50)).isEqualTo(SearchBudget.PER_PEER_MAX);
+        now += SearchBudget.FOUND_NANOS;
+        assertThat(failedSearchesInAnHour(ALPHA, 50)).isEqualTo(SearchBudget.PER_PEER_MAX);
+    }
+
+    private int failedSearchesInAnHour(PublicKey peer, int target) {
+        int searches = 0;
+        while (searches < 100 && spend(peer, HOME, target)) {
+            budget.cutShort(now, peer);
+            now += SearchBudget.PAUSE_NANOS;
+            searches++;
+        }
+        now += SearchBudget.PERIOD_NANOS;
+        return searches;
+    }
 }
