@@ -398,6 +398,10 @@ final class ModelScope {
         if (hasRecovery ? mesh.administrators.size() == 1 : own(step.host(), mesh).anyMatch(same::contains)) {
             return false;
         }
+        // Beside the recovery key, a vote that it did not know counts only if its hash puts it first.
+        if (hasRecovery && same.stream().anyMatch(vote -> !model.hosts[step.host()].sure.get(vote.id()))) {
+            return false;
+        }
         return round == whole().changes.size()
                 ? model.decided.stream().noneMatch(one -> one.act() == Act.WITHDRAW && one.round() == round
                         && !model.hosts[step.host()].sure.get(one.id()))

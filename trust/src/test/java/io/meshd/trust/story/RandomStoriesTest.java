@@ -47,7 +47,8 @@ class RandomStoriesTest {
     @Test
     @Tag("long")
     void aMemberTakesOverFromLostAdministrators() {
-        Set<TakeoverStory.Turn> seen = TestSeeds.of(TAKEOVERS).flatMap(seed -> LongStream.of(seed, -seed)).parallel().mapToObj(seed -> new TakeoverStory(seed, false).play()).flatMap(Set::stream)
+        Set<TakeoverStory.Turn> seen = TestSeeds.of(TAKEOVERS).flatMap(seed -> LongStream.of(seed, -seed)).parallel()
+                .mapToObj(seed -> new TakeoverStory(seed, false).play()).flatMap(Set::stream)
                 .collect(Collectors.toSet());
         if (TestSeeds.areUsual()) {
             assertThat(seen).containsExactlyInAnyOrder(TakeoverStory.Turn.values());

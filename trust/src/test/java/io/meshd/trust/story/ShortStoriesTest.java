@@ -59,6 +59,20 @@ class ShortStoriesTest {
     }
 
     @Test
+    void hostsAgreeAfterAnAdministratorIsRemovedOnBothSidesOfAPartition() {
+        admit(ALPHA, BETA, DELTA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        step(BETA, Kind.ADMIN_ADD, DELTA, RECOVERY);
+        cutOff(DELTA);
+        step(ALPHA, Kind.ALLOW, ALPHA);
+        step(BETA, Kind.ADMIN_REMOVE, ALPHA);
+        assertThat(scope.predicts(new Step(Kind.ADMIN_REMOVE, DELTA, ALPHA, RECOVERY))).isFalse();
+        open(DELTA, Kind.ADMIN_REMOVE, ALPHA, RECOVERY);
+        open(ALPHA, Kind.PARTITION, ALPHA, 0);
+        assertHostsAgreeWithTheModel();
+    }
+
+    @Test
     void aNewKeyByAReplacedRecoveryLineCountsOnlyAfterTheOffice() {
         admit(ALPHA, BETA, GAMMA);
         step(ALPHA, Kind.ADMIN_ADD, BETA);
