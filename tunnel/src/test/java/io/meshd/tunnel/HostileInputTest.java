@@ -4,6 +4,7 @@ import static io.meshd.tunnel.TunnelSimulation.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import com.code_intelligence.jazzer.junit.Lifecycle;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.ip.IpPacket;
 import io.meshd.testing.TestSeeds;
@@ -130,7 +131,7 @@ class HostileInputTest {
         assertThat(b.delivered).hasSize(3);
     }
 
-    @FuzzTest
+    @FuzzTest(lifecycle = Lifecycle.PER_EXECUTION)
     void survivesAnyDatagram(byte[] datagram) {
         a.add(b);
         b.add(a);
@@ -140,7 +141,7 @@ class HostileInputTest {
         assertStillTalking();
     }
 
-    @FuzzTest
+    @FuzzTest(lifecycle = Lifecycle.PER_EXECUTION)
     void survivesAnyHandshakeMessageWithAValidFirstMac(byte[] content) {
         a.add(b);
         b.add(a);

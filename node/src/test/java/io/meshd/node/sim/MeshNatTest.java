@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.PathClass;
+import io.meshd.testing.SuccessRate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -29,7 +30,7 @@ class MeshNatTest {
     /** Time for rounds of signals, the search, and earlier searches of others with the same hosts. */
     private static final long SEARCH_NANOS = 180 * SECOND;
     /** At most one search in 20 may fail. By chance, one in 80 is expected to fail. */
-    private static final int MISSED_DIVISOR = 20;
+    private static final int FOUND_PERCENT_MIN = 95;
 
     @Test
     @Tag("long")
@@ -150,8 +151,7 @@ class MeshNatTest {
     @Test
     @Tag("long")
     void whoKnowsThatItsNatIsHardIsSearched() {
-        List<String> missed = new ArrayList<>();
-        int[] searched = new int[1];
+        SuccessRate found = new SuccessRate(FOUND_PERCENT_MIN);
         Simulation.run("nat-search", SEEDS, network -> {
             start(network, new RandomTopology(network).settle());
             network.run(SETTLING_NANOS);
@@ -159,18 +159,14 @@ class MeshNatTest {
                 for (SimulatedHost easy : network.hosts()) {
                     boolean wasRested = searches(hard) == 0 && searches(easy) == 0;
                     if (isToSearch(hard, easy) && (wasRested || hasSearched(hard, easy) || hasSearched(easy, hard))) {
-                        searched[0]++;
+
                         String story = find(network, hard, easy);
-                        if (story != null) {
-                            missed.add("seed " + network.seed + ": " + story);
-                        }
+                        found.add(network.seed, story == null, String.valueOf(story));
                     }
                 }
             }
         });
-        System.out.println(searched[0] + " pairs searched, " + missed.size() + " not found");
-        missed.forEach(System.out::println);
-        assertThat(missed).hasSizeLessThanOrEqualTo(searched[0] / MISSED_DIVISOR);
+        found.require();
     }
 
     private static long searches(SimulatedHost host) {

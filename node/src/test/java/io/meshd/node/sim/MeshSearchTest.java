@@ -2,12 +2,12 @@ package io.meshd.node.sim;
 
 import static io.meshd.node.sim.SimulatedNetwork.MILLI;
 import static io.meshd.node.sim.SimulatedNetwork.SECOND;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.nat.PathCounters;
 import io.meshd.node.RelaySettings;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.PathClass;
+import io.meshd.testing.SuccessRate;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -19,8 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class MeshSearchTest {
-    /** The required success rate is stated for 1,000 searches. Each takes half a second here, so builds make fewer. */
-    private static final int SEARCHES = 40;
+    private static final int SEARCHES = 100;
     private static final int FOUND_PERCENT_MIN = 95;
     private static final int FLOWS_A_SECOND_MAX = 200;
     /** The probes of a search, predicted ports, and the node's usual traffic during the search. */
@@ -106,12 +105,12 @@ class MeshSearchTest {
     @Tag("long")
     @Tag("nightly")
     void randomPortsAreFoundWithinTheBudget() {
-        int[] found = new int[1];
+        SuccessRate found = new SuccessRate(FOUND_PERCENT_MIN);
         Simulation.run("search", SEARCHES, network -> {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.PORT_RESTRICTED);
             meeting.start();
 
-            found[0] += meeting.findsADirectPath(FIND_NANOS) ? 1 : 0;
+            found.add(network.seed, meeting.findsADirectPath(FIND_NANOS), "no direct path");
 
             network.run(SETTLING_NANOS);
             Invariants.require(meeting.flows() <= FLOWS_MAX, meeting.flows() + " flows");
@@ -120,8 +119,7 @@ class MeshSearchTest {
             Invariants.require(meeting.alpha.extraSockets() <= KEPT_MAX,
                     meeting.alpha.extraSockets() + " sockets are left");
         });
-        System.out.println(found[0] + " of " + SEARCHES + " searches found a direct path");
-        assertThat(found[0]).isGreaterThanOrEqualTo(SEARCHES * FOUND_PERCENT_MIN / 100);
+        found.require();
     }
 
     @Test
