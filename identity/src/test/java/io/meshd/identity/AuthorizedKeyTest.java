@@ -156,7 +156,8 @@ class AuthorizedKeyTest {
     }
 
     private static AuthorizedKey member(SplittableRandom random) {
-        return new AuthorizedKey.Member("n" + random.nextInt(9), RandomInputs.key(random.nextInt(500)), prefixes(random),
+        return new AuthorizedKey.Member("n" + random.nextInt(9), RandomInputs.key(random.nextInt(500)),
+                prefixes(random),
                 random.nextBoolean(), random.nextBoolean(),
                 random.nextBoolean() ? null : Expiry.at(Instant.ofEpochMilli(random.nextLong(1L << 42))),
                 random.nextBoolean() ? null : new HostPort("h" + random.nextInt(9), random.nextInt(1, 65536)),

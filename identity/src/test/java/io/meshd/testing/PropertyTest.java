@@ -20,7 +20,8 @@ class PropertyTest {
             if (random.nextLong() == third) {
                 throw new IOException("broken");
             }
-        })).isInstanceOf(AssertionError.class).hasMessageContaining("SplittableRandom(2)").hasMessageContaining("broken")
+        })).isInstanceOf(AssertionError.class).hasMessageContaining("SplittableRandom(2)")
+                .hasMessageContaining("broken")
                 .hasCauseInstanceOf(IOException.class);
     }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
-import io.meshd.testing.TestSeeds;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -184,7 +183,7 @@ class UdpPortTest {
         UdpSettings settings = offload ? UdpSettings.onPort(0) : UdpSettings.onPort(0).withoutOffload();
         UdpPort a = open(settings);
         UdpPort b = open(settings);
-        SplittableRandom random = TestSeeds.random(3);
+        SplittableRandom random = new SplittableRandom(3);
         UdpSender sender = a.newSender(100);
         DatagramBatch batch = socket(b, false).newBatch();
         int sent = 0;

@@ -72,7 +72,6 @@ public final class StateFiles {
     private static final int FILE_BYTES_MAX = 16 << 20;
     /** Membership accepts numbers of runs below this: milliseconds until the year 10889. */
     private static final long EPOCH_MAX = 1L << 48;
-    private static final int DHT_NODES_ENOUGH = 8;
     private static final int MAPPING_SECRET_BYTES = 16;
     private static final Pattern MAPPING_SECRET = Pattern.compile("[0-9a-f]{" + 2 * MAPPING_SECRET_BYTES + "}");
 
@@ -294,10 +293,7 @@ public final class StateFiles {
 
     /** Saves secrets and the first nodes at once. Nodes come and go all the time, and any few of them will do. */
     void writeDht(DhtMemory memory) {
-        DhtMemory secrets = new DhtMemory(List.of(), memory.inbox(), memory.peers().stream()
-                .map(peer -> new DhtMemory.Partner(peer.key(), peer.pairs(), peer.inbox(), peer.isExposed(), 0))
-                .toList());
-        offer(DHT, DhtMemoryText.text(memory), List.of(secrets, Math.min(memory.nodes().size(), DHT_NODES_ENOUGH)));
+        offer(DHT, DhtMemoryText.text(memory), memory.essence());
     }
 
     /** The prefixes that had routes when this was last saved. A daemon that was killed may have left these routes. */

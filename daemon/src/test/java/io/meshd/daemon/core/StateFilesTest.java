@@ -148,6 +148,8 @@ class StateFilesTest {
         assertThat(files.knownPeers()).isEqualTo(moved);
         files.writeDht(exposed);
         assertThat(files.dht()).isEqualTo(exposed);
+        files.writeDht(new DhtMemory(all, true, exposed.inbox(), exposed.peers()));
+        assertThat(files.dht().nodes()).isEqualTo(all);
     }
 
     private static DhtMemory dht(PublicKey peer, List<InetSocketAddress> nodes, boolean isExposed, long seenSeconds) {

@@ -110,6 +110,10 @@ public final class DhtClient {
         return slot;
     }
 
+    boolean isLooking() {
+        return slots.stream().anyMatch(DhtSlot::isLookingInReached);
+    }
+
     /** Whether nodes of one of the DHTs answer. */
     public boolean isReached() {
         return families.stream().anyMatch(DhtFamily::isReached);

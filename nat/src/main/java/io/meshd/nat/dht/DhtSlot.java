@@ -103,6 +103,11 @@ public final class DhtSlot {
                 && families.stream().noneMatch(copies -> !copies.isLooking() && !copies.nodes().isEmpty());
     }
 
+    /** Whether a lookup runs or waits in any DHT that answers. */
+    boolean isLookingInReached() {
+        return !isClosed && families.stream().anyMatch(copies -> copies.family.isReached() && copies.isLooking());
+    }
+
     /** The nodes that store the slot, the nearest of each DHT first. */
     public List<InetSocketAddress> nodes() {
         return families.stream().flatMap(copies -> copies.nodes().stream()).map(DhtNode::at).toList();

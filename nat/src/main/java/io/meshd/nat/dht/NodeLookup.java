@@ -1,5 +1,6 @@
 package io.meshd.nat.dht;
 
+import io.meshd.identity.Bytes;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
@@ -8,9 +9,11 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +63,8 @@ final class NodeLookup {
         final List<Witness> witnesses = new ArrayList<>();
         boolean isWalked;
         boolean hasAnswered;
+        /** Whether it has answered this lookup, and not only an earlier one. */
+        boolean isAlive;
         Reading reading = Reading.UNASKED;
         long askedNanos;
 
@@ -125,6 +130,13 @@ final class NodeLookup {
         nodes.reversed().forEach(start.unasked::addFirst);
     }
 
+    /** The nodes that have answered and have at most this rank, one of each subnet. */
+    List<InetSocketAddress> answeredWithin(long rank) {
+        Set<Bytes> subnets = new HashSet<>();
+        return nearest.stream().filter(one -> one.isAlive && one.rank <= rank).map(one -> one.node.at())
+                .filter(at -> subnets.add(DhtNode.subnet(at))).limit(SlotCopies.COPIES * ASKED_PER_COPY).toList();
+    }
+
     private Known learn(DhtNode node) {
         return known.computeIfAbsent(node.at().getAddress(), _ -> {
             Known one = new Known(node, node.rank(target));
@@ -155,7 +167,8 @@ final class NodeLookup {
                 next.remove();
             } else if (family.take(nowNanos, node)) {
                 next.remove();
-                steps++;
+                // After an absence most starts are gone, which must not shorten the walks.
+                steps += hop.equals(start) ? 0 : 1;
                 waiting++;
                 hop.asked.put(node, nowNanos);
                 if (one != null) {
@@ -179,6 +192,7 @@ final class NodeLookup {
         }
         Known sender = learn(new DhtNode(id, from));
         sender.hasAnswered = true;
+        sender.isAlive = sender.node.at().equals(from);
         sender.isWalked = true;
         boolean isStart = hop.equals(start);
         // A bootstrap node names any nodes, not nearer ones.
@@ -232,6 +246,7 @@ final class NodeLookup {
             boolean stores = reply != null && reply.token() != null && one.node.id().equals(reply.id());
             one.reading = stores ? Reading.STORES : Reading.USELESS;
             if (reply != null) {
+                one.isAlive = true;
                 witness.credit++;
                 List<DhtNode> _ = named(reply);
             }

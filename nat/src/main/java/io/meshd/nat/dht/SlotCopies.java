@@ -276,27 +276,31 @@ final class SlotCopies {
         if (lookup == null && !slot.pace().budget().isSpent(nowNanos)
                 && Deadlines.isDue(nextLookupNanos(nowNanos), nowNanos)) {
             isLookupWanted = false;
-            List<InetSocketAddress> starts = family.starts(random);
-            if (family.isSilent() && failures > 1) {
-                Collections.shuffle(starts, random);
-                starts = starts.subList(0, Math.min(starts.size(), STARTS_WHEN_SILENT));
-            }
-            if (starts.size() < COPIES || failures > 0) {
-                bootstrap.want(nowNanos);
-            }
-            lookup = new NodeLookup(family, slot.key.target(),
-                    Stream.concat(starts.stream(), bootstrap.addresses(family.isV6).stream()).toList(), nodes(),
-                    slot.pace().budget(), this::read);
+            lookup = new NodeLookup(family, slot.key.target(), starts(nowNanos), nodes(), slot.pace().budget(),
+                    this::read);
+        }
+        if (lookup != null && (family.remembered.size() < COPIES || failures > 0 || family.isSilent())) {
+            bootstrap.want(nowNanos);
         }
         NodeLookup running = lookup;
         if (running != null && !running.advance(nowNanos)) {
             lookup = null;
             lookedNanos = nowNanos;
             failures = isLacking() ? Math.min(RETRY_DOUBLINGS_MAX, failures + 1) : 0;
-            if (family.isReached()) {
-                copies.forEach(copy -> family.remember(copy.node.at()));
+            if (family.isReached() && !copies.isEmpty()) {
+                family.remembered.found(nowNanos, running.answeredWithin(copies.getLast().rank));
             }
         }
+    }
+
+    private List<InetSocketAddress> starts(long nowNanos) {
+        if (!family.isSilent() || failures <= 1) {
+            return family.remembered.starts(nowNanos, bootstrap.addresses(family.isV6), random);
+        }
+        List<InetSocketAddress> all = new ArrayList<>(family.nodes());
+        Collections.shuffle(all, random);
+        return Stream.concat(all.stream().limit(STARTS_WHEN_SILENT), bootstrap.addresses(family.isV6).stream())
+                .toList();
     }
 
     private boolean isLacking() {

@@ -9,17 +9,34 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a host keeps over a restart to meet its peers through the DHT.
  *
- * @param nodes those of the DHT that have answered, the latest last
- * @param inbox the secret of its own inbox; null before the DHT was first used
- * @param peers all that may know this secret
+ * @param nodes       those of the DHT that have answered, the latest last
+ * @param isRefreshed whether this run has collected a full set of nodes; it is not saved
+ * @param inbox       the secret of its own inbox; null before the DHT was first used
+ * @param peers       all that may know this secret
  */
-public record DhtMemory(List<InetSocketAddress> nodes, @Nullable SlotSecret inbox, List<Partner> peers) {
+public record DhtMemory(List<InetSocketAddress> nodes, boolean isRefreshed, @Nullable SlotSecret inbox,
+        List<Partner> peers) {
 
     public static final DhtMemory EMPTY = new DhtMemory(List.of(), null, List.of());
+    /** With so many nodes, a host that restarts at once needs no bootstrap node. */
+    private static final int NODES_FOR_RESTART = 8;
 
     public DhtMemory {
         nodes = List.copyOf(nodes);
         peers = List.copyOf(peers);
+    }
+
+    /** As it was saved. */
+    public DhtMemory(List<InetSocketAddress> nodes, @Nullable SlotSecret inbox, List<Partner> peers) {
+        this(nodes, false, inbox, peers);
+    }
+
+    /** A value that changes when this must be saved at once. Other changes wait, so that the host's disks can sleep. */
+    public Object essence() {
+        List<Partner> secrets = peers.stream()
+                .map(peer -> new Partner(peer.key, peer.pairs, peer.inbox, peer.isExposed, 0)).toList();
+        return List.of(new DhtMemory(List.of(), isRefreshed, inbox, secrets),
+                Math.min(nodes.size(), NODES_FOR_RESTART));
     }
 
     /**

@@ -6,13 +6,16 @@ import io.meshd.nat.dht.DhtFamily;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.time.Deadlines;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /** Tells peers in their sessions where this host's inbox is, and some nodes of the DHT, and takes the same from them. */
@@ -27,6 +30,7 @@ final class InboxExchange {
     private static final long USED_NANOS = 3 * 3_600 * SECOND;
 
     private static final int NODES_OF_FAMILY = 12;
+    private static final int LATEST_NODES = 4;
 
     /** An exchange that was not answered is repeated after this time. */
     private static final long REPEAT_NANOS = 2 * SECOND;
@@ -35,6 +39,7 @@ final class InboxExchange {
     private final DhtClient client;
     private final InboxSecrets secrets;
     private final RendezvousContext context;
+    private final RandomGenerator random;
 
     /** When each peer confirmed what this host has to say now. */
     private final Map<PublicKey, Long> confirmed = new HashMap<>();
@@ -46,10 +51,11 @@ final class InboxExchange {
     private boolean isBlocked;
     private boolean hasNodes;
 
-    InboxExchange(DhtClient client, InboxSecrets secrets, RendezvousContext context) {
+    InboxExchange(DhtClient client, InboxSecrets secrets, RendezvousContext context, RandomGenerator random) {
         this.client = client;
         this.secrets = secrets;
         this.context = context;
+        this.random = random;
     }
 
     /** Whether a peer has said that the DHT does not answer it. */
@@ -75,7 +81,7 @@ final class InboxExchange {
     /** Must be called about once a second. {@code isBlockedNow} says whether the DHT has long been silent. */
     void update(long nowNanos, Map<PublicKey, RendezvousContext.Member> members, boolean isBlockedNow) {
         Stream.of(confirmed.keySet(), waiting.keySet(), blocked).forEach(keys -> keys.retainAll(members.keySet()));
-        boolean hasNodesNow = !nodes(nowNanos).isEmpty();
+        boolean hasNodesNow = hasOwnNodes(nowNanos);
         if (isBlocked != isBlockedNow || (hasNodesNow && !hasNodes)) {
             tellAll(members.values());
         }
@@ -93,9 +99,17 @@ final class InboxExchange {
         context.tell(nowNanos, peer, new Frame.DhtInbox(isAnswer, isBlocked, secrets.ownFor(peer), nodes(nowNanos)));
     }
 
+    /** The latest nodes, and other ones each time, so that a peer that does not use the DHT itself collects many. */
     private List<InetSocketAddress> nodes(long nowNanos) {
-        return client.families().stream().filter(family -> hasUsed(family, nowNanos))
-                .flatMap(family -> family.nodes().reversed().stream().limit(NODES_OF_FAMILY)).toList();
+        return client.families().stream().filter(family -> hasUsed(family, nowNanos)).flatMap(family -> {
+            List<InetSocketAddress> all = new ArrayList<>(family.nodes().reversed());
+            Collections.shuffle(all.subList(Math.min(all.size(), LATEST_NODES), all.size()), random);
+            return all.stream().limit(NODES_OF_FAMILY);
+        }).toList();
+    }
+
+    private boolean hasOwnNodes(long nowNanos) {
+        return client.families().stream().anyMatch(family -> hasUsed(family, nowNanos) && family.hasNodes());
     }
 
     private static boolean hasUsed(DhtFamily family, long nowNanos) {
@@ -110,7 +124,7 @@ final class InboxExchange {
             blocked.remove(peer);
         }
         // A peer must not displace the nodes that this host has found itself.
-        if (frame.inbox() != null && secrets.ownFor(peer) != null && nodes(nowNanos).isEmpty()) {
+        if (frame.inbox() != null && secrets.ownFor(peer) != null && !hasOwnNodes(nowNanos)) {
             client.remember(frame.nodes());
         }
         if (frame.isAnswer()) {

@@ -137,8 +137,8 @@ final class InboxSecrets {
         return peer == null ? List.of() : peer.pairs();
     }
 
-    DhtMemory memory(List<InetSocketAddress> nodes) {
-        return new DhtMemory(nodes, inbox,
+    DhtMemory memory(List<InetSocketAddress> nodes, boolean isRefreshed) {
+        return new DhtMemory(nodes, isRefreshed, inbox,
                 peers.values().stream().filter(peer -> holders.contains(peer.key())).toList());
     }
 }

@@ -5,6 +5,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.nat.dht.AddressVote;
 import io.meshd.nat.dht.DhtClient;
 import io.meshd.nat.dht.DhtFamily;
+import io.meshd.nat.dht.NodeRefresh;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.SlotSecret;
 import io.meshd.protocol.time.Deadlines;
@@ -61,6 +62,7 @@ public final class Rendezvous {
     private final InboxSecrets secrets;
     private final InboxExchange exchange;
     private final CallSlots slots;
+    private final NodeRefresh refresh;
     private final CallAgenda agenda = new CallAgenda();
     private final Map<PublicKey, Dialogue> dialogues = new LinkedHashMap<>();
     private final Map<PublicKey, Long> lost = new HashMap<>();
@@ -102,8 +104,9 @@ public final class Rendezvous {
         this.random = random;
         this.client = client;
         this.secrets = new InboxSecrets(identity, memory, random);
-        this.exchange = new InboxExchange(client, secrets, context);
+        this.exchange = new InboxExchange(client, secrets, context, random);
         this.slots = new CallSlots(client, secrets, context, new Calls(), random);
+        this.refresh = new NodeRefresh(client, random);
         this.watchers = new Watchers(self, List.of());
         this.tickNanos = nowNanos;
         this.graceUntilNanos = nowNanos + GRACE_NANOS;
@@ -191,6 +194,7 @@ public final class Rendezvous {
         boolean isSure = doubtedNanos == Deadlines.NEVER || nowNanos - doubtedNanos > VOTE_NANOS
                 || client.families().getFirst().outside(nowNanos) != null;
         slots.update(nowNanos, members.keySet(), Set.copyOf(absent), isSure);
+        refresh.update(nowNanos, isWatching && !slots.isCalling());
         tickNanos = nowNanos + (slots.isCalling() ? TICK_NANOS / 4 : TICK_NANOS);
     }
 
@@ -379,6 +383,6 @@ public final class Rendezvous {
     }
 
     public DhtMemory memory() {
-        return secrets.memory(client.nodes());
+        return secrets.memory(client.nodes(), refresh.isComplete());
     }
 }

@@ -7,9 +7,23 @@ import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import io.meshd.protocol.invitation.InvitationToken;
 import java.util.List;
 
-/** The occasions on which two hosts must meet through the DHT. All bootstrap nodes die once the first host has used them. */
+/**
+ * The occasions on which two hosts must meet through the DHT.
+ * The bootstrap nodes die after the first use, unless noted.
+ */
 enum DhtMeetings {
-    JOIN(60), ONE_ADDRESS(120), BOTH_ADDRESSES(120), POWER_CUT(120), LAPTOP(120);
+    JOIN(60),
+    ONE_ADDRESS(120),
+    BOTH_ADDRESSES(120),
+    POWER_CUT(120),
+    /** It has run for minutes, and is then offline for a day. Both hosts have new addresses. */
+    LAPTOP(120),
+    /** The same, while the bootstrap nodes run. */
+    LAPTOP_WITH_BOOTSTRAP(120),
+    /** After a month, only the bootstrap nodes are left. The home runs for the last hour, which saves minutes here. */
+    LAPTOP_AFTER_A_MONTH(120),
+    /** The home was offline too, so both depend on the nodes that they have saved. */
+    BOTH_AFTER_A_DAY(120);
 
     final long limitNanos;
 
@@ -31,12 +45,21 @@ enum DhtMeetings {
             return homes.timeToJoin(token, List.of(beta));
         }
         homes.settle(alpha, beta);
-        homes.dht.killBootstrapNodes();
+        if (this != LAPTOP_WITH_BOOTSTRAP && this != LAPTOP_AFTER_A_MONTH) {
+            homes.dht.killBootstrapNodes();
+        }
         switch (this) {
             case ONE_ADDRESS -> DhtHomes.router(alpha).renumber();
-            case LAPTOP -> {
+            case LAPTOP, LAPTOP_WITH_BOOTSTRAP, LAPTOP_AFTER_A_MONTH, BOTH_AFTER_A_DAY -> {
                 beta.crash();
-                network.run(DAY);
+                if (this == LAPTOP || this == LAPTOP_WITH_BOOTSTRAP) {
+                    network.run(DAY);
+                } else {
+                    alpha.crash();
+                    network.run(this == BOTH_AFTER_A_DAY ? DAY : 30 * DAY);
+                    alpha.start();
+                    network.run(30 * MINUTE);
+                }
                 DhtHomes.router(alpha).renumber();
                 network.run(30 * MINUTE);
                 beta.roam(homes.router(swaps ? one : other).inside());

@@ -12,20 +12,16 @@ import io.meshd.node.dht.DhtView;
 import io.meshd.node.sim.DhtHomes.Gate;
 import io.meshd.protocol.invitation.InvitationToken;
 import java.net.InetAddress;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -37,12 +33,8 @@ class MeshDhtTest {
     private static final long MEETING_NANOS = 120 * SECOND;
     private static final long DAY_BYTES = 25_000_000;
 
-    private static int seeds(int usual) {
-        return usual;
-    }
-
     private static void run(String name, Consumer<DhtHomes> scenario) {
-        Simulation.run("dht-" + name, seeds(1), network -> scenario.accept(new DhtHomes(network)));
+        Simulation.run("dht-" + name, 1, network -> scenario.accept(new DhtHomes(network)));
     }
 
     private static void tell(String figure) {
@@ -62,53 +54,6 @@ class MeshDhtTest {
         long tookNanos = homes.timeToReach(from, to);
         tell(what + ": " + tookNanos / SECOND + " s");
         assertThat(tookNanos).as(what).isLessThan(limitNanos);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"JOIN, HARD", "BOTH_ADDRESSES, EASY", "POWER_CUT, LINUX"})
-    void twoHomesMeet(DhtMeetings meeting, Gate gate) {
-        Simulation.run("dht-meeting", 1, network -> assertThat(
-                meeting.time(network, gate == Gate.LINUX ? gate : Gate.EASY, gate)).isLessThan(meeting.limitNanos));
-    }
-
-    @Test
-    @Tag("long")
-    @Tag("nightly")
-    void ninetyNineOfAHundredMeetingsAreInTime() {
-        List<Boolean> inTime = new ArrayList<>();
-        for (DhtMeetings meeting : DhtMeetings.values()) {
-            for (Gate gate : List.of(Gate.EASY, Gate.HARD, Gate.LINUX)) {
-                List<Long> times = new ArrayList<>();
-                // The laptop's day takes as long as ten other meetings.
-                Simulation.run("dht-" + meeting, meeting == DhtMeetings.LAPTOP ? Math.ceilDiv(seeds(8), 10) : seeds(8),
-                        network -> times.add(meeting.time(network, gate == Gate.LINUX ? gate : Gate.EASY, gate)));
-                times.sort(null);
-                times.forEach(time -> inTime.add(time <= meeting.limitNanos));
-                tell(meeting + " " + gate + ": median " + times.get(times.size() / 2) / SECOND + " s, longest "
-                        + times.getLast() / SECOND + " s of " + times.size());
-            }
-        }
-        assertThat(Collections.frequency(inTime, false)).isLessThanOrEqualTo(Math.ceilDiv(inTime.size(), 100));
-    }
-
-    /** The table in docs/relays.md. */
-    @Test
-    @Tag("long")
-    void pairsOfRoutersConnectUnlessOneIsHardAndTheOtherIsNotEasy() {
-        Set<Gate> hard = Set.of(Gate.HARD, Gate.HARD_SEQUENTIAL);
-        SoftAssertions.assertSoftly(softly -> {
-            for (Gate one : Gate.values()) {
-                for (Gate other : EnumSet.range(one, Gate.HARD)) {
-                    List<Long> seconds = new ArrayList<>();
-                    Simulation.run("dht-pair", seeds(1),
-                            network -> seconds.add(DhtMeetings.JOIN.time(network, one, other) / SECOND));
-                    tell(one + " " + other + ": " + seconds);
-                    softly.assertThat(seconds).as(one + " " + other)
-                            .allMatch(time -> time * SECOND < DhtHomes.PATIENCE_NANOS
-                                    || (hard.contains(other) && (hard.contains(one) || one == Gate.LINUX)));
-                }
-            }
-        });
     }
 
     @ParameterizedTest

@@ -460,7 +460,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
             MeshNode running = node;
             if (running != null && run == ofRun) {
                 disk.knownPeers = running.knownPeers();
-                disk.dht = running.inspection().dhtMemory();
+                disk.offer(network.nowNanos(), running.inspection().dhtMemory());
                 saveLater(ofRun);
             }
         });

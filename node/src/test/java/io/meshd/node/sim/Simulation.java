@@ -41,7 +41,8 @@ final class Simulation {
             }
         }
         if (first != null) {
-            throw new AssertionError(failures.size() + " of " + all.length + " seeds failed\n" + String.join("\n", failures),
+            throw new AssertionError(
+                    failures.size() + " of " + all.length + " seeds failed\n" + String.join("\n", failures),
                     first);
         }
     }

@@ -1,0 +1,96 @@
+package io.meshd.node.sim;
+
+import static io.meshd.node.sim.SimulatedNetwork.SECOND;
+
+import io.meshd.node.sim.DhtHomes.Gate;
+import io.meshd.testing.SuccessRate;
+import io.meshd.testing.TestSeeds;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** In each of the {@link DhtMeetings}, 99 of 100 pairs of homes meet in time. The log has the figures of the manual. */
+@Execution(ExecutionMode.CONCURRENT)
+class MeshMeetingsTest {
+    private static final System.Logger LOG = System.getLogger(MeshMeetingsTest.class.getName());
+    private static final int PROMISED_PERCENT = 99;
+    private static final int RUNS = 100;
+
+    private static void requireInTime(DhtMeetings meeting, Gate gate, LongStream seeds) {
+        requireWithin(meeting.limitNanos, meeting, gate == Gate.LINUX ? gate : Gate.EASY, gate, seeds);
+    }
+
+    private static void requireWithin(long limitNanos, DhtMeetings meeting, Gate one, Gate other, LongStream seeds) {
+        SuccessRate rate = new SuccessRate(PROMISED_PERCENT);
+        List<Long> seconds = new ArrayList<>();
+        String name = meeting + "-" + one + "-" + other;
+        Simulation.run("dht-" + name, seeds, network -> {
+            long tookNanos = meeting.time(network, one, other);
+            seconds.add(tookNanos / SECOND);
+            rate.add(network.seed, tookNanos < limitNanos, seconds.getLast() + " s");
+        });
+        seconds.sort(null);
+        LOG.log(System.Logger.Level.INFO, "%s: median %d s, longest %d s of %d".formatted(name,
+                seconds.get(seconds.size() / 2), seconds.getLast(), seconds.size()));
+        rate.require();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"JOIN, HARD", "BOTH_ADDRESSES, EASY", "POWER_CUT, LINUX", "BOTH_AFTER_A_DAY, EASY"})
+    void twoHomesMeet(DhtMeetings meeting, Gate gate) {
+        requireInTime(meeting, gate, TestSeeds.of(1));
+    }
+
+    /** With these seeds, the laptop's few nodes were all gone, and the home knew only liars. */
+    @ParameterizedTest
+    @CsvSource({"LAPTOP, 700001", "LAPTOP_WITH_BOOTSTRAP, 700002"})
+    @Tag("long")
+    void laptopFindsItsHomeWhereFewNodesAreGood(DhtMeetings meeting, long seed) {
+        requireInTime(meeting, Gate.EASY, LongStream.of(seed));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "LAPTOP.*", mode = EnumSource.Mode.MATCH_ALL)
+    @Tag("long")
+    @Tag("nightly")
+    void laptopFindsItsHomeInTime(DhtMeetings meeting) {
+        requireInTime(meeting, Gate.EASY, TestSeeds.of(RUNS));
+    }
+
+    static Stream<Arguments> meetingsOfHomes() {
+        return Stream.of(DhtMeetings.values()).filter(meeting -> !meeting.name().startsWith("LAPTOP"))
+                .flatMap(meeting -> Stream.of(Gate.EASY, Gate.HARD, Gate.LINUX)
+                        .map(gate -> Arguments.of(meeting, gate)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("meetingsOfHomes")
+    @Tag("long")
+    @Tag("nightly")
+    void homesMeetInTime(DhtMeetings meeting, Gate gate) {
+        requireInTime(meeting, gate, TestSeeds.of(RUNS));
+    }
+
+    /** The table in docs/relays.md. */
+    static Stream<Arguments> pairsThatConnect() {
+        return EnumSet.range(Gate.FULL_CONE, Gate.LINUX).stream().flatMap(one -> EnumSet
+                .range(one, one == Gate.LINUX ? one : Gate.HARD).stream().map(other -> Arguments.of(one, other)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("pairsThatConnect")
+    @Tag("long")
+    void routersConnectUnlessOneIsHardAndTheOtherIsNotEasy(Gate one, Gate other) {
+        requireWithin(DhtHomes.PATIENCE_NANOS, DhtMeetings.JOIN, one, other, TestSeeds.of(1));
+    }
+}
