@@ -153,7 +153,7 @@ class MeshNatTest {
     void whoKnowsThatItsNatIsHardIsSearched() {
         SuccessRate found = new SuccessRate(FOUND_PERCENT_MIN);
         Simulation.run("nat-search", SEEDS, network -> {
-            start(network, new RandomTopology(network).settle());
+            start(network, new RandomTopology(network).settleWithHardNat());
             network.run(SETTLING_NANOS);
             for (SimulatedHost hard : network.hosts()) {
                 for (SimulatedHost easy : network.hosts()) {

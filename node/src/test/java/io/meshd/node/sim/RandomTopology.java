@@ -41,6 +41,26 @@ final class RandomTopology {
         for (int i = 1; i < size; i++) {
             live("host" + i, place());
         }
+        return introduce(seed);
+    }
+
+    /** Like {@link #settle}, but surely with a pair that needs a port search, and two public hosts that show it that. */
+    List<SimulatedHost> settleWithHardNat() {
+        SimulatedHost seed = network.dualHost("host0");
+        network.host("observer");
+        List<NatBoxBehaviour> hard = KINDS.stream().filter(kind -> kind.mapping() != Dependence.ENDPOINT_INDEPENDENT)
+                .toList();
+        for (NatBoxBehaviour kind : List.of(hard.get(random.nextInt(hard.size())), NatBoxBehaviour.PORT_RESTRICTED)) {
+            places.add(network.nat("home" + ++names, kind).inside());
+            live("host" + names, places.getLast());
+        }
+        for (int i = random.nextInt(3); i > 0; i--) {
+            live("other" + i, place());
+        }
+        return introduce(seed);
+    }
+
+    private List<SimulatedHost> introduce(SimulatedHost seed) {
         network.trustAll();
         for (SimulatedHost host : network.hosts()) {
             host.seed(seed);
