@@ -1,48 +1,56 @@
 package io.meshd.node.shaping;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import java.util.stream.LongStream;
+import io.meshd.testing.SuccessRate;
+import io.meshd.testing.TestSeeds;
+import java.util.SplittableRandom;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * On generated lines, traffic is never much worse off with the queue than without. {@code -Dmeshd.runs=N} runs
- * more, and {@code -Dmeshd.seed=N} one.
+ * Runs each generated case once with the send queue and once without. The queue does harm in a few of them, so each test
+ * demands the share of harmless cases that docs/performance.md promises.
  */
-@Tag("slow")
+@Tag("long")
+@Execution(ExecutionMode.CONCURRENT)
 class GeneratedLinesTest {
+    private static final int CASES = 100;
 
-    /** How connections share a buffer depends on chance, so a bad result counts only in the sum of so many runs. */
-    private static final int VARIANTS = 6;
-
-    static LongStream seeds() {
-        Long one = Long.getLong("meshd.seed");
-        return one != null ? LongStream.of(one) : LongStream.range(0, Long.getLong("meshd.simulation.seeds", 60));
+    private static void require(int percent, Predicate<LineCase> kind,
+            BiPredicate<LineCase.Result, LineCase.Result> goal) {
+        SuccessRate rate = new SuccessRate(percent);
+        TestSeeds.of(CASES).forEach(seed -> {
+            LineCase line = new SplittableRandom(seed).longs().mapToObj(LineCase::generate).filter(kind).findFirst()
+                    .orElseThrow();
+            LineCase.Result with = line.run(true);
+            LineCase.Result without = line.run(false);
+            rate.add(seed, goal.test(with, without), line + " with " + with + ", without " + without);
+        });
+        rate.require();
     }
 
-    @ParameterizedTest
-    @MethodSource("seeds")
-    void theQueueDoesNoHarm(long seed) {
-        LineCase line = LineCase.generate(seed);
-        LineCase.Result with = line.run(true, 0);
-        LineCase.Result without = line.run(false, 0);
-        boolean isInDoubt = !keepsThroughput(with, without) || !keepsFrames(with, without);
-        for (int variant = 1; isInDoubt && variant < VARIANTS; variant++) {
-            with = with.plus(line.run(true, variant));
-            without = without.plus(line.run(false, variant));
-        }
-
-        String text = line + " with " + with + ", without " + without;
-        // A rival gains more than a fifth in about one of sixty cases.
-        assertThat(with.megabits()).as(text).isGreaterThan((line.hasRival() ? 0.5 : 0.8) * without.megabits());
-        // To find out whose queue is on the line, the node must hold TCP back for a moment.
-        assertThat(keepsFrames(with, without) || line.stream() == LineCase.Stream.CAMERA_BY_TCP).as(text).isTrue();
+    @ParameterizedTest(name = "rival {0}: {1} of the throughput in {2} % of the cases")
+    @CsvSource({"false, 0.8, 99", "true, 0.8, 90", "true, 0.5, 99"})
+    void mostOfTheThroughputStays(boolean hasRival, double share, int percent) {
+        require(percent, line -> line.hasRival() == hasRival,
+                (with, without) -> with.megabits() >= share * without.megabits());
     }
 
-    private static boolean keepsThroughput(LineCase.Result with, LineCase.Result without) {
-        return with.megabits() >= 0.8 * without.megabits();
+    @Test
+    void streamsOverUdpKeepTheirFramesIn95Of100Cases() {
+        require(95, line -> line.stream() != LineCase.Stream.NONE && line.stream() != LineCase.Stream.CAMERA_BY_TCP,
+                GeneratedLinesTest::keepsFrames);
+    }
+
+    /** To find out whose queue is on the line, the node must hold TCP back for a moment. */
+    @Test
+    void streamsOverTcpKeepTheirFramesIn80Of100Cases() {
+        require(80, line -> line.stream() == LineCase.Stream.CAMERA_BY_TCP, GeneratedLinesTest::keepsFrames);
     }
 
     private static boolean keepsFrames(LineCase.Result with, LineCase.Result without) {

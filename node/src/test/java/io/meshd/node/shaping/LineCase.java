@@ -42,13 +42,7 @@ record LineCase(long seed, Kind kind, double megabits, int delayMillis, int buff
      * @param megabits  of all hosts of the mesh
      * @param badFrames those of the stream that are incomplete or late
      */
-    record Result(double megabits, int frames, int badFrames, long pingMillis) {
-
-        Result plus(Result other) {
-            return new Result(megabits + other.megabits, frames + other.frames, badFrames + other.badFrames,
-                    pingMillis + other.pingMillis);
-        }
-    }
+    record Result(double megabits, int frames, int badFrames, long pingMillis) {}
 
     static LineCase generate(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
@@ -75,12 +69,11 @@ record LineCase(long seed, Kind kind, double megabits, int delayMillis, int buff
         return least * Math.pow(most / least, random.nextDouble());
     }
 
-    /** Each {@code variant} begins its connections at other times. */
-    Result run(boolean shapes, int variant) {
+    Result run(boolean shapes) {
         SplittableRandom random = new SplittableRandom(~seed);
         Uplink uplink = new Uplink(megabits);
         double lowest = build(uplink, random);
-        return run(uplink, lowest, shapes, new SplittableRandom(31 * seed + variant));
+        return run(uplink, lowest, shapes, new SplittableRandom(31 * seed));
     }
 
     /** Returns the lowest rate that lasts. */
