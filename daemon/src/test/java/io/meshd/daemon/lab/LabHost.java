@@ -145,7 +145,7 @@ public final class LabHost {
 
     /** Runs a program in the host's namespace and waits for its end. */
     public SystemCommands.Result run(String... command) {
-        return SystemCommands.run(inNamespace(List.of(command)));
+        return run(Duration.ofMinutes(1).multipliedBy(SLACK), command);
     }
 
     /** Runs a program in the host's namespace and waits for its end, at most this long. */
