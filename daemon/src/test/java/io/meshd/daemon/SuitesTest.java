@@ -45,6 +45,10 @@ final class SuitesTest {
                     && code(TidyTest.ROOT.relativize(file).getName(0) + "/pom.xml").contains("failsafe")) {
                 suites = groups("it", script);
             }
+            if (file.startsWith(TidyTest.ROOT.resolve("library"))) {
+                // The first suite builds only the daemon and the modules below it.
+                suites = suites.stream().skip(1).toList();
+            }
             for (List<String> tags : subsets(find("@Tag\\(\"(\\w+)", source))) {
                 if (suites.stream().noneMatch(suite -> selects(suite, tags))) {
                     lost.add(name + " with the tags " + tags);

@@ -2,7 +2,6 @@ package io.meshd.daemon.it;
 
 import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
-import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;

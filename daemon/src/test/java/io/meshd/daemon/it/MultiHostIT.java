@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatObject;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
-import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.MultiHost;
 import io.meshd.daemon.lab.Walkthrough;
