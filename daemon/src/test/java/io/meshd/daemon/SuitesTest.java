@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 final class SuitesTest {
     /** These write documents. Tests run the same code. */
     private static final List<String> NO_TESTS = List.of("references.sh", "site.sh");
+    /** Its tests fail on purpose, and {@code TestProcessTest} runs them. */
+    private static final String SAMPLES = "FaultySamples";
 
     @Test
     void theWorkflowsRunEachSuiteAndEachPart() throws IOException {
@@ -37,7 +39,7 @@ final class SuitesTest {
             String name = file.getFileName().toString().replace(".java", "");
             String source = Files.readString(file);
             if ((!name.matches(".*(Test|IT)") && find("@(\\w*Test|TestFactory)\\b", source).isEmpty())
-                    || byName.contains(name)) {
+                    || byName.contains(name) || name.equals(SAMPLES)) {
                 continue;
             }
             List<String> suites = name.endsWith("Test") ? groups("unit", script) : List.of();
