@@ -128,7 +128,12 @@ public final class Explorer {
     }
 
     private synchronized Optional<TestTally> take() {
-        Optional<TestTally> next = waiting.stream().min(Comparator.comparingDouble(TestTally::shareUsed))
+        // Starting Jazzer takes so long that fuzzers would fill a short time. With that, they get twice their part at most.
+        double fuzzed = tallies.stream().filter(one -> one.test.isFuzzer()).mapToDouble(TestTally::seconds).sum();
+        boolean fuzzersWait = FUZZING_PARTS * fuzzed >= 2 * tallies.stream().mapToDouble(TestTally::seconds).sum();
+        Optional<TestTally> next = waiting.stream()
+                .min(Comparator.comparing((TestTally one) -> fuzzersWait && one.test.isFuzzer())
+                        .thenComparingDouble(TestTally::shareUsed))
                 .filter(_ -> timeLeft().isPositive());
         next.ifPresent(waiting::remove);
         return next;

@@ -61,6 +61,10 @@ final class TestTally {
         }
     }
 
+    double seconds() {
+        return seconds;
+    }
+
     int runs() {
         return runs;
     }
