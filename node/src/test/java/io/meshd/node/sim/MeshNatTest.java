@@ -31,6 +31,8 @@ class MeshNatTest {
     private static final long SEARCH_NANOS = 180 * SECOND;
     /** At most one search in 20 may fail. By chance, one in 80 is expected to fail. */
     private static final int FOUND_PERCENT_MIN = 95;
+    /** So many networks have about 100 pairs to search. */
+    private static final int SEARCH_SEEDS = 60;
 
     @Test
     @Tag("long")
@@ -150,9 +152,10 @@ class MeshNatTest {
      */
     @Test
     @Tag("long")
+    @Tag("nightly")
     void whoKnowsThatItsNatIsHardIsSearched() {
         SuccessRate found = new SuccessRate(FOUND_PERCENT_MIN);
-        Simulation.run("nat-search", SEEDS, network -> {
+        Simulation.run("nat-search", SEARCH_SEEDS, network -> {
             start(network, new RandomTopology(network).settleWithHardNat());
             network.run(SETTLING_NANOS);
             for (SimulatedHost hard : network.hosts()) {

@@ -63,10 +63,11 @@ class MeshTrafficOptionsTest {
 
             network.run(400 * SECOND);
             SentPacket late = beta.send(alpha);
+            network.run(SECOND);
             alpha.trust(beta, beta.settings().prefixes(), accepting("udp/7"));
             SentPacket allowed = beta.send(alpha);
             network.run(SECOND);
-            assertThat(late.hasArrived() || allowed.hasArrived()).isTrue();
+            assertThat(late.hasArrived()).as("an answer after the flow has expired").isFalse();
             assertThat(allowed.hasArrived()).isTrue();
             assertThat(alpha.sessionsMade() - sessions).as("rules end no session").isLessThanOrEqualTo(6);
         });
