@@ -93,6 +93,15 @@ public final class AddressVote {
                         ofAddress.getLast().atNanos);
     }
 
+    /** Whether there is a majority, and either no node contradicts its address or more than those of one slot have voted. */
+    boolean isBroad(long nowNanos) {
+        Majority majority = majority(nowNanos);
+        List<Sighting> valid = sightings.values().stream().filter(one -> nowNanos - one.atNanos <= VALID_NANOS)
+                .toList();
+        return majority != null && (valid.size() > 2 * SlotCopies.COPIES
+                || valid.stream().allMatch(one -> one.self.getAddress().equals(majority.address)));
+    }
+
     private static List<Sighting> largestGroup(List<Sighting> all, Function<Sighting, Object> key) {
         return all.stream().collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList())).values()
                 .stream()

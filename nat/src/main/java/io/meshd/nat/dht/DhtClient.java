@@ -12,7 +12,8 @@ import java.util.random.RandomGenerator;
  * Reads and writes slots in the Mainline DHT. It stores nothing for others and answers nobody, and sends nothing while no
  * slot is open.
  *
- * <p>Has no clock or socket of its own; one thread owns it. Only {@link #handleTimeout} sends.
+ * <p>Has no clock or socket of its own; one thread owns it. Only {@link #handleTimeout} and
+ * {@link AddressSurvey} send.
  */
 public final class DhtClient {
 

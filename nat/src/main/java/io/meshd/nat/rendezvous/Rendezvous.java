@@ -2,6 +2,7 @@ package io.meshd.nat.rendezvous;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
+import io.meshd.nat.dht.AddressSurvey;
 import io.meshd.nat.dht.AddressVote;
 import io.meshd.nat.dht.DhtClient;
 import io.meshd.nat.dht.DhtFamily;
@@ -63,6 +64,7 @@ public final class Rendezvous {
     private final InboxExchange exchange;
     private final CallSlots slots;
     private final NodeRefresh refresh;
+    private final AddressSurvey survey;
     private final CallAgenda agenda = new CallAgenda();
     private final Map<PublicKey, Dialogue> dialogues = new LinkedHashMap<>();
     private final Map<PublicKey, Long> lost = new HashMap<>();
@@ -107,6 +109,7 @@ public final class Rendezvous {
         this.exchange = new InboxExchange(client, secrets, context, random);
         this.slots = new CallSlots(client, secrets, context, new Calls(), random);
         this.refresh = new NodeRefresh(client, random);
+        this.survey = new AddressSurvey(client, random);
         this.watchers = new Watchers(self, List.of());
         this.tickNanos = nowNanos;
         this.graceUntilNanos = nowNanos + GRACE_NANOS;
@@ -194,6 +197,7 @@ public final class Rendezvous {
         boolean isSure = doubtedNanos == Deadlines.NEVER || nowNanos - doubtedNanos > VOTE_NANOS
                 || client.families().getFirst().outside(nowNanos) != null;
         slots.update(nowNanos, members.keySet(), Set.copyOf(absent), isSure);
+        survey.update(nowNanos, slots.isCalling());
         refresh.update(nowNanos, isWatching && !slots.isCalling());
         tickNanos = nowNanos + (slots.isCalling() ? TICK_NANOS / 4 : TICK_NANOS);
     }

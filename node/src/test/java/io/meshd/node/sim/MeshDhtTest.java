@@ -13,6 +13,7 @@ import io.meshd.node.sim.DhtHomes.Gate;
 import io.meshd.protocol.invitation.InvitationToken;
 import java.net.InetAddress;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -300,6 +301,25 @@ class MeshDhtTest {
             DhtHomes.router(hosts[1]).refuseUdp(false);
             renumber(hosts[1]);
             requireMeeting(homes, "after an outage", hosts[1], hosts[0], MEETING_NANOS);
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void homeLearnsItsNewAddressAlthoughNodesOfItsInboxLie() {
+        run("split-vote", homes -> {
+            SimulatedHost[] hosts = homes(homes, 2);
+            homes.settle(hosts);
+            hosts[1].crash();
+            homes.network.run(20 * MINUTE);
+            Set<InetAddress> polled = new LinkedHashSet<>();
+            homes.network.wiretap(datagram -> polled.add(datagram.to().getAddress()));
+            homes.network.run(MINUTE);
+            polled.stream().filter(node -> DhtLayout.V4.node(node) >= 0).limit(4).forEach(homes.dht::misreport);
+            renumber(hosts);
+            homes.network.run(10 * MINUTE);
+            hosts[1].start();
+            requireMeeting(homes, "with a split vote", hosts[1], hosts[0], MEETING_NANOS);
         });
     }
 }

@@ -51,9 +51,9 @@ class MeshMeetingsTest {
         requireInTime(meeting, gate, TestSeeds.of(1));
     }
 
-    /** With these seeds, the laptop's few nodes were all gone, and the home knew only liars. */
+    /** With these seeds, the laptop's few nodes were all gone, the home knew only liars, and its vote was split. */
     @ParameterizedTest
-    @CsvSource({"LAPTOP, 700001", "LAPTOP_WITH_BOOTSTRAP, 700002"})
+    @CsvSource({"LAPTOP, 700001", "LAPTOP_WITH_BOOTSTRAP, 700002", "LAPTOP_AFTER_A_MONTH, 24040017"})
     @Tag("long")
     void laptopFindsItsHomeWhereFewNodesAreGood(DhtMeetings meeting, long seed) {
         requireInTime(meeting, Gate.EASY, LongStream.of(seed));

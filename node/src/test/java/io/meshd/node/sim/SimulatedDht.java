@@ -86,6 +86,7 @@ final class SimulatedDht {
     private final Map<InetAddress, Integer> strays = new HashMap<>();
     private final Map<Bytes, Set<InetAddress>> visitors = new HashMap<>();
     private final List<MutableItem> written = new ArrayList<>();
+    private final Set<InetAddress> misreporting = new HashSet<>();
     private boolean areBootstrapNodesDead;
     private int mostInAWindow;
     private int lookups;
@@ -105,6 +106,11 @@ final class SimulatedDht {
         lookups++;
         return Stream.of(DhtLayout.V4, DhtLayout.V6).filter(_ -> name.equals(BOOTSTRAP_NAME))
                 .flatMap(layout -> IntStream.range(0, BOOTSTRAP_NODES).mapToObj(layout::address)).toList();
+    }
+
+    /** From now on, this node reports the liars' wrong outside address. */
+    void misreport(InetAddress node) {
+        misreporting.add(node);
     }
 
     void killBootstrapNodes() {
@@ -205,8 +211,9 @@ final class SimulatedDht {
             fields.put("token", token(place, datagram.from().getAddress(), network.nowNanos()));
             get(place, arguments.get("seq") instanceof Long known ? known : -1, fields);
         }
+        boolean misreports = (lies(node) && !layout.isV6) || misreporting.contains(datagram.to().getAddress());
         return Map.of("t", query.get("t"), "y", "r", "r", fields, "ip",
-                Bytes.copyOf(compact(new byte[0], lies(node) && !layout.isV6 ? FALSE_ENDPOINT : datagram.from())));
+                Bytes.copyOf(compact(new byte[0], misreports ? FALSE_ENDPOINT : datagram.from())));
     }
 
     private static Bytes token(Place place, InetAddress asker, long atNanos) {
