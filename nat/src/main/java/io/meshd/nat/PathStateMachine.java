@@ -51,7 +51,7 @@ final class PathStateMachine {
      * busy, or a queue was full.
      */
     void answeredLate(Path path, long nowNanos) {
-        if (path.state() == PathState.UNSOUND && !path.isInTrain()
+        if (path.state() == PathState.UNSOUND && path.probes().areBlamedAnswered()
                 && path.probes().lost(nowNanos, PathTimings.LOSS_WINDOW_NANOS) == 0) {
             recover(path, nowNanos);
         }
@@ -176,6 +176,7 @@ final class PathStateMachine {
     private void becomeUnsound(Path path, long nowNanos) {
         path.stopTrain();
         path.becameUnsound();
+        path.probes().blameLosses(nowNanos);
         path.hold(path == choice.chosen(), nowNanos);
         choice.note("a path loses probes; meshd checks it again in "
                 + (path.heldUntilNanos() - nowNanos) / SECOND_NANOS + " s", path, nowNanos);

@@ -2,6 +2,7 @@ package io.meshd.nat;
 
 import io.meshd.protocol.time.Deadlines;
 import java.util.Arrays;
+import java.util.stream.IntStream;
 
 /**
  * The last probes of one path: their tokens and results.
@@ -24,6 +25,8 @@ final class ProbeWindow {
     private int pending;
     /** Number of latest probes over which loss is counted; at most {@link #SIZE}. */
     private int counted;
+    /** The lost probes for which the path was last found lossy, and which have not been answered since. */
+    private long[] blamed = {};
 
     /** Records that a probe was sent. It is lost unless answered by {@code dueAtNanos}. Replaces the oldest one. */
     void sent(long token, long nowNanos, long dueAtNanos) {
@@ -46,6 +49,9 @@ final class ProbeWindow {
             if (tokens[at] == token && (outcomes[at] == PENDING || outcomes[at] == LOST)) {
                 pending -= outcomes[at] == PENDING ? 1 : 0;
                 outcomes[at] = ANSWERED;
+                if (blamed.length > 0) {
+                    blamed = Arrays.stream(blamed).filter(one -> one != token).toArray();
+                }
                 return sentNanos[at];
             }
         }
@@ -54,7 +60,7 @@ final class ProbeWindow {
 
     /** Whether the probe with this token counts as lost, so that its answer is late. */
     boolean isOverdue(long token) {
-        for (int back = 1; back <= counted; back++) {
+        for (int back = 1; back <= SIZE; back++) {
             if (tokens[index(back)] == token && outcomes[index(back)] == LOST) {
                 return true;
             }
@@ -99,6 +105,18 @@ final class ProbeWindow {
     /** Whether probes are pending, neither answered nor lost. */
     boolean hasPending() {
         return pending > 0;
+    }
+
+    /** Notes the losses that count now as the reason for a verdict. A restart of the count does not change that. */
+    void blameLosses(long nowNanos) {
+        blamed = IntStream.rangeClosed(1, counted).map(this::index)
+                .filter(at -> outcomes[at] == LOST && nowNanos - sentNanos[at] <= PathTimings.LOSS_WINDOW_NANOS)
+                .mapToLong(at -> tokens[at]).toArray();
+    }
+
+    /** Whether all probes of {@link #blameLosses} were answered in the end. */
+    boolean areBlamedAnswered() {
+        return blamed.length == 0;
     }
 
     /** Restarts the count of losses with the next probe. */

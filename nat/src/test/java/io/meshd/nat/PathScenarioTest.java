@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.nat.TwoNodes.Link;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.PathClass;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -560,7 +561,9 @@ final class PathScenarioTest {
     @ValueSource(ints = {150, 300, 1000})
     @Tag("long")
     void isSoonDirectAgainAfterAnswersWereOnlyLate(int lateMillis) {
-        for (int seed = 0; seed < 100; seed++) {
+        // In the later ranges, a train began on the path before its late answers came, or restarted its count.
+        for (long seed : LongStream.of(0, 795_891_261_000_000L, 1_000_000)
+                .flatMap(first -> LongStream.range(first, first + 100)).toArray()) {
             TwoNodes nodes = new TwoNodes(seed);
             Link straight = nodes.straightLink(MILLIS);
             nodes.relayLink(1, 2 * MILLIS);
