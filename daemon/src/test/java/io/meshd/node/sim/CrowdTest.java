@@ -6,12 +6,10 @@ import io.meshd.testing.TestSeeds;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** Small examples of what {@link Crowd} measures. */
 @Tag("slow")
 @Tag("long")
-@Isolated("seeds the generators of the membership library")
 class CrowdTest {
     private final SimulatedNetwork network = new SimulatedNetwork(TestSeeds.varied(1));
 

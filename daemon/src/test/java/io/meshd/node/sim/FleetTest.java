@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reusable invitations and ephemeral hosts, with whole nodes and real trust files, in virtual time. */
 @Tag("slow")
-@Isolated("seeds the generators of the membership library")
+@Isolated("measures memory")
 class FleetTest {
     private final SimulatedNetwork network = new SimulatedNetwork(TestSeeds.varied(1));
     @AutoClose
