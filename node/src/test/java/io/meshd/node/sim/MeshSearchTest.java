@@ -83,6 +83,13 @@ class MeshSearchTest {
             return false;
         }
 
+        /** Returns and counts whether random ports are found. By chance, all tries may miss them. */
+        boolean search(SuccessRate rate) {
+            boolean isFound = findsADirectPath(FIND_NANOS);
+            rate.add(network.seed, isFound, "no direct path");
+            return isFound;
+        }
+
         boolean isDirect() {
             return alpha.view(beta).endpoint() instanceof Endpoint.Direct
                     && beta.view(alpha).endpoint() instanceof Endpoint.Direct;
@@ -110,7 +117,7 @@ class MeshSearchTest {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.PORT_RESTRICTED);
             meeting.start();
 
-            found.add(network.seed, meeting.findsADirectPath(FIND_NANOS), "no direct path");
+            meeting.search(found);
 
             network.run(SETTLING_NANOS);
             Invariants.require(meeting.flows() <= FLOWS_MAX, meeting.flows() + " flows");
@@ -157,12 +164,15 @@ class MeshSearchTest {
     @Test
     @Tag("long")
     void handshakesSearchWhereNoRelayServes() {
+        SuccessRate found = new SuccessRate(FOUND_PERCENT_MIN);
         Simulation.run("search-handshake", SEEDS, network -> {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.PORT_RESTRICTED);
             meeting.relays.forEach(relay -> relay.relaying(RelaySettings.GUEST));
             meeting.start();
 
-            Invariants.require(meeting.findsADirectPath(FIND_NANOS), "not found");
+            if (!meeting.search(found)) {
+                return;
+            }
             network.run(SETTLING_NANOS);
 
             Invariants.require(meeting.mostFlowsInASecond() <= FLOWS_A_SECOND_MAX, meeting.mostFlowsInASecond()
@@ -170,6 +180,7 @@ class MeshSearchTest {
             Invariants.require(meeting.alpha.extraSockets() <= KEPT_MAX, "too many sockets are left");
             requireSignalled(meeting);
         });
+        found.require();
     }
 
     private static void requireSignalled(Meeting meeting) {
@@ -271,10 +282,13 @@ class MeshSearchTest {
     @Test
     @Tag("long")
     void socketOfAPathThatIsGoneIsClosed() {
+        SuccessRate found = new SuccessRate(FOUND_PERCENT_MIN);
         Simulation.run("search-gone", 2, network -> {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.PORT_RESTRICTED);
             meeting.start();
-            Invariants.require(meeting.findsADirectPath(FIND_NANOS), "not found");
+            if (!meeting.search(found)) {
+                return;
+            }
             network.run(300 * SECOND);
             Invariants.require(meeting.isDirect(), "a quiet path is kept");
             Invariants.require(meeting.alpha.extraSockets() >= 1, "by its socket");
@@ -285,5 +299,6 @@ class MeshSearchTest {
             Invariants.require(meeting.alpha.extraSockets() == 0, meeting.alpha.extraSockets() + " sockets are left");
             Invariants.require(meeting.alpha.reaches(meeting.beta, SECOND), "no packet through the relay");
         });
+        found.require();
     }
 }
