@@ -291,7 +291,7 @@ public final class StateFiles {
         return text == null ? DhtMemory.EMPTY : DhtMemoryText.parse(text);
     }
 
-    /** Saves secrets and the first nodes at once. Nodes come and go all the time, and any few of them will do. */
+    /** Saves secrets, the first nodes and the first full set of nodes at once. Later nodes wait for another write. */
     void writeDht(DhtMemory memory) {
         offer(DHT, DhtMemoryText.text(memory), memory.essence());
     }
