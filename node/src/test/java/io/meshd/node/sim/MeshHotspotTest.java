@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 class MeshHotspotTest {
     private static final int PROMISED_PERCENT = 99;
+    private static final int NAPS = 8;
 
     /** Laptops behind one hard NAT, and servers at home behind an easy one. */
     private static final class Trip {
@@ -40,6 +41,16 @@ class MeshHotspotTest {
             homes.network.run(nanos);
             hotspot.restart();
             laptops.forEach(SimulatedHost::wake);
+        }
+
+        void napAndConnectRepeatedly() {
+            for (int nap = 0; nap < NAPS; nap++) {
+                // After a short nap, searches are asked for by paths that seem to work.
+                boolean isShort = nap < NAPS - 2;
+                nap(isShort ? 5 * SECOND : 3 * MINUTE);
+                connectAll(nap % 2 == 0);
+                homes.network.run(homes.network.random.nextLong(isShort ? 5 * SECOND : MINUTE));
+            }
         }
 
         /** Connects one pair after the other. That may be slow by chance, but it never fails. */
@@ -66,9 +77,9 @@ class MeshHotspotTest {
         }
     }
 
-    private static void requireTwoMinutes(int servers, int laptops, Consumer<Trip> story) {
+    private static void requireTwoMinutes(int seeds, int servers, int laptops, Consumer<Trip> story) {
         SuccessRate rate = new SuccessRate(PROMISED_PERCENT);
-        Simulation.run("dht-hotspot", 1, network -> {
+        Simulation.run("dht-hotspot", seeds, network -> {
             Trip trip = new Trip(network, servers, laptops);
             story.accept(trip);
             rate.add(network.seed, trip.longestNanos < 2 * MINUTE, trip.longestNanos / SECOND + " s");
@@ -79,23 +90,21 @@ class MeshHotspotTest {
     @ParameterizedTest
     @CsvSource({"1, 3", "3, 1", "2, 2"})
     void allLaptopsBehindOneHardNatReachAllHostsAtHome(int servers, int laptops) {
-        requireTwoMinutes(servers, laptops, trip -> {
-            SimulatedNetwork network = trip.homes.network;
-            for (int nap = 0; nap < 8; nap++) {
-                // After a short nap, searches are asked for by paths that seem to work.
-                boolean isShort = nap < 6;
-                trip.nap(isShort ? 5 * SECOND : 3 * MINUTE);
-                trip.connectAll(nap % 2 == 0);
-                network.run(network.random.nextLong(isShort ? 5 * SECOND : MINUTE));
-            }
-        });
+        requireTwoMinutes(1, servers, laptops, Trip::napAndConnectRepeatedly);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 3", "3, 1", "2, 2"})
+    @Tag("nightly")
+    void theyConnectInTimeAfterEachOfAHundredNaps(int servers, int laptops) {
+        requireTwoMinutes(Math.ceilDiv(100, NAPS), servers, laptops, Trip::napAndConnectRepeatedly);
     }
 
     @ParameterizedTest
     @CsvSource({"1, 3", "3, 1", "2, 2"})
     @Tag("nightly")
     void pairsConnectLongAfterTheFirstHasMet(int servers, int laptops) {
-        requireTwoMinutes(servers, laptops, trip -> {
+        requireTwoMinutes(1, servers, laptops, trip -> {
             SimulatedNetwork network = trip.homes.network;
             for (boolean isFromLaptops : List.of(true, false)) {
                 trip.nap(3 * MINUTE);
@@ -108,7 +117,7 @@ class MeshHotspotTest {
     @ParameterizedTest
     @CsvSource({"1, 1", "2, 2"})
     void threeFailedSearchesDoNotKeepHostsApart(int servers, int laptops) {
-        requireTwoMinutes(servers, laptops, trip -> {
+        requireTwoMinutes(1, servers, laptops, trip -> {
             trip.connectAll(true);
             SimulatedHost laptop = trip.laptops.getFirst();
             LongSupplier searches = () -> laptop.node().inspection().pathCounters().searches();

@@ -67,6 +67,15 @@ class MeshMeetingsTest {
         requireInTime(meeting, Gate.EASY, TestSeeds.of(RUNS));
     }
 
+    /** The home's day takes as long as ten other meetings, so BOTH_AFTER_A_DAY gives the rate for these routers. */
+    @ParameterizedTest
+    @EnumSource(names = {"HARD", "LINUX"})
+    @Tag("long")
+    @Tag("nightly")
+    void laptopFindsItsHomeBehindOtherRouters(Gate gate) {
+        requireInTime(DhtMeetings.LAPTOP, gate, TestSeeds.of(4));
+    }
+
     static Stream<Arguments> meetingsOfHomes() {
         return Stream.of(DhtMeetings.values()).filter(meeting -> !meeting.name().startsWith("LAPTOP"))
                 .flatMap(meeting -> Stream.of(Gate.EASY, Gate.HARD, Gate.LINUX)
