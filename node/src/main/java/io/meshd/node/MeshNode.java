@@ -168,7 +168,7 @@ public final class MeshNode {
                 relaying, introductions, decisions, logs, renewals, tickets, slowPath, faults, environment, counters,
                 contacts, delays, dht);
         this.events = new EventDispatcher(neighbours, sessions, records, routes, traversal, counters);
-        this.inspection = new NodeInspection(faults, paths, discovery, guests, traversal, neighbours, dht,
+        this.inspection = new NodeInspection(faults, tunnel, paths, discovery, guests, traversal, neighbours, dht,
                 new PathDiagnosis(own, neighbours, traversal.reachability().endpoints(), traversal.signalling(),
                         relaying, dht));
     }

@@ -21,11 +21,14 @@ import io.meshd.node.diagnosis.Verdict;
 import io.meshd.node.guests.Guests;
 import io.meshd.node.shaping.LineView;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.tunnel.Tunnel;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Gives reports the state and counters of a node's parts. Node thread; changes nothing. */
@@ -33,6 +36,7 @@ public final class NodeInspection {
     private static final long RECENT_NANOS = 600_000_000_000L;
 
     private final InputFaults faults;
+    private final Tunnel tunnel;
     private final Paths paths;
     private final PeerDiscovery discovery;
     private final Guests guests;
@@ -43,9 +47,11 @@ public final class NodeInspection {
     private final NodeDht dht;
     private final PathDiagnosis diagnosis;
 
-    NodeInspection(InputFaults faults, Paths paths, PeerDiscovery discovery, Guests guests, NatTraversal traversal,
+    NodeInspection(InputFaults faults, Tunnel tunnel, Paths paths, PeerDiscovery discovery, Guests guests,
+            NatTraversal traversal,
             Neighbours neighbours, NodeDht dht, PathDiagnosis diagnosis) {
         this.faults = faults;
+        this.tunnel = tunnel;
         this.paths = paths;
         this.discovery = discovery;
         this.guests = guests;
@@ -143,6 +149,12 @@ public final class NodeInspection {
     /** Returns how many newcomers wait to be trusted; see {@link NodePlan#isOpen}. */
     public int newcomers() {
         return guests.newcomers();
+    }
+
+    /** Returns the seconds since a key that is still not trusted has tried to connect; null if none has. */
+    public @Nullable Long secondsSinceRejectedHandshake(long nowNanos) {
+        OptionalLong lastNanos = tunnel.lastRefusedNanos();
+        return lastNanos.isEmpty() ? null : TimeUnit.NANOSECONDS.toSeconds(nowNanos - lastNanos.getAsLong());
     }
 
     /** Returns the seeds and the results of contacting them. */

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class Responder {
     private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    final RefusedKeys refusedKeys = new RefusedKeys();
     private final LocalNode local;
     private final Map<TunnelKey, Peer> peers;
     // At most one entry for each peer, oldest first. The key is mac1, which identifies the bytes that it covers.
@@ -116,6 +117,7 @@ final class Responder {
         }
         byte[] staticStatic = known == null ? unknownInitiatorSecret(key) : known.machine.staticStatic();
         if (staticStatic == null) {
+            refusedKeys.add(nowNanos, key);
             return Outcome.refused(DropReason.UNAUTHORIZED_PEER);
         }
         byte[] timestamp = noise.readPayload(staticStatic, initiation.encryptedTimestamp().toArray());
@@ -127,6 +129,7 @@ final class Responder {
         }
         Peer peer = known == null ? admitted(nowNanos, key, staticStatic) : known;
         if (peer == null) {
+            refusedKeys.add(nowNanos, key);
             return Outcome.refused(DropReason.UNAUTHORIZED_PEER);
         }
         DropReason stale = peer.machine.admitInitiation(nowNanos, Tai64n.read(timestamp));

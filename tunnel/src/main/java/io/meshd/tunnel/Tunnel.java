@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -133,6 +134,7 @@ public final class Tunnel {
         }
         Peer peer = new Peer(local, settings);
         peers.put(peer.key(), peer);
+        responder.refusedKeys.remove(peer.key());
         applyEndpoints(peer, settings);
         peer.machine.apply(nowNanos, settings);
         deadlines.update(peer.machine);
@@ -193,6 +195,11 @@ public final class Tunnel {
      */
     public void strangers(@Nullable UnknownInitiators decider) {
         responder.setUnknownInitiators(decider);
+    }
+
+    /** When a handshake was last refused whose key has not become a peer since. */
+    public OptionalLong lastRefusedNanos() {
+        return responder.refusedKeys.lastNanos();
     }
 
     /** The peer with this key, or null. */

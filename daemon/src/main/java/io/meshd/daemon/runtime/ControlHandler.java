@@ -10,7 +10,6 @@ import io.meshd.daemon.packets.Pings;
 import io.meshd.daemon.report.DeviceStatus;
 import io.meshd.daemon.report.DhtStatus;
 import io.meshd.daemon.report.ExitNodes;
-import io.meshd.daemon.report.LastIncrease;
 import io.meshd.daemon.report.MeetingEndpoints;
 import io.meshd.daemon.report.Netcheck;
 import io.meshd.daemon.report.OverviewBuilder;
@@ -122,7 +121,6 @@ final class ControlHandler implements NodeControl {
     private final DhtHandler dht;
     private final Pings pings;
     private final EventLog log;
-    private final LastIncrease rejected = new LastIncrease();
     private final InstantSource clock;
 
     ControlHandler(RunningDaemon daemon, NodeThread thread, Pings pings, EventLog log, InstantSource clock) {
@@ -307,15 +305,9 @@ final class ControlHandler implements NodeControl {
     }
 
     private SnapshotReport snapshot(MeshNode node, ReportBuilder reportBuilder) {
-        countRejected(node, reportBuilder.nowNanos());
         return new SnapshotReport(status(node, reportBuilder), peers(node, reportBuilder), routes(node, reportBuilder),
                 sessions(node, reportBuilder), counters(node, reportBuilder),
-                rejected.seconds(reportBuilder.nowNanos()));
-    }
-
-    /** Node thread. */
-    void countRejected(MeshNode node, long nowNanos) {
-        rejected.sample(nowNanos, node.counters().rejectedHandshakes());
+                node.inspection().secondsSinceRejectedHandshake(reportBuilder.nowNanos()));
     }
 
     /** Leaves out the devices of the mesh and their groups, because {@code meshd web --listen} passes it to peers. */

@@ -1,6 +1,5 @@
 package io.meshd.daemon.runtime;
 
-import io.meshd.daemon.proxy.StartPeriod;
 import io.meshd.config.Config;
 import io.meshd.config.KnownPeers;
 import io.meshd.daemon.core.CleanupStack;
@@ -35,6 +34,7 @@ import io.meshd.daemon.packets.StickySources;
 import io.meshd.daemon.proxy.ConfiguredPorts;
 import io.meshd.daemon.proxy.MeshListener;
 import io.meshd.daemon.proxy.ProgramPorts;
+import io.meshd.daemon.proxy.StartPeriod;
 import io.meshd.daemon.report.HistoryKeeper;
 import io.meshd.daemon.report.MetricsPort;
 import io.meshd.daemon.report.Netcheck;
@@ -336,7 +336,6 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
         nodeFactory.followClock(node, now);
         nodeFactory.rememberDht(node, memory);
         lookup.startLookups(node);
-        control.countRejected(node, now);
         if (history.isDue(now)) {
             control.sample(node, now);
         }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param routes   see {@link RoutesReport}
  * @param sessions see {@link SessionsReport}
  * @param counters see {@link CountersReport}
- * @param secondsSinceRejectedHandshake null if there was none
+ * @param secondsSinceRejectedHandshake of a key that has not been trusted since; null if there was none
  */
 public record SnapshotReport(StatusReport status, PeersReport peers, RoutesReport routes, SessionsReport sessions,
         CountersReport counters, @Nullable Long secondsSinceRejectedHandshake) {}
