@@ -13,6 +13,7 @@ import io.meshd.protocol.MemberState;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.time.Deadlines;
+import io.meshd.testing.SuccessRate;
 import io.meshd.testing.TestSeeds;
 import io.meshd.testing.discovery.ScalecubeSeeding;
 import java.net.InetAddress;
@@ -623,6 +624,14 @@ final class MembershipSimulation {
             run(10 * MILLI);
         }
         return condition.getAsBoolean() ? nowNanos - began : -1;
+    }
+
+    /** Runs until the condition holds, and returns the time, which {@link SuccessRate#assertInTime} judges. */
+    long assertSoon(long limitNanos, BooleanSupplier condition) {
+        long beganNanos = nowNanos;
+        await(SuccessRate.LATE_FACTOR_MAX * limitNanos, condition);
+        SuccessRate.assertInTime("the wait", nowNanos - beganNanos, limitNanos);
+        return nowNanos - beganNanos;
     }
 
     private void runUntil(long endNanos, BooleanSupplier stop) {

@@ -10,6 +10,10 @@ import java.util.List;
  * parameterized test, so that easy ones do not hide it.
  */
 public final class SuccessRate {
+    /** See {@link #assertInTime}. */
+    public static final int LATE_FACTOR_MAX = 5;
+    private static final int IN_TIME_PERCENT = 99;
+
     private final int promisedPercent;
     private final List<String> misses = new ArrayList<>();
     private int runs;
@@ -28,6 +32,31 @@ public final class SuccessRate {
 
     public SuccessRate(int promisedPercent) {
         this.promisedPercent = promisedPercent;
+    }
+
+    /**
+     * For a time that depends on chance, as with gossip, lost packets and the DHT. It must be within its limit with all
+     * fixed seeds and 99 of 100 others, and always below {@link #LATE_FACTOR_MAX} times as much.
+     */
+    public static void assertInTime(String what, long tookNanos, long limitNanos) {
+        String message = "%s: %d ms, and the limit is %d".formatted(what, tookNanos / 1_000_000,
+                limitNanos / 1_000_000);
+        if (tookNanos >= LATE_FACTOR_MAX * limitNanos) {
+            throw new AssertionError(message);
+        } else if (tookNanos > limitNanos) {
+            throw new Missed(IN_TIME_PERCENT, message);
+        }
+    }
+
+    /** For assertions that must hold with all fixed seeds, and with this share of others. Check invariants before. */
+    public static void assertMostly(int promisedPercent, Runnable assertions) {
+        try {
+            assertions.run();
+        } catch (AssertionError e) {
+            Missed missed = new Missed(promisedPercent, e.getMessage());
+            missed.initCause(e);
+            throw missed;
+        }
     }
 
     /** Counts a run. The message of a failed test has the {@code result} of each miss. */

@@ -1,5 +1,6 @@
 package io.meshd.node.sim;
 
+import io.meshd.testing.SuccessRate;
 import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -40,7 +41,9 @@ final class Simulation {
                         + "\n  " + TestSeeds.repeat(seed));
             }
         }
-        if (first != null) {
+        if (all.length == 1 && first instanceof SuccessRate.Missed missed) {
+            throw missed;
+        } else if (first != null) {
             throw new AssertionError(
                     failures.size() + " of " + all.length + " seeds failed\n" + String.join("\n", failures),
                     first);
