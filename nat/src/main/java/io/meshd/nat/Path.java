@@ -210,8 +210,9 @@ final class Path {
         answeredNanos = nowNanos;
         vouchedNanos = nowNanos;
         revivedNanos = state == PathState.DEAD ? nowNanos : revivedNanos;
-        if (state == PathState.DEAD && !isChosen && !wasLossy) {
-            onProbation = true;
+        if (state == PathState.DEAD && !wasLossy) {
+            onProbation = !isChosen;
+            // The probes of an outage say nothing about loss, and an idle path that seems lossy is not tested again.
             probes.restartLossCount();
         }
         state = wasLossy ? PathState.UNSOUND : PathState.ALIVE;

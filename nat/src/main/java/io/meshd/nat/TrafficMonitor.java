@@ -78,7 +78,9 @@ final class TrafficMonitor {
         boolean isTooLate = nextNanos != Deadlines.NEVER && keptNanos + nextNanos > PathTimings.SESSION_NANOS;
         if (isTooLate && !isActive(nowNanos) && !trial.isOpen() && !isProbeRequested) {
             isEarly = true;
-            timers.set(Timer.KEEPALIVE, nowNanos + PathTimings.GREETING_NANOS);
+            // The initiator goes first. Requests for silence that cross would end both trials, after each renewal.
+            long turnNanos = asInitiator ? 0 : PathTimings.TIMEOUT_MAX_NANOS;
+            timers.set(Timer.KEEPALIVE, nowNanos + PathTimings.GREETING_NANOS + turnNanos);
         }
     }
 

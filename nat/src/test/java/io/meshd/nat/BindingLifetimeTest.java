@@ -6,8 +6,10 @@ import static io.meshd.nat.TwoNodes.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.nat.TwoNodes.Link;
+import io.meshd.testing.TestSeeds;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,26 +63,43 @@ final class BindingLifetimeTest {
 
             assertThat(pair.nodes.a.all.bindingLifetimeNanos() / SECONDS).as(pair.nodes.a.story())
                     .isEqualTo(expectedSeconds);
+            assertThat(pair.nodes.b.paths().state(pair.link.atA)).as("a failed trial of the peer is no loss")
+                    .isEqualTo(PathState.ALIVE);
         }
     }
 
     @ParameterizedTest
     @CsvSource({"31, 5.0", "61, 4.5", "100000, 3.5"})
     void keepsThePathWithFewPacketsAndAlwaysOpen(int forgetsSeconds, double perMinute) {
-        Pair pair = new Pair(3, forgetsSeconds * SECONDS);
-        pair.run(40 * MINUTES);
+        TestSeeds.of(8).forEach(seed -> assertFewPackets(new Pair(seed, forgetsSeconds * SECONDS), forgetsSeconds,
+                perMinute));
+    }
+
+    private static void assertFewPackets(Pair pair, int forgetsSeconds, double perMinute) {
+        pair.run(30 * MINUTES);
         int before = pair.packets();
         int moves = pair.nodes.a.moves.size() + pair.nodes.b.moves.size();
         // This ends before the next test of a longer interval.
-        pair.run(8 * MINUTES);
+        pair.run(24 * MINUTES);
 
-        assertThat((pair.packets() - before) / 8.0).as("packets a minute").isLessThan(perMinute);
+        assertThat((pair.packets() - before) / 24.0).as("packets a minute").isLessThan(perMinute);
         assertThat(pair.nodes.a.moves.size() + pair.nodes.b.moves.size()).isEqualTo(moves);
         for (int i = 0; i < 50; i++) {
             pair.run(7 * SECONDS);
             assertThat(pair.nodes.now() - pair.link.usedNanos).as("silence").isLessThanOrEqualTo(
                     forgetsSeconds * SECONDS);
         }
+    }
+
+    /** If both sides ask at the same moment after each renewal, about one pair in a hundred never gets there. */
+    @Test
+    void requestsForSilenceDoNotCrossForEver() {
+        TestSeeds.of(400).forEach(seed -> {
+            Pair pair = new Pair(seed, 100_000 * SECONDS);
+            pair.run(30 * MINUTES);
+            assertThat(List.of(pair.nodes.a, pair.nodes.b)).extracting(node -> node.all.bindingLifetimeNanos())
+                    .containsOnly(120 * SECONDS);
+        });
     }
 
     @Test
