@@ -31,6 +31,8 @@ final class Dissemination {
     private final Map<MemberEntry, MemberEntry> chosen = new LinkedHashMap<>();
     private final List<MemberEntry> choices = new ArrayList<>();
     private long chosenNanos;
+    /** In a crowd, this member gets all news too. Few nodes tell a slow member, and chance would often leave it out. */
+    private @Nullable MemberEntry follower;
 
     Dissemination(LocalMember self, Timers timers, MemberTable memberTable, ProbeTargets targets,
             MembershipSender sender, GossipHistory history, RandomGenerator random) {
@@ -46,9 +48,15 @@ final class Dissemination {
     /** Passes on {@code data}, which the library wants to send to {@code to}. */
     void pass(MemberEntry to, @Nullable Object data) {
         MemberEntry target = choose(to);
-        if (target == null) {
-            return;
+        if (follower != null) {
+            send(follower, data);
         }
+        if (target != null) {
+            send(target, data);
+        }
+    }
+
+    private void send(MemberEntry target, @Nullable Object data) {
         if (data instanceof SignedStatement.Accusation accusation) {
             passAccusation(target, accusation, memberTable.peer(accusation.target()));
         } else if (data != null && ScalecubeTypes.isRow(data)) {
@@ -61,6 +69,9 @@ final class Dissemination {
             chosen.clear();
             choices.clear();
             choices.addAll(targets.partners());
+            follower = targets.isCrowd()
+                    ? targets.following().stream().filter(choices::contains).findFirst().orElse(null)
+                    : null;
             chosenNanos = timers.nowNanos();
         }
         MemberEntry already = chosen.get(to);

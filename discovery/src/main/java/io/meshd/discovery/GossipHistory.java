@@ -11,7 +11,8 @@ import java.util.Set;
  *
  * <p>In the library, every node that learns a record starts new gossip about it. The same content therefore travels
  * under many names, and the library's own counters do not limit it. This class counts by content, as memberlist does: a
- * node passes on a statement at most 4·⌈log10(n+1)⌉ times.
+ * node passes on a statement 4·⌈log10(n+1)⌉ times, and then only to those that follow it in the order
+ * of keys.
  */
 final class GossipHistory {
     private static final int RETRANSMIT_MULTIPLIER = 4;
@@ -43,7 +44,7 @@ final class GossipHistory {
 
     /**
      * Whether to send the statement to this peer now; if so, counts it. In a crowd, a node sends it only once to the
-     * same peer, and always to those that follow it in the order of keys, so that no member is left out.
+     * same peer.
      */
     boolean mayPassOn(SignedStatement statement, PublicKey to, ProbeTargets targets) {
         Spread entry = entries.computeIfAbsent(statement, _ -> new Spread());

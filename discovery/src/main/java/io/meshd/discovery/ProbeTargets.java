@@ -1,8 +1,7 @@
 package io.meshd.discovery;
 
-import java.util.function.Predicate;
-import io.meshd.protocol.MeshSize;
 import io.meshd.identity.PublicKey;
+import io.meshd.protocol.MeshSize;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -10,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +67,7 @@ final class ProbeTargets {
     }
 
     /** The members that follow this node in the order of keys. */
-    private Set<MemberEntry> following() {
+    Set<MemberEntry> following() {
         Set<MemberEntry> following = new LinkedHashSet<>();
         PublicKey key = self;
         for (int i = 0; i < NEXT; i++) {

@@ -166,6 +166,9 @@ final class TableSync {
         boolean coarse = memberTable.members() > bucketCount * MEMBERS_PER_BUCKET_MAX;
         Long mine = asked.get(from);
         boolean bothBegan = mine != null && timers.nowNanos() - mine < TIE_NANOS;
+        if (coarse) {
+            beginAgainLater(from);
+        }
         if (bothBegan && (coarse || (!from.isPresent() && winsTie(from, bucketCount)))) {
             return;
         }
@@ -263,9 +266,16 @@ final class TableSync {
         }
         Series next = new Series(gapNanos, now + gapNanos);
         series.put(with, next);
-        timers.after(gapNanos, () -> {
+        Runnable compare = () -> {
             if (next.equals(series.get(with)) && with.session) {
                 begin(with);
+            }
+        };
+        timers.after(gapNanos, compare);
+        // Silence means equal tables, or a lost frame. A large table is likely to have gaps then.
+        timers.after(gapNanos + FOLLOW_NANOS, () -> {
+            if (bucketCount(memberTable.members()) > 1) {
+                compare.run();
             }
         });
     }

@@ -14,6 +14,7 @@ import io.meshd.protocol.MemberState;
 import io.meshd.testing.Property;
 import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -47,26 +48,26 @@ class HostileMemberTest {
     /** Checks that nodes answer pings, compare tables, and notice a crash and a restart, so no component has died. */
     private void everythingStillWorks() {
         mesh.run(20 * SECOND);
-        assertThat(mesh.await(15 * SECOND, mesh::isWhole)).as("whole afterwards").isNotNegative();
+        mesh.assertSoon(15 * SECOND, mesh::isWhole);
         int[] acks = new int[mesh.nodes.size()];
         mesh.nodes.forEach(node -> node.tap = (_, frame) -> {
             acks[node.place] += (int) MembershipSimulation.messages(frame).stream()
                     .filter(SwimMessage.Ack.class::isInstance)
                     .count();
         });
-        mesh.run(20 * SECOND);
+        // A member that always pings first is itself pinged only after 45 s.
+        mesh.await(60 * SECOND, () -> Arrays.stream(acks).allMatch(count -> count > 0));
         assertThat(acks).as("acks of each node").doesNotContain(0);
         Node third = mesh.nodes.get(2);
         third.crash();
         // This only checks that the crash is found. MembershipTest and the measurements check how soon, over many runs.
-        assertThat(mesh.await(20 * SECOND, () -> mesh.isForgotten(third))).as("a crash is found").isNotNegative();
+        mesh.assertSoon(20 * SECOND, () -> mesh.isForgotten(third));
         third.start();
         third.connect(mesh.nodes.get(3));
-        assertThat(mesh.await(5 * SECOND, mesh::isWhole)).as("a join is known").isNotNegative();
+        mesh.assertSoon(5 * SECOND, mesh::isWhole);
         third.update(2);
-        assertThat(mesh.await(5 * SECOND, () -> mesh.nodes.stream()
-                .allMatch(node -> node == third || node.sequenceOf(third) == 2))).as("a record is known")
-                .isNotNegative();
+        mesh.assertSoon(5 * SECOND, () -> mesh.nodes.stream()
+                .allMatch(node -> node == third || node.sequenceOf(third) == 2));
     }
 
     private SignedStatement.Alive statementOf(Node node) {
@@ -156,7 +157,7 @@ class HostileMemberTest {
         SignedStatement.Alive lastWords = statementOf(dead);
         SignedStatement.MemberRecord record = new SignedStatement.MemberRecord(dead.daemon().record);
         dead.crash();
-        assertThat(mesh.await(12 * SECOND, () -> mesh.isForgotten(dead))).isNotNegative();
+        mesh.assertSoon(12 * SECOND, () -> mesh.isForgotten(dead));
         mesh.run(5 * SECOND);
         long since = mesh.nowNanos();
         for (int i = 0; i < 50; i++) {

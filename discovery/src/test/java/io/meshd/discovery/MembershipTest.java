@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,7 +32,7 @@ class MembershipTest {
         MembershipSimulation mesh = new MembershipSimulation(1, 5, true);
         mesh.startAll(10 * MILLI);
 
-        assertThat(mesh.await(5 * SECOND, mesh::isWhole)).isBetween(0L, 2 * SECOND);
+        mesh.assertSoon(2 * SECOND, mesh::isWhole);
     }
 
     @Test
@@ -42,7 +43,7 @@ class MembershipTest {
             mesh.nodes.get(i).connect(mesh.nodes.get(i - 1));
         }
 
-        assertThat(mesh.await(5 * SECOND, mesh::isWhole)).isBetween(0L, 2 * SECOND);
+        mesh.assertSoon(2 * SECOND, mesh::isWhole);
     }
 
     @Test
@@ -85,13 +86,13 @@ class MembershipTest {
             Node victim = mesh.nodes.getLast();
             victim.crash();
 
-            assertThat(mesh.await(12 * SECOND, () -> mesh.isForgotten(victim))).isBetween(SECOND, 12 * SECOND);
+            assertThat(mesh.assertSoon(12 * SECOND, () -> mesh.isForgotten(victim))).isGreaterThanOrEqualTo(SECOND);
             mesh.nodes.stream().filter(Node::isUp)
                     .forEach(node -> assertThat(node.stateOf(victim)).isEqualTo(MemberState.DEAD));
 
             victim.start();
             victim.connect(mesh.nodes.getFirst());
-            assertThat(mesh.await(3 * SECOND, mesh::isWhole)).isNotNegative();
+            mesh.assertSoon(3 * SECOND, mesh::isWhole);
         }
     }
 
@@ -101,7 +102,7 @@ class MembershipTest {
         Node victim = mesh.nodes.get(2);
         victim.crash();
         long since = mesh.nowNanos();
-        mesh.await(12 * SECOND, () -> mesh.isForgotten(victim));
+        mesh.assertSoon(12 * SECOND, () -> mesh.isForgotten(victim));
 
         List<MemberState> course = mesh.nodes.getFirst().told.stream().filter(told -> told.atNanos() >= since)
                 .flatMap(told -> told.event() instanceof Event.MemberChanged changed
@@ -117,8 +118,8 @@ class MembershipTest {
         mesh.nodes.get(3).crash();
         mesh.nodes.get(4).crash();
 
-        assertThat(mesh.await(14 * SECOND,
-                () -> mesh.isForgotten(mesh.nodes.get(3)) && mesh.isForgotten(mesh.nodes.get(4)))).isNotNegative();
+        mesh.assertSoon(14 * SECOND,
+                () -> mesh.isForgotten(mesh.nodes.get(3)) && mesh.isForgotten(mesh.nodes.get(4)));
     }
 
     @Test
@@ -129,8 +130,8 @@ class MembershipTest {
             long since = mesh.nowNanos();
             leaver.leave();
 
-            assertThat(mesh.await(2 * SECOND, () -> mesh.nodes.stream()
-                    .allMatch(node -> node == leaver || node.stateOf(leaver) == MemberState.LEFT))).isNotNegative();
+            mesh.assertSoon(2 * SECOND, () -> mesh.nodes.stream()
+                    .allMatch(node -> node == leaver || node.stateOf(leaver) == MemberState.LEFT));
             mesh.run(60 * SECOND);
             assertThat(mesh.nodes.stream().filter(node -> node != leaver)).allSatisfy(node -> {
                 assertThat(node.stateOf(leaver)).isEqualTo(MemberState.LEFT);
@@ -170,9 +171,8 @@ class MembershipTest {
         node.connect(mesh.nodes.getFirst());
         long epoch = node.daemon().record.epoch();
 
-        assertThat(mesh.await(2 * SECOND, () -> mesh.nodes.stream()
-                .allMatch(other -> other == node || (other.epochOf(node) == epoch && other.considersAlive(node)))))
-                .isNotNegative();
+        mesh.assertSoon(2 * SECOND, () -> mesh.nodes.stream()
+                .allMatch(other -> other == node || (other.epochOf(node) == epoch && other.considersAlive(node))));
         mesh.run(30 * SECOND);
         assertThat(mesh.isWhole()).isTrue();
     }
@@ -189,9 +189,8 @@ class MembershipTest {
             node.start(epoch);
             mesh.nodes.stream().filter(other -> other != node).forEach(node::connect);
 
-            assertThat(mesh.await(5 * SECOND, () -> mesh.nodes.stream()
-                    .allMatch(other -> other == node || (other.epochOf(node) == epoch && other.considersAlive(node)))))
-                    .as("run " + (epoch - before)).isNotNegative();
+            mesh.assertSoon(5 * SECOND, () -> mesh.nodes.stream()
+                    .allMatch(other -> other == node || (other.epochOf(node) == epoch && other.considersAlive(node))));
             mesh.run(30 * SECOND);
             assertThat(mesh.isWhole()).isTrue();
         }
@@ -271,8 +270,8 @@ class MembershipTest {
             node.update(sequence);
             long expected = sequence;
 
-            assertThat(mesh.await(2 * SECOND, () -> mesh.nodes.stream()
-                    .allMatch(other -> other == node || other.sequenceOf(node) == expected))).isNotNegative();
+            mesh.assertSoon(2 * SECOND, () -> mesh.nodes.stream()
+                    .allMatch(other -> other == node || other.sequenceOf(node) == expected));
         }
         assertThat(mesh.nodes.getFirst().hasEmitted(0, event -> event instanceof Event.RecordLearned learned
                 && learned.record().node().equals(node.key) && learned.record().sequence() == 4)).isTrue();
@@ -324,7 +323,7 @@ class MembershipTest {
 
         host.trust(new TreeSet<>(all));
 
-        assertThat(mesh.await(20 * SECOND, mesh::isWhole)).isNotNegative();
+        mesh.assertSoon(20 * SECOND, mesh::isWhole);
     }
 
     @Test
@@ -342,7 +341,7 @@ class MembershipTest {
             }
         }
         mesh.startAll(10 * MILLI);
-        assertThat(mesh.await(20 * SECOND, mesh::isWhole)).isNotNegative();
+        mesh.assertSoon(20 * SECOND, mesh::isWhole);
         long since = mesh.nowNanos();
         mesh.loss = 0.1;
 
@@ -354,7 +353,9 @@ class MembershipTest {
         }
         mesh.loss = 0;
         mesh.nodes.get(3).crash();
-        assertThat(mesh.await(15 * SECOND, () -> mesh.isForgotten(mesh.nodes.get(3)))).isNotNegative();
+        // Gossip may end at nodes that do not trust it, and then all accusers must notice by themselves: 5 s without a
+        // ping, two rounds through seven members, a second for the probe, and 2.5 s to refute.
+        mesh.assertSoon(23 * SECOND, () -> mesh.isForgotten(mesh.nodes.get(3)));
     }
 
     @Test
@@ -400,7 +401,7 @@ class MembershipTest {
             }
         });
         mesh.startAll(10 * MILLI);
-        assertThat(mesh.await(10 * SECOND, mesh::isWhole)).isNotNegative();
+        mesh.assertSoon(10 * SECOND, mesh::isWhole);
         mesh.run(30 * SECOND);
         long frames = mesh.frames;
         long bytes = mesh.bytes;
@@ -426,9 +427,12 @@ class MembershipTest {
         assertThat(mesh.removals(0)).isEmpty();
     }
 
-    @Test
-    void oneJoinIsKnownSoonAndCostsLittle() {
-        MembershipSimulation mesh = new MembershipSimulation(19, 60, false);
+    /** With the second seed, the news left out the member that all others had met first. */
+    @ParameterizedTest
+    @ValueSource(longs = {19, 43_983_491_000_019L})
+    @Tag("slow")
+    void oneJoinIsKnownSoonAndCostsLittle(long seed) {
+        MembershipSimulation mesh = new MembershipSimulation(seed, 60, false);
         Node joiner = mesh.nodes.getLast();
         mesh.nodes.subList(0, 59).forEach(node -> {
             node.start();
@@ -437,13 +441,13 @@ class MembershipTest {
             }
             mesh.run(10 * MILLI);
         });
-        mesh.await(20 * SECOND, mesh::isWhole);
+        mesh.assertSoon(20 * SECOND, mesh::isWhole);
         mesh.run(20 * SECOND);
         long frames = mesh.frames;
         joiner.start();
         joiner.connect(mesh.nodes.get(30));
 
-        assertThat(mesh.await(5 * SECOND, mesh::isWhole)).isBetween(0L, 3 * SECOND / 2);
+        mesh.assertSoon(3 * SECOND / 2, mesh::isWhole);
         mesh.run(5 * SECOND);
         assertThat((mesh.frames - frames) / 60.0).isLessThan(20 + 6.5 * 2.2);
     }

@@ -64,7 +64,7 @@ class SignedStatementTest {
         // The suspicion may have ended by now.
         assertThat(host.told).anyMatch(told -> told.event().toString().contains("to=SUSPECT"));
 
-        assertThat(mesh.await(2 * SECOND, mesh::isWhole)).isNotNegative();
+        mesh.assertSoon(2 * SECOND, mesh::isWhole);
         assertThat(statement().incarnation()).isEqualTo(accusation.incarnation() + 1);
         assertThat(mesh.removals(0)).isEmpty();
     }
@@ -99,13 +99,13 @@ class SignedStatementTest {
             mesh.run(50 * MILLI);
         }
         mesh.run(SECOND);
-        mesh.heal();
-        mesh.run(20 * SECOND);
 
         assertThat(host.told.stream().filter(told -> told.atNanos() >= since)
                 .filter(told -> told.event().equals(new io.meshd.protocol.Event.MemberChanged(about.key,
                         MemberState.ALIVE, MemberState.SUSPECT))))
                 .hasSize(1);
+        mesh.heal();
+        mesh.run(20 * SECOND);
         assertThat(mesh.removals(since)).isEmpty();
     }
 
@@ -132,7 +132,7 @@ class SignedStatementTest {
         mesh.run(5 * SECOND);
         about.start();
         about.connect(host);
-        assertThat(mesh.await(3 * SECOND, mesh::isWhole)).isNotNegative();
+        mesh.assertSoon(3 * SECOND, mesh::isWhole);
 
         mesh.nodes.stream().filter(node -> node != teller && node != about).forEach(node -> {
             teller.send(node, former);
@@ -160,7 +160,8 @@ class SignedStatementTest {
         about.leave();
         mesh.run(120 * SECOND);
 
-        assertThat(times[0]).isBetween(4, 60);
+        // Three frames to each of four peers. Then each node may tell the three that follow it, for seven rounds.
+        assertThat(times[0]).isBetween(4, 3 * 4 + 5 * 3 * 7);
         assertThat(last[0] - since).isLessThan(5 * SECOND);
     }
 
