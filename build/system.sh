@@ -41,6 +41,8 @@ in_system() {
 emulate_arm64() {
     local formats=/proc/sys/fs/binfmt_misc
     needs qemu-aarch64-static=qemu-user-static
+    # QEMU's default processor authenticates pointers, which makes the programs of Debian 13 twice as slow.
+    export QEMU_CPU=cortex-a72
     [[ -e $formats/register ]] || mount -t binfmt_misc binfmt_misc $formats
     [[ -e $formats/qemu-aarch64 ]] || cat /usr/lib/binfmt.d/qemu-aarch64.conf >$formats/register
 }

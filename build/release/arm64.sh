@@ -30,6 +30,8 @@ for suite in "${suites[@]}"; do
     # In emulation, the cache would take a quarter of an hour.
     if [[ $suite == all ]]; then
         step "pi installs" on pi "MESHD_NO_CACHE=1 apt-get install -y ./meshd_*_all.deb && systemctl enable --now meshd"
+        # Without the cache, an emulated daemon takes longer for its first answer than a command waits.
+        soon "its daemon answers" 300 on pi "MESHD_NO_CACHE=1 meshd status"
         step "and joins" on pi "MESHD_NO_CACHE=1 meshd join $token"
     else
         step "pi installs and joins" on pi "$install MESHD_NO_CACHE=1 MESHD_JOIN=$token sh"
