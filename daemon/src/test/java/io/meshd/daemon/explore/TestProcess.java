@@ -18,6 +18,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.Launcher;
@@ -34,6 +36,8 @@ final class TestProcess implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     /** The JVM and native code may print other lines. */
     private static final String RESULT = "result ";
+    /** It logs each event of each simulated node. A logger keeps its level only while a field holds it. */
+    private static final Logger SCALECUBE = Logger.getLogger("io.scalecube");
 
     private final Process process;
 
@@ -86,6 +90,7 @@ final class TestProcess implements AutoCloseable {
     public static void main(String[] arguments) throws IOException {
         PrintStream results = new PrintStream(System.out, true, StandardCharsets.UTF_8);
         System.setOut(System.err);
+        SCALECUBE.setLevel(Level.OFF);
         Launcher launcher = LauncherFactory.create();
         BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = requests.readLine(); line != null; line = requests.readLine()) {
