@@ -45,7 +45,8 @@ final class ConfigFuzzTest {
     private boolean read(byte[] content) throws IOException {
         Path file = directory.resolve("meshd.toml");
         Files.write(file, content);
-        long lines = new String(content, StandardCharsets.UTF_8).chars().filter(c -> c == '\n').count() + 1;
+        long lines = new String(content, StandardCharsets.UTF_8).chars().filter(c -> c == '\n' || c == '\r').count()
+                + 1;
         try {
             assertThat(new ConfigLoader(Home.at(directory), null, Overrides.NONE).load().file()).isEqualTo(file);
             return true;

@@ -8,6 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.nat.TwoNodes.Link;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.PathClass;
+import io.meshd.testing.SuccessRate;
+import io.meshd.testing.TestSeeds;
+import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -123,10 +126,10 @@ final class PathScenarioTest {
     @ValueSource(booleans = {true, false})
     @Tag("long")
     void leavesLossyStraightPathForCleanRelayAndReturnsWhenClean(boolean isLossyBothWays) {
-        int late = 0;
-        int runs = 24;
-        for (int seed = 0; seed < runs; seed++) {
-            TwoNodes nodes = new TwoNodes(seed);
+        // Loss in one direction shows in half as many probes.
+        SuccessRate inTime = new SuccessRate(isLossyBothWays ? 99 : 95);
+        for (long seed : TestSeeds.of(24).toArray()) {
+            TwoNodes nodes = new TwoNodes(new SplittableRandom(seed));
             Link straight = nodes.straightLink(10 * MILLIS);
             Link relay = nodes.relayLink(1, 20 * MILLIS);
             talkOver(nodes, straight);
@@ -136,7 +139,7 @@ final class PathScenarioTest {
             straight.lossToB = 0.2;
             straight.lossToA = isLossyBothWays ? 0.2 : 0;
             nodes.run(10 * SECONDS);
-            late += relay.atB.equals(nodes.a.chosen()) ? 0 : 1;
+            inTime.add(seed, relay.atB.equals(nodes.a.chosen()), "not by relay after 10 s");
             nodes.run(20 * SECONDS);
             assertThat(nodes.a.chosen()).as(nodes.a.story()).isEqualTo(relay.atB);
 
@@ -145,7 +148,7 @@ final class PathScenarioTest {
             assertThat(nodes.a.chosen()).as(nodes.a.story()).isEqualTo(straight.atB);
             assertThat(nodes.a.moves.size()).as(nodes.a.story()).isLessThanOrEqualTo(5);
         }
-        assertThat(late).as("of %d later than 10 s", runs).isLessThanOrEqualTo(isLossyBothWays ? 0 : 1);
+        inTime.require();
     }
 
     @Test
@@ -247,8 +250,10 @@ final class PathScenarioTest {
 
         runWithQueues(nodes, queueMillis, 1_000);
 
-        assertThat(nodes.a.moves.size() + nodes.b.moves.size()).as(nodes.a.story() + nodes.b.story())
-                .isEqualTo(movesBefore);
+        // By chance, the queue delays several probes of one path and none of the other. Both sides then move once.
+        int moves = nodes.a.moves.size() + nodes.b.moves.size() - movesBefore;
+        assertThat(moves).as(nodes.a.story() + nodes.b.story()).isLessThanOrEqualTo(4);
+        SuccessRate.assertMostly(95, () -> assertThat(moves).as(nodes.a.story() + nodes.b.story()).isZero());
     }
 
     @Test

@@ -46,7 +46,11 @@ final class TwoNodes {
     private long turns;
 
     TwoNodes(long seed) {
-        this.random = TestSeeds.random(seed);
+        this(TestSeeds.random(seed));
+    }
+
+    TwoNodes(SplittableRandom random) {
+        this.random = random;
         this.a = new Node("a", key(1), key(2));
         this.b = new Node("b", key(2), key(1));
     }

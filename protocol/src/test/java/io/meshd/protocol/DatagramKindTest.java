@@ -85,6 +85,8 @@ class DatagramKindTest {
             ByteBuffer at = ByteBuffer.wrap(buffer);
             if (length >= 4 && random.nextBoolean()) {
                 at.order(ByteOrder.LITTLE_ENDIAN).putInt(offset, random.nextInt(6));
+            } else if (length >= 2 && random.nextInt(8) == 0) {
+                at.put(offset, (byte) 'd').put(offset + length - 1, (byte) pick(random, 'd', 'e'));
             } else if (length >= 8) {
                 at.putInt(offset,
                         random.nextInt(8) == 0 ? random.nextInt() : (length - 20) | (random.nextInt(4) << 30));
@@ -121,7 +123,7 @@ class DatagramKindTest {
                 return DatagramKind.STUN;
             }
         }
-        return DatagramKind.OTHER;
+        return length >= 20 && b[0] == 'd' && b[length - 1] == 'e' ? DatagramKind.DHT : DatagramKind.OTHER;
     }
 
     private static byte[] wireGuard(int type, int length) {

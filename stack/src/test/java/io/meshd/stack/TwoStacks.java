@@ -110,8 +110,8 @@ final class TwoStacks {
 
     private void carry(byte[] sent) {
         packets++;
-        byte[] packet = router.apply(sent);
         boolean isUp = server.isForThisHost(sent, 0);
+        byte[] packet = router.apply(sent);
         long start = Math.max(now, busy.getOrDefault(isUp, now));
         if (packet != null && start - now <= queue && random.nextDouble() >= loss) {
             busy.put(isUp, start + (long) (packet.length * 8_000 / megabits));

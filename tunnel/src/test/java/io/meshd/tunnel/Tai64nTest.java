@@ -95,6 +95,7 @@ class Tai64nTest {
             Tai64n received = Tai64n.NONE;
             long now = 0;
             long crashed = Long.MIN_VALUE / 2;
+            long reservedUntil = 0;
             for (int run = 0; run < 20; run++) {
                 long offset = TunnelSimulation.WALL_CLOCK_OFFSET_NANOS
                         + (isClockRight ? 0 : random.nextLong(-100_000, 100_000) * SECONDS);
@@ -110,13 +111,17 @@ class Tai64nTest {
                     received = last;
                     if (isClockRight) {
                         assertThat(last.seconds() - Tai64n.whitened(now + offset).seconds())
-                                .isLessThan(now - crashed < 13 * 3_600 * SECONDS ? 13 * 3_600 : 62);
+                                .isLessThan(now - crashed < 13 * 3_600 * SECONDS
+                                        ? 13 * 3_600
+                                        : 2 + Math.max(0, reservedUntil - now) / SECONDS);
                     }
                     if (i == stop) {
                         clock.releaseReserve(disk);
                     }
                 }
                 crashed = stop < handshakes ? crashed : now;
+                // A handshake while the node stops reserves a minute, and these add up if it restarts quickly.
+                reservedUntil = stop + 1 < handshakes ? Math.max(reservedUntil, now) + 61 * SECONDS : reservedUntil;
             }
         }
     }

@@ -147,7 +147,7 @@ final class HostileFrames {
         makers.put(Frame.CertificateTold.class, () -> new Frame.CertificateTold("wiki",
                 Frame.CertificateTold.Outcome.ISSUED, 0, any.bytes(any.between(0, 255))));
         makers.put(Frame.WakeAsked.class, () -> new Frame.WakeAsked(key(), new IpAddress(false, 0, 1),
-                new IpAddress(true, any.number(), any.number()), any.between(0, 65_535)));
+                new IpAddress(true, any.number() | 1, any.number()), any.between(0, 65_535)));
         makers.put(Frame.WakeTold.class, () -> new Frame.WakeTold(key(), Frame.WakeTold.Outcome.SENT));
         makers.put(Frame.Unknown.class, () -> new Frame.Unknown(any.between(TYPE_UNKNOWN_FIRST, 255)));
     }

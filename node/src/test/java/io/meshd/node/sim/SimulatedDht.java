@@ -149,6 +149,11 @@ final class SimulatedDht {
         return node >= BOOTSTRAP_NODES && chanceNow(node, 3) < 0.1;
     }
 
+    boolean answersHonestly(InetSocketAddress at) {
+        int node = DhtLayout.V4.node(at.getAddress());
+        return node >= 0 && port(node) == at.getPort() && !isSilent(node) && !lies(node);
+    }
+
     private boolean receive(Datagram datagram) {
         DhtLayout layout = datagram.isV6() ? DhtLayout.V6 : DhtLayout.V4;
         InetAddress to = datagram.to().getAddress();
