@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -27,6 +28,9 @@ import java.util.zip.CRC32C;
  * for the peer: it opens this port in its own NAT by {@link LocalSockets#openNat}, which the peer's router does not
  * notice. From the second it sends to the port where the peer waits. Of two nodes that begin at different times, the
  * second gets through.
+ *
+ * <p>A router that changes port numbers makes these ports useless, but its host has told the outside port of its main
+ * socket. After a meeting in the DHT, where no third peer can help, each node therefore waits at its main port too.
  *
  * <p>Has no clock or socket of its own; belongs to {@link Signalling}. The peer's answer creates a candidate of
  * {@link PeerPaths}, as in a port search.
@@ -136,8 +140,8 @@ final class AgreedPorts {
 
     /** Returns the time until the next step. */
     private long tryAgain(PublicKey peer, Try one, PeerPaths peerPaths, Outbox out) {
-        List<InetAddress> addresses = peerPaths.unansweredAddresses().stream().filter(PortSearch::isPublicV4)
-                .map(InetSocketAddress::getAddress).distinct().toList();
+        List<InetSocketAddress> known = peerPaths.unansweredAddresses().stream().filter(PortSearch::isPublicV4).toList();
+        List<InetAddress> addresses = known.stream().map(InetSocketAddress::getAddress).distinct().toList();
         if (addresses.isEmpty() || context.mapping().isDependent() || hasPublicAddress()) {
             return AGAIN_NANOS;
         }
@@ -148,13 +152,15 @@ final class AgreedPorts {
         }
         int from = port(peer, self, Purpose.SEND, one);
         addresses.forEach(address -> sockets.openNat(one.sockets.getFirst(), new InetSocketAddress(address, from)));
+        List<InetSocketAddress> mainPorts = one.agreement == 0 ? List.of() : known;
+        mainPorts.forEach(at -> sockets.openNat(Endpoint.ONE_PORT, new InetSocketAddress(at.getAddress(), from)));
         if (isNew) {
             return OPENED_NANOS;
         }
         int to = port(peer, self, Purpose.WAIT, one);
-        addresses.forEach(address -> out.sendVia(peer,
-                new Endpoint.Direct(new InetSocketAddress(address, to), one.sockets.getLast()),
-                new Frame.PathProbe(random.nextLong())));
+        Stream.concat(addresses.stream().map(address -> new InetSocketAddress(address, to)), mainPorts.stream())
+                .forEach(at -> out.sendVia(peer, new Endpoint.Direct(at, one.sockets.getLast()),
+                        new Frame.PathProbe(random.nextLong())));
         return PathTimings.doubled(AGAIN_NANOS, one.sent++, AGAIN_NANOS_MAX);
     }
 

@@ -165,7 +165,7 @@ public final class HostIo implements NodeEnvironment {
 
     @Override
     public void openNat(int number, InetSocketAddress towards) {
-        UdpSocket socket = extras.socket(number);
+        UdpSocket socket = number == Endpoint.ONE_PORT ? sender.ipv4() : extras.socket(number);
         if (socket != null) {
             natOpener.send(socket, towards);
         }

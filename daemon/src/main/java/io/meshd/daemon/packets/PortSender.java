@@ -3,6 +3,7 @@ package io.meshd.daemon.packets;
 import io.meshd.netio.SendOutcome;
 import io.meshd.netio.UdpPort;
 import io.meshd.netio.UdpSender;
+import io.meshd.netio.UdpSocket;
 import io.meshd.netio.UdpTarget;
 import io.meshd.protocol.DatagramKind;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,12 @@ public final class PortSender {
     private static @Nullable UdpSender formerSender(@Nullable UdpPort formerPort) {
         // This sender does not wait: a datagram that it drops has already left by the other port.
         return formerPort == null ? null : formerPort.newSender(0);
+    }
+
+    /** The present socket for IPv4; null if there is none. */
+    @Nullable
+    UdpSocket ipv4() {
+        return port.ports().port().ipv4();
     }
 
     SendOutcome send(UdpTarget target, byte[] datagram, int trafficClass) {

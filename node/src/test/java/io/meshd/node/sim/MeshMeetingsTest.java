@@ -27,17 +27,17 @@ class MeshMeetingsTest {
     private static final int RUNS = 100;
 
     private static void requireInTime(DhtMeetings meeting, Gate gate, LongStream seeds) {
-        requireWithin(meeting.limitNanos, meeting, gate == Gate.LINUX ? gate : Gate.EASY, gate, seeds);
+        requireInTime(meeting, gate == Gate.LINUX ? gate : Gate.EASY, gate, seeds);
     }
 
-    private static void requireWithin(long limitNanos, DhtMeetings meeting, Gate one, Gate other, LongStream seeds) {
+    private static void requireInTime(DhtMeetings meeting, Gate one, Gate other, LongStream seeds) {
         SuccessRate rate = new SuccessRate(PROMISED_PERCENT);
         List<Long> seconds = new ArrayList<>();
         String name = meeting + "-" + one + "-" + other;
         Simulation.run("dht-" + name, seeds, network -> {
             long tookNanos = meeting.time(network, one, other);
             seconds.add(tookNanos / SECOND);
-            rate.add(network.seed, tookNanos < limitNanos, seconds.getLast() + " s");
+            rate.add(network.seed, tookNanos < meeting.limitNanos, seconds.getLast() + " s");
         });
         seconds.sort(null);
         LOG.log(System.Logger.Level.INFO, "%s: median %d s, longest %d s of %d".formatted(name,
@@ -90,6 +90,14 @@ class MeshMeetingsTest {
         requireInTime(meeting, gate, TestSeeds.of(RUNS));
     }
 
+    /** Whenever the easy router's packet came first, the Linux router then gave its host another port. */
+    @ParameterizedTest
+    @EnumSource(names = {"JOIN", "ONE_ADDRESS", "BOTH_ADDRESSES", "POWER_CUT"})
+    @Tag("long")
+    void linuxRouterMeetsOneThatChangesPorts(DhtMeetings meeting) {
+        requireInTime(meeting, Gate.EASY, Gate.LINUX, TestSeeds.of(2, 113267462));
+    }
+
     /** The table in docs/relays.md. */
     static Stream<Arguments> pairsThatConnect() {
         return EnumSet.range(Gate.FULL_CONE, Gate.LINUX).stream().flatMap(one -> EnumSet
@@ -100,6 +108,6 @@ class MeshMeetingsTest {
     @MethodSource("pairsThatConnect")
     @Tag("long")
     void routersConnectUnlessOneIsHardAndTheOtherIsNotEasy(Gate one, Gate other) {
-        requireWithin(DhtHomes.PATIENCE_NANOS, DhtMeetings.JOIN, one, other, TestSeeds.of(1));
+        requireInTime(DhtMeetings.JOIN, one, other, TestSeeds.of(1));
     }
 }

@@ -771,10 +771,11 @@ final class SimulatedHost implements NodeEnvironment, Station {
 
     @Override
     public void openNat(int number, InetSocketAddress towards) {
-        Integer port = extras.get(number);
-        addresses.stream().map(InetSocketAddress::getAddress).filter(Inet4Address.class::isInstance).findFirst()
-                .filter(_ -> port != null && !isUdpBlocked).ifPresent(own -> network.carry(this, segment, new Datagram(
-                        new InetSocketAddress(own, port), towards, Bytes.copyOf(new byte[1]), Datagram.OPENER)));
+        addresses.stream().filter(own -> own.getAddress() instanceof Inet4Address).findFirst()
+                .filter(_ -> (number == Endpoint.ONE_PORT || extras.containsKey(number)) && !isUdpBlocked)
+                .map(own -> new InetSocketAddress(own.getAddress(), extras.getOrDefault(number, own.getPort())))
+                .ifPresent(from -> network.carry(this, segment,
+                        new Datagram(from, towards, Bytes.copyOf(new byte[1]), Datagram.OPENER)));
     }
 
     @Override
