@@ -140,7 +140,8 @@ final class AgreedPorts {
 
     /** Returns the time until the next step. */
     private long tryAgain(PublicKey peer, Try one, PeerPaths peerPaths, Outbox out) {
-        List<InetSocketAddress> known = peerPaths.unansweredAddresses().stream().filter(PortSearch::isPublicV4).toList();
+        List<InetSocketAddress> known = peerPaths.unansweredAddresses().stream().filter(PortSearch::isPublicV4)
+                .toList();
         List<InetAddress> addresses = known.stream().map(InetSocketAddress::getAddress).distinct().toList();
         if (addresses.isEmpty() || context.mapping().isDependent() || hasPublicAddress()) {
             return AGAIN_NANOS;

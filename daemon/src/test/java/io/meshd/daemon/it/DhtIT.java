@@ -83,7 +83,7 @@ class DhtIT {
     @ParameterizedTest
     @Tag("nightly")
     @CsvSource({"PORT_RESTRICTED, PORT_RESTRICTED", "SYMMETRIC_RANDOM, PORT_RESTRICTED", "UNFILTERED, UNFILTERED",
- "PORT_RESTRICTED, UNFILTERED"})
+            "PORT_RESTRICTED, UNFILTERED"})
     void twoHomesJoinAndFindEachOtherAgain(NatKind first, NatKind second) throws IOException {
         MeshdHost alpha = home("alpha", first);
         MeshdHost beta = home("beta", second);

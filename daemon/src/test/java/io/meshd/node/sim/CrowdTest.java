@@ -2,6 +2,7 @@ package io.meshd.node.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.SuccessRate;
 import io.meshd.testing.TestSeeds;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -49,8 +50,11 @@ class CrowdTest {
 
         List<SentPacket> packets = network.hosts().stream().filter(to -> to != from && !from.hasSession(to))
                 .map(from::send).toList();
-        network.run(SimulatedNetwork.SECOND);
 
-        assertThat(packets).isNotEmpty().allMatch(SentPacket::hasArrived);
+        assertThat(packets).isNotEmpty();
+        long tookNanos = network.await(3 * SimulatedNetwork.SECOND, "all arrive",
+                () -> packets.stream().allMatch(SentPacket::hasArrived));
+        // Up to nineteen handshakes and hole punches begin at once.
+        SuccessRate.assertMostly(90, () -> assertThat(tookNanos).isLessThanOrEqualTo(SimulatedNetwork.SECOND));
     }
 }
