@@ -44,8 +44,8 @@ public interface NodeEnvironment {
     default void openSocket(int number, int port) {}
 
     /**
-     * Sends a datagram by the main or an extra socket that makes this host's NAT let in answers from there, and that a router near
-     * the other host drops.
+     * Sends a datagram by the main or an extra socket that makes this host's NAT let in answers from there, and
+     * that a router near the other host drops.
      */
     default void openNat(int number, InetSocketAddress towards) {}
 
