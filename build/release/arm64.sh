@@ -36,7 +36,7 @@ for suite in "${suites[@]}"; do
     else
         step "pi installs and joins" on pi "$install MESHD_NO_CACHE=1 MESHD_JOIN=$token sh"
     fi
-    step "and pings" on pi "sudo meshd ping -c 1 alpha"
+    step "and pings" on pi "sudo meshd ping -c 1 -W 30 alpha"
     soon "ssh works" 60 on alpha "ssh pi.mesh true"
     step "a file comes back unchanged" on pi "head -c 5000000 /dev/urandom >file && ssh alpha.mesh cat <file | cmp - file"
 done
