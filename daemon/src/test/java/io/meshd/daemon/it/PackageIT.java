@@ -277,8 +277,9 @@ class PackageIT {
         container().shell(asUser + "up --no-tun --detach").orThrow();
         assertThat(container().shell(asUser + "status").orThrow().out()).contains("running");
         container().shell(asUser + "down").orThrow();
-        assertThat(container().shell("cd '/opt/a folder/cache'; flock -n lock ls").orThrow().out())
-                .as("down stops the making of the caches").doesNotContain("making");
+        // That process has a low priority, so on a busy machine it may take longer to end than down waits.
+        assertThat(container().shell("cd '/opt/a folder/cache'; flock lock ls").orThrow().out())
+                .as("down stops the making of the caches").isEqualTo("lock\n");
 
         // The first start finds no caches and begins to create them: only in the folder of the program, and only if it
         // may write there.
