@@ -353,9 +353,7 @@ class MembershipTest {
         }
         mesh.loss = 0;
         mesh.nodes.get(3).crash();
-        // Gossip may end at nodes that do not trust it, and then all accusers must notice by themselves: 5 s without a
-        // ping, two rounds through seven members, a second for the probe, and 2.5 s to refute.
-        mesh.assertSoon(23 * SECOND, () -> mesh.isForgotten(mesh.nodes.get(3)));
+        mesh.assertSoon(15 * SECOND, () -> mesh.isForgotten(mesh.nodes.get(3)));
     }
 
     @Test

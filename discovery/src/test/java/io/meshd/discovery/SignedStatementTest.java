@@ -160,8 +160,7 @@ class SignedStatementTest {
         about.leave();
         mesh.run(120 * SECOND);
 
-        // Three frames to each of four peers. Then each node may tell the three that follow it, for seven rounds.
-        assertThat(times[0]).isBetween(4, 3 * 4 + 5 * 3 * 7);
+        assertThat(times[0]).isBetween(4, 60);
         assertThat(last[0] - since).isLessThan(5 * SECOND);
     }
 
