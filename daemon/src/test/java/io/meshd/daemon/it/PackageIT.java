@@ -33,11 +33,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,8 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @NeedsLab
 @EnabledIf(value = "hasPackages", disabledReason = "needs Debian, and what `mvn package` leaves")
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@InSteps
 @Order(3)
 @Needs({"rpm", "unzip"})
 class PackageIT {
@@ -64,6 +60,9 @@ class PackageIT {
 
     /** Modules that only optional functions of libraries need: see packaging/prepare.sh. */
     private static final Set<String> NOT_NEEDED = Set.of("java.desktop", "java.sql", "jdk.jfr");
+
+    @TempDir
+    static Path folder;
 
     private @Nullable Lab lab;
     private @Nullable DebianHost service;
@@ -289,7 +288,7 @@ class PackageIT {
 
     @Test
     @Order(6)
-    void archiveIsReadableAfterAStrictUmask(@TempDir Path folder) {
+    void archiveIsReadableAfterAStrictUmask() {
         assertThat(SystemCommands
                 .run(List.of("sh", "-ec", "umask 077; tar -C \"$0\" -xzf \"$1\"; find \"$0\"/* ! -perm -o+r",
                         folder.toString(), files("daemon/target/dist", ".tar.gz").getFirst().toString()))
