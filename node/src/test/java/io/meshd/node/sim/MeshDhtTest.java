@@ -56,6 +56,7 @@ class MeshDhtTest {
             long limitNanos) {
         long tookNanos = homes.timeToReach(from, to);
         tell(what + ": " + tookNanos / SECOND + " s");
+        assertThat(tookNanos).as(what + ": they never meet").isLessThan(DhtHomes.PATIENCE_NANOS);
         SuccessRate.assertInTime(what, tookNanos, limitNanos);
     }
 
