@@ -237,7 +237,7 @@ final class JoinedDaemon {
                     ? null
                     : invocation.daemon().ask(new ControlRequest.Why(peer.peerId()), WhyReport.class);
             return why == null || !why.relays().isEmpty() ? null : why.verdict();
-        } catch (ControlException | SocketTimeoutException _) {
+        } catch (ControlException | SocketTimeoutException | EOFException | NotRunningException _) {
             return null;
         }
     }
@@ -252,9 +252,14 @@ final class JoinedDaemon {
             throws CommandException, ControlException, IOException {
         long endNanos = System.nanoTime() + startTime.toNanos();
         for (int i = 0; i < SLOW_REQUESTS_MAX || System.nanoTime() - endNanos < 0; i++) {
-            T answer = askOnce(request, type);
-            if (answer != null) {
-                return answer;
+            try {
+                T answer = askOnce(request, type);
+                if (answer != null) {
+                    return answer;
+                }
+            } catch (NotRunningException _) {
+                throw CommandException.failed(done + ", but its daemon has ended: see its log"
+                        + (supervisor.hasUnit(invocation.home().first()) ? " with `journalctl -u meshd`" : ""));
             }
         }
         throw CommandException.failed(

@@ -20,6 +20,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -137,6 +138,15 @@ final class JoinedDaemonTest {
 
         assertThat(daemon.node.asked()).filteredOn("readiness"::equals).hasSize(4);
         assertThat(err.size()).isZero();
+    }
+
+    @Test
+    void aDaemonThatEndsDoesNotHideThatTheHostHasJoined() throws Exception {
+        supervisor.hasUnit = true;
+        Files.delete(invocation.home().socket());
+
+        assertThatThrownBy(this::awaitAnswer).isInstanceOf(CommandException.class)
+                .hasMessage("this host has joined, but its daemon has ended: see its log with `journalctl -u meshd`");
     }
 
     @Test
