@@ -86,6 +86,8 @@
     </junit.parallel>
     <!-- Most tests are short, so the second compiler costs more than it saves. 4 turns it on, for long fuzzing. -->
     <jit.level>1</jit.level>
+    <!-- Saves about a tenth of the processor time in a virtual machine. Only Linux has the option. -->
+    <huge.pages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</huge.pages>
     <surefire.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${jit.level} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djdk.net.hosts.file= </surefire.jvm>
     <!-- Where build/programs.sh puts the servers that tests run. -->
     <tests.unpacked>/var/cache/meshd-tests</tests.unpacked>
@@ -471,7 +473,7 @@
           <version>3.6.1</version>
           <configuration>
             <groups>${unit.groups}</groups>
-            <argLine>${surefire.jvm}</argLine>
+            <argLine>${huge.pages} ${surefire.jvm}</argLine>
             <environmentVariables>
               <PATH>${tests.path}</PATH>
               <UNPACKED_PACKAGES>${tests.unpacked}</UNPACKED_PACKAGES>
@@ -486,7 +488,7 @@
           <version>3.6.1</version>
           <configuration>
             <groups>${it.groups}</groups>
-            <argLine>${surefire.jvm}</argLine>
+            <argLine>${huge.pages} ${surefire.jvm}</argLine>
             <environmentVariables>
               <PATH>${tests.path}</PATH>
               <UNPACKED_PACKAGES>${tests.unpacked}</UNPACKED_PACKAGES>

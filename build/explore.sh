@@ -17,6 +17,7 @@ for folder in */target/unchecked/{classes,test-classes}; do
 done
 
 LC_ALL=C.UTF-8 exec "$(find_java bin/javac)/bin/java" -ea -Xmx1g -XX:+UseSerialGC -XX:MarkSweepAlwaysCompactCount=1 \
+    -XX:+UseTransparentHugePages -Xlog:pagesize=off \
     --add-opens=java.base/java.{util,lang}=ALL-UNNAMED --enable-native-access=ALL-UNNAMED \
     --sun-misc-unsafe-memory-access=allow -cp "$path$(<daemon/target/unchecked/libraries.txt)" \
     io.meshd.daemon.explore.Explorer "$@"
