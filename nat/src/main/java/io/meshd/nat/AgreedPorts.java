@@ -46,6 +46,8 @@ final class AgreedPorts {
     private static final long AGAIN_NANOS = 4 * SECONDS;
     /** Routers forget an unanswered packet after 30 s. */
     private static final long AGAIN_NANOS_MAX = 20 * SECONDS;
+    /** After this time, hosts that have not met make a new agreement. */
+    private static final long AGREEMENT_NANOS = 60 * SECONDS;
     /** Most peers at a time. Others have to wait. */
     static final int PEERS_MAX = 8;
     /** Linux gives these ports to no program that asks for any port. */
@@ -68,6 +70,7 @@ final class AgreedPorts {
     private static final class Try {
         final List<Integer> sockets = new ArrayList<>();
         long agreement;
+        long agreedNanos;
         int sent;
     }
 
@@ -104,7 +107,9 @@ final class AgreedPorts {
         Try before = tries.get(peer);
         if (before == null ? tries.size() < PEERS_MAX : before.agreement != agreement) {
             remove(nowNanos, peer, out);
-            tries.computeIfAbsent(peer, _ -> new Try()).agreement = agreement;
+            Try agreed = tries.computeIfAbsent(peer, _ -> new Try());
+            agreed.agreement = agreement;
+            agreed.agreedNanos = nowNanos;
             due.set(peer, nowNanos + OPENED_NANOS);
         }
     }
@@ -126,12 +131,17 @@ final class AgreedPorts {
         for (PublicKey peer = due.takeDue(nowNanos); peer != null; peer = due.takeDue(nowNanos)) {
             Try one = tries.get(peer);
             PeerPaths peerPaths = paths.find(peer);
-            if (one == null || peerPaths == null || peerPaths.hasDirectPath() || !context.isWanted(peer)) {
+            if (one == null || peerPaths == null || peerPaths.hasDirectPath() || !goesOn(nowNanos, peer, one)) {
                 remove(nowNanos, peer, out);
             } else {
                 due.set(peer, nowNanos + tryAgain(peer, one, peerPaths, out));
             }
         }
+    }
+
+    /** The peer relies on an agreement, so even an overloaded node, which puts off other tries, keeps it. */
+    private boolean goesOn(long nowNanos, PublicKey peer, Try one) {
+        return context.isWanted(peer) || (one.agreement != 0 && nowNanos - one.agreedNanos < AGREEMENT_NANOS);
     }
 
     long nextDeadlineNanos() {

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -58,6 +59,29 @@ class MeshDhtTest {
         tell(what + ": " + tookNanos / SECOND + " s");
         assertThat(tookNanos).as(what + ": they never meet").isLessThan(DhtHomes.PATIENCE_NANOS);
         SuccessRate.assertInTime(what, tookNanos, limitNanos);
+    }
+
+    /** A small board is overloaded after its start, and has no route for its programs' packets until it meets the peer. */
+    @ParameterizedTest
+    @CsvSource({"LINUX, LINUX", "LINUX, EASY", "EASY, LINUX", "EASY, HARD", "HARD, EASY"})
+    @Tag("long")
+    void overloadedHostMeetsItsPeerAtTheFirstCall(Gate atHome, Gate away) {
+        run("overloaded", homes -> {
+            SimulatedHost home = homes.home("home", atHome);
+            SimulatedHost board = homes.home("board", away);
+            homes.settle(home, board);
+            board.crash();
+            renumber(home, board);
+            homes.network.run(5 * MINUTE);
+            board.delayTimers(SECOND / 10);
+            board.start();
+            long begunNanos = homes.network.nowNanos();
+
+            homes.network.await(DhtHomes.PATIENCE_NANOS, "the meeting", homes.network::isWhole);
+
+            assertThat(board.node().inspection().isOverloaded()).isTrue();
+            SuccessRate.assertInTime("the meeting", homes.network.nowNanos() - begunNanos, MINUTE);
+        });
     }
 
     @ParameterizedTest
