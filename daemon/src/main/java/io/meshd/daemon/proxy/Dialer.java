@@ -138,7 +138,7 @@ final class Dialer {
     private <T> T patiently(Attempt<T> attempt) throws IOException {
         while (true) {
             // Asked first, because the route may appear while a slow attempt fails.
-            boolean isLast = start.isOver();
+            boolean isLast = start.isOverForRoutes();
             try {
                 return attempt.make();
             } catch (NoRouteToHostException e) {

@@ -149,7 +149,7 @@ final class MeshResolver implements MeshSockets.Resolver {
     /** The mesh may have got this name, or its domain, while the host was off. */
     private void awaitNames(String name) throws InterruptedIOException {
         while (!isCurrent && !name.equals(PortForward.LOCALHOST) && isUnknown(name)) {
-            boolean hasCaughtUp = start.isOver() || node.hasDecisions();
+            boolean hasCaughtUp = start.isOverForNames() || node.hasDecisions();
             try {
                 // Also lets the view follow the last decision.
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);

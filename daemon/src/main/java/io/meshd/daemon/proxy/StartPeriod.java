@@ -12,20 +12,30 @@ public final class StartPeriod {
 
     /** The start itself does not count: on a slow or busy machine, it takes longer than this. */
     private static final Duration AFTER_READY = Duration.ofSeconds(10);
+    /** A meeting through the DHT takes about half of this. */
+    private static final Duration WITH_DHT = Duration.ofSeconds(60);
 
     private final LongSupplier clockNanos;
-    private volatile long endNanos = Deadlines.NEVER;
+    private volatile long namesEndNanos = Deadlines.NEVER;
+    private volatile long routesEndNanos = Deadlines.NEVER;
 
     public StartPeriod(LongSupplier clockNanos) {
         this.clockNanos = clockNanos;
     }
 
     /** Must be called when the daemon has reported that it is ready. */
-    public void ready() {
-        endNanos = clockNanos.getAsLong() + AFTER_READY.toNanos();
+    public void ready(boolean usesDht) {
+        long nowNanos = clockNanos.getAsLong();
+        namesEndNanos = nowNanos + AFTER_READY.toNanos();
+        routesEndNanos = nowNanos + (usesDht ? WITH_DHT : AFTER_READY).toNanos();
     }
 
-    boolean isOver() {
-        return Deadlines.isDue(endNanos, clockNanos.getAsLong());
+    /** An unknown name may be outside the mesh, so it does not wait for the DHT. */
+    boolean isOverForNames() {
+        return Deadlines.isDue(namesEndNanos, clockNanos.getAsLong());
+    }
+
+    boolean isOverForRoutes() {
+        return Deadlines.isDue(routesEndNanos, clockNanos.getAsLong());
     }
 }

@@ -405,7 +405,7 @@ final class RunningDaemon implements ReaderThreads.InterfaceListener, NetworkWat
     void phase(StatusReport.Phase now) {
         phase = now;
         if (now == StatusReport.Phase.RUNNING) {
-            startPeriod.ready();
+            startPeriod.ready(snapshot().node().dht() != null);
         }
     }
 

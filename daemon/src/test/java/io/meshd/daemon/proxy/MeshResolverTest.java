@@ -1,7 +1,5 @@
 package io.meshd.daemon.proxy;
 
-import java.util.concurrent.atomic.AtomicLong;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.sockets.MeshSockets;
@@ -9,7 +7,9 @@ import io.meshd.daemon.sockets.SharedStack;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.dns.MeshZone;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +30,7 @@ class MeshResolverTest {
                 () -> resolver.get().follow(with(new MeshZone.Host("web", List.of(WiredHost.DB))))), start));
         resolver.get().follow(with());
         nanos.set(Duration.ofMinutes(1).toNanos());
-        start.ready();
+        start.ready(false);
 
         assertThat(resolver.get().resolve("web")).containsExactly(WiredHost.DB.toInetAddress());
     }

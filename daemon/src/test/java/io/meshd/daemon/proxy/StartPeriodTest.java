@@ -24,7 +24,19 @@ class StartPeriodTest {
     void itLastsUntilTheDaemonIsReady() {
         now = Duration.ofHours(1);
 
-        assertThat(start.isOver()).isFalse();
+        assertThat(start.isOverForNames()).isFalse();
+        assertThat(start.isOverForRoutes()).isFalse();
+    }
+
+    @Test
+    void withTheDhtOnlyRoutesAreAwaitedForAMinute() {
+        start.ready(true);
+
+        now = Duration.ofSeconds(59);
+        assertThat(start.isOverForNames()).isTrue();
+        assertThat(start.isOverForRoutes()).isFalse();
+        now = Duration.ofSeconds(60);
+        assertThat(start.isOverForRoutes()).isTrue();
     }
 
     @ParameterizedTest
@@ -38,7 +50,7 @@ class StartPeriodTest {
             throw new NoRouteToHostException();
         });
         now = Duration.ofMinutes(1);
-        start.ready();
+        start.ready(false);
 
         assertThatThrownBy(() -> {
             switch (client) {

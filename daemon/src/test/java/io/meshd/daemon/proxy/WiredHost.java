@@ -53,7 +53,7 @@ final class WiredHost implements AutoCloseable {
         Files.createDirectories(home.state());
         AtomicLong nanos = new AtomicLong();
         StartPeriod start = new StartPeriod(nanos::get);
-        start.ready();
+        start.ready(false);
         nanos.set(Duration.ofHours(1).toNanos());
         ports = new ConfiguredPorts(sockets, home, log, faults, new RemoteNode(() -> {}), start);
         configure(0, "", "");
