@@ -19,6 +19,9 @@ public final class Property {
         for (long seed = first; seed < first + runs; seed++) {
             try {
                 check.with(new SplittableRandom(seed));
+            } catch (SuccessRate.Missed e) {
+                // Exploring counts all cases together as one run, and judges that by the promised rate.
+                throw e;
             } catch (Exception | AssertionError e) {
                 throw new AssertionError("with SplittableRandom(" + seed + "): " + e.getMessage(), e);
             }

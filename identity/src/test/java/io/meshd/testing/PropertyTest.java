@@ -34,4 +34,11 @@ class PropertyTest {
         assertThat(second).isEqualTo(first);
         assertThat(new HashSet<>(first)).hasSizeGreaterThanOrEqualTo(20);
     }
+
+    @Test
+    void keepsThePromisedRateOfAMiss() {
+        assertThatThrownBy(() -> Property.forAll(1, _ -> SuccessRate.assertInTime("late", 2, 1)))
+                .isInstanceOfSatisfying(SuccessRate.Missed.class,
+                        miss -> assertThat(miss.promisedPercent).isEqualTo(99));
+    }
 }

@@ -25,16 +25,16 @@ public final class TestSeeds {
      */
     public static LongStream of(int count, long... found) {
         REQUESTS.incrementAndGet();
-        long first = Long.getLong(SEED, 1);
+        long first = number(SEED, 1);
         return areUsual()
                 ? LongStream.concat(LongStream.rangeClosed(1, count), LongStream.of(found)).distinct()
-                : LongStream.range(first, first + Integer.getInteger(RUNS, 1));
+                : LongStream.range(first, first + number(RUNS, 1));
     }
 
     /** For a test that names its seeds itself: {@code usual}, or another number for each chosen seed. */
     public static long varied(long usual) {
         REQUESTS.incrementAndGet();
-        return usual + Long.getLong(SEED, 0) * CASES_MAX;
+        return usual + number(SEED, 0) * CASES_MAX;
     }
 
     /** A generator with a {@link #varied} seed. */
@@ -45,6 +45,16 @@ public final class TestSeeds {
     /** Whether nobody has chosen seeds. Only then can a test expect that its cases include the rare ones. */
     public static boolean areUsual() {
         return System.getProperty(SEED) == null && System.getProperty(RUNS) == null;
+    }
+
+    /** {@link Long#getLong} would ignore a mistyped value, and the test would pass with its usual seeds. */
+    private static long number(String property, long usual) {
+        String value = System.getProperty(property);
+        try {
+            return value == null ? usual : Long.parseLong(value);
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException("-D" + property + " needs a whole number, not \"" + value + "\"", e);
+        }
     }
 
     /** Tells how to run a scenario with one of the seeds from {@link #of}. */

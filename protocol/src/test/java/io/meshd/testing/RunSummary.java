@@ -34,6 +34,9 @@ public final class RunSummary {
             summary.read(Path.of(report));
         }
         summary.lines().forEach(System.out::println);
+        if (!summary.isSuccess() && summary.failed.isEmpty()) {
+            System.out.println("error: no test has run");
+        }
         System.exit(summary.isSuccess() ? 0 : 1);
     }
 

@@ -2,6 +2,7 @@ package io.meshd.daemon.explore;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,6 +76,8 @@ public final class Explorer {
     private boolean explore() throws Exception {
         Files.createDirectories(reports);
         Files.deleteIfExists(log);
+        // A run that ends by Ctrl-C has results too.
+        Runtime.getRuntime().addShutdownHook(new Thread(this::summarize));
         try (ExecutorService threads = Executors.newFixedThreadPool(cores)) {
             Callable<Void> core = () -> {
                 while (runTests()) {
@@ -86,10 +89,17 @@ public final class Explorer {
                 done.get();
             }
         }
-        Path table = Files.write(reports.resolve("runs.txt"), tallies.stream().map(TestTally::summary).toList());
-        IO.println(progress());
-        IO.println("explore: the runs of each test are in " + table + ", and their output is in " + log);
         return findings() == 0 && tallies.stream().anyMatch(tally -> tally.runs() > 0);
+    }
+
+    private synchronized void summarize() {
+        IO.println(progress());
+        try {
+            Path table = Files.write(reports.resolve("runs.txt"), tallies.stream().map(TestTally::summary).toList());
+            IO.println("explore: the runs of each test are in " + table + ", and their output is in " + log);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Runs tests in one JVM. Returns whether that has ended before the time. */
