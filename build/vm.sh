@@ -52,7 +52,8 @@ done
 (cd "$start" && find . -print0 | cpio --null -o -H newc --quiet) | gzip -1 >"$start.gz"
 trap 'rm -rf "$start" "$start.gz"' EXIT
 
-printf '%q ' "$@" >"$folder/command"
+# The caller's PATH has the servers that are only unpacked.
+printf '%q ' env "PATH=$PATH:/usr/sbin:/sbin" "$@" >"$folder/command"
 log=$folder/last.log
 # QEMU translates code again at each random address, and is slow at AVX, which Westmere lacks, and at the HPET as clock.
 for_speed="norandmaps tsc=reliable mitigations=off init_on_alloc=0"
