@@ -52,10 +52,12 @@ disk=$(mktemp "$folder/disk.XXXXXX")
 trap 'rm -f "$disk"' EXIT
 mke2fs -q -t ext4 -d "$system" "$disk" 3G
 
+# As in build/vm.sh and build/vm/hosts.sh.
+for_speed="norandmaps tsc=reliable mitigations=off systemd.setenv=JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1"
 # No network: nothing in there is to reach anybody. One processor: with two, Java has crashed at the entry of a
-# compiled method, which it patches while other threads run. build/vm.sh explains the options for speed.
+# compiled method, which it patches while other threads run.
 timeout --kill-after=10 "${minutes}m" qemu-system-x86_64 -accel tcg -cpu Westmere -smp 1 -m 1536 -nic none \
     -display none -monitor none -serial stdio -kernel "$system/vmlinuz" -initrd "$system/initrd.img" \
-    -append 'root=/dev/vda rw console=ttyS0 quiet systemd.show_status=0 norandmaps tsc=reliable mitigations=off' \
+    -append "root=/dev/vda rw console=ttyS0 quiet systemd.show_status=0 $for_speed" \
     -drive "file=$disk,format=raw,if=virtio,cache=unsafe" </dev/null | tee "$folder/last.log"
 grep -q 'story: passed' "$folder/last.log"
