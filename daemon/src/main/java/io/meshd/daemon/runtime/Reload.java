@@ -11,6 +11,7 @@ import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.PeerGrant;
 import io.meshd.operator.control.ControlException;
+import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.PlanRequest;
 import io.meshd.operator.control.ReloadReport;
 import io.meshd.operator.plan.Difference;
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Reload {
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
-    private static final long PATIENCE_MILLIS = 3_500;
+    private static final long PATIENCE_MILLIS = ControlRequest.RELOAD_MAX.toMillis() / 2;
 
     private final ConfigurationSources sources;
     private final InstantSource clock;

@@ -26,6 +26,8 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
     Duration DHT_LOOK_MAX = Duration.ofSeconds(35);
     /** A slow host needs seconds for its first certificate. */
     Duration SERVICES_MAX = Duration.ofSeconds(30);
+    /** A slow host needs seconds to change its interface, routes and firewall. */
+    Duration RELOAD_MAX = Duration.ofSeconds(30);
 
     /** The command on the socket. */
     String command();
@@ -108,6 +110,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
             return switch (this) {
                 case NETCHECK -> DHT_LOOK_MAX;
                 case CERTIFICATES, NEW_ROOT -> SERVICES_MAX;
+                case RELOAD -> RELOAD_MAX;
                 default -> Duration.ZERO;
             };
         }

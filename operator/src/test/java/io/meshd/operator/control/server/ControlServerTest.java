@@ -39,6 +39,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -372,6 +373,22 @@ final class ControlServerTest {
         assertThat(node.interrupted().getCount()).as("interruptions that the node still expects").isZero();
         assertThat(errorOf("{\"version\":1,\"comm")).isEqualTo("timeout");
         assertThat(errorOf("")).isEqualTo("timeout");
+    }
+
+    @Test
+    void aReloadMayTakeLongerThanAReport() throws Exception {
+        server = ControlServer.start(socket(), node, _ -> true, Duration.ofSeconds(2));
+        CountDownLatch gate = new CountDownLatch(1);
+        node.willReloadAfter(gate);
+        FutureTask<ReloadReport> reload = new FutureTask<>(
+                () -> new ControlClient(socket()).ask(ControlRequest.Simple.RELOAD, ReloadReport.class));
+        Thread.ofVirtual().start(reload);
+        assertThat(node.asked().poll(30, TimeUnit.SECONDS)).isEqualTo("reload");
+
+        assertThat(errorOf("")).as("a connection that began later").isEqualTo("timeout");
+        gate.countDown();
+
+        assertThat(reload.get().changes()).isNotEmpty();
     }
 
     @Test
