@@ -81,19 +81,25 @@ typed() {
     step "advice for $1: $line" bash -ec "$line"
 }
 
+connect_to_port_9() { exec 9<>/dev/tcp/127.0.0.1/9; }
+
 # Faults of a whole machine, which no network namespace can have.
 follow_advice() {
     systemctl stop meshd
     modprobe nf_conntrack
     nft 'table ip t { chain c { type filter hook output priority 0; ct state new accept; }; }'
-    sysctl -qw net.netfilter.nf_conntrack_udp_timeout=3600 net.netfilter.nf_conntrack_max=1 \
-        net.core.rmem_max=212992 net.core.wmem_max=212992
-    echo >/dev/udp/127.0.0.1/9
+    # A full table drops all entries but those of established connections.
+    perl -MIO::Socket::INET -e '$server = IO::Socket::INET->new(LocalAddr => "127.0.0.1:9", Listen => 1); sleep' &
+    local server=$!
+    soon "has a connection" 30 connect_to_port_9
+    sysctl -qw net.netfilter.nf_conntrack_max=1 net.core.rmem_max=212992 net.core.wmem_max=212992
     local now
     now=$(date +%s)
     date -s 2025-01-01 >/dev/null
     meshd doctor >/story/root
     date -s "@$now" >/dev/null
+    exec 9>&-
+    kill "$server"
     # Without CAP_NET_ADMIN, a relay has no right to larger buffers.
     printf '[tun]\nenabled = false\n' >/story/relay.toml
     setpriv --bounding-set -net_admin --inh-caps -net_admin meshd doctor -c /story/relay.toml >/story/relay
