@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 final class Reload {
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
     private static final long PATIENCE_MILLIS = ControlRequest.RELOAD_MAX.toMillis() / 2;
+    /** The answer does not depend on the interface and the firewall, which follow by themselves. */
+    private static final long HOST_PATIENCE_MILLIS = 3_500;
 
     private final ConfigurationSources sources;
     private final InstantSource clock;
@@ -175,10 +177,10 @@ final class Reload {
         } catch (TimeoutException _) {
             throw late();
         }
-        if (!made.watch().settle(PATIENCE_MILLIS)) {
+        if (!made.watch().settle(HOST_PATIENCE_MILLIS)) {
             LOG.log(System.Logger.Level.WARNING, "the interface does not have its new addresses yet");
         }
-        if (!made.host().settle(PATIENCE_MILLIS)) {
+        if (!made.host().settle(HOST_PATIENCE_MILLIS)) {
             LOG.log(System.Logger.Level.INFO, "the host's firewall takes long to change");
         }
     }
