@@ -14,6 +14,7 @@ import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.TransportHeader;
 import io.meshd.protocol.fragment.Reassembler;
 import io.meshd.protocol.fragment.ReassemblyResult;
+import io.meshd.testing.SuccessRate;
 import io.meshd.tunnel.TunnelSimulation.Datagram;
 import io.meshd.tunnel.TunnelSimulation.Host;
 import java.util.ArrayList;
@@ -332,8 +333,19 @@ class HybridExchangeTest {
 
         assertThat(c.delivered).hasSize(sent);
         assertThat(d.delivered).hasSize(sent);
+        boolean haveChanged = hybridOf(c, d) != null && hybridOf(d, c) != null;
+
+        // If all five copies of a frame are lost, the next session gets the keys.
+        rough.fate = _ -> new long[]{MILLIS};
+        for (int second = 0; second < 130; second++) {
+            c.send(d);
+            d.send(c);
+            rough.run(SECONDS);
+        }
         assertThat(hybridOf(c, d)).isNotNull();
         assertThat(hybridOf(d, c)).isNotNull();
+        // Two of five offers lose one of their two fragments here, and all five do in one session of a hundred.
+        SuccessRate.assertMostly(98, () -> assertThat(haveChanged).as("changed despite the loss").isTrue());
     }
 
     @Test
