@@ -12,7 +12,7 @@ import java.util.Set;
  * <p>In the library, every node that learns a record starts new gossip about it. The same content therefore travels
  * under many names, and the library's own counters do not limit it. This class counts by content, as memberlist does: a
  * node passes on a statement 4·⌈log10(n+1)⌉ times, and at most as often again to those that follow it in the order
- * of keys.
+ * of keys. Outside a crowd, the limit applies only to repetitions.
  */
 final class GossipHistory {
     private static final int RETRANSMIT_MULTIPLIER = 4;
@@ -48,12 +48,7 @@ final class GossipHistory {
      */
     boolean mayPassOn(SignedStatement statement, PublicKey to, ProbeTargets targets) {
         Spread entry = entries.computeIfAbsent(statement, _ -> new Spread());
-        boolean isFirst = !entry.receivers.contains(to);
-        // Only members that trust both accuser and accused pass an accusation on, and these may be few.
-        boolean isForEach = statement instanceof SignedStatement.Accusation accusation
-                && accusation.accuser().equals(targets.self()) && !targets.isCrowd();
-        if (entry.isStopped || entry.holders.contains(to) || (targets.isCrowd() && !isFirst)
-                || (isSpent(entry, to, targets) && !(isForEach && isFirst))) {
+        if (entry.isStopped || entry.holders.contains(to) || !isWithinLimit(entry, to, targets)) {
             return false;
         }
         entry.receivers.add(to);
@@ -61,9 +56,12 @@ final class GossipHistory {
         return true;
     }
 
-    private static boolean isSpent(Spread entry, PublicKey to, ProbeTargets targets) {
+    private static boolean isWithinLimit(Spread entry, PublicKey to, ProbeTargets targets) {
         int limit = limit(targets.members());
-        return entry.sent >= 2 * limit || (entry.sent >= limit && !targets.isNext(to));
+        boolean hasRoom = entry.sent < limit || (entry.sent < 2 * limit && targets.isNext(to));
+        boolean isFirst = !entry.receivers.contains(to);
+        // Among few members, this node may be the only one that passes it on: the others are new, or lack the trust.
+        return targets.isCrowd() ? isFirst && hasRoom : isFirst || hasRoom;
     }
 
     /** Notes that the peer has this statement, because it sent it. */

@@ -46,10 +46,6 @@ final class ProbeTargets {
         this.generator = generator;
     }
 
-    PublicKey self() {
-        return self;
-    }
-
     /** Whether all members are targets. */
     boolean areAll() {
         return memberTable.members() - 1 <= ALL_MAX;
