@@ -29,7 +29,8 @@ start_machine() {
         >"$2/etc/systemd/network/lan.network"
     ln -sf /lib/systemd/system/systemd-networkd.service "$2/etc/systemd/system/multi-user.target.wants/"
     # The containers and the machine let in the same user.
-    cp "$folder/run/alpha/system/root/.ssh/"{id_ed25519{,.pub},authorized_keys} "$2/root/.ssh/"
+    local keys=root/.ssh
+    cp "$folder/run/alpha/system/$keys/"{id_ed25519{,.pub},authorized_keys} "$2/$keys/"
     mke2fs -q -t ext4 -d "$2" "$disk" 3G >/dev/null
     ip -n "$lan" tuntap add mode tap name machine
     ip -n "$lan" link set machine master lan up
