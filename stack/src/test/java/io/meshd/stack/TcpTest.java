@@ -94,8 +94,12 @@ class TcpTest {
         net.loss = loss;
         net.router = without(!sacks, false, false);
         CheckedStream stream = new CheckedStream(net.connect(), net.accept(), Long.MAX_VALUE);
-        net.run(12 * SECOND, stream::pump);
-        assertThat(stream.read * 8 / 12e6).isBetween(least, loss == 0 ? 100 : 2 * least);
+        // That is the rate of the steady state. If the first loss comes late, slow start fills the line for seconds.
+        net.run(loss == 0 ? 0 : 12 * SECOND, stream::pump);
+        long before = stream.read;
+        int seconds = loss == 0 ? 12 : 36;
+        net.run(seconds * SECOND, stream::pump);
+        assertThat((stream.read - before) * 8 / (seconds * 1e6)).isBetween(least, loss == 0 ? 100 : 2 * least);
     }
 
     @Test
