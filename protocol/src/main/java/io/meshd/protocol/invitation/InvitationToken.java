@@ -260,11 +260,20 @@ public final class InvitationToken {
                                 read));
             }
         }
-        if ((line.endsAt(slash) || line.endsAt(slash + 1)) && ends[0] - slash < CONTACTS_WORD_MIN) {
+        // A line may break just after the beginning of the contacts, whose number makes the first letter an A.
+        boolean isBegun = ends[0] - slash >= CONTACTS_WORD_MIN || (letters.startsWith("/A", slash)
+                && ends.length > 1 && looksRandom(letters.substring(ends[0], ends[1])));
+        if ((line.endsAt(slash) || line.endsAt(slash + 1)) && !isBegun) {
             return new Genuine(this);
         }
         destroy();
         return new Altered();
+    }
+
+    /** Long words of a mail's signature, such as a double name or a rule of dashes, have few capitals or only capitals. */
+    private static boolean looksRandom(String word) {
+        return word.length() >= CONTACTS_WORD_MIN && word.chars().filter(Character::isUpperCase).count() > 2
+                && word.chars().anyMatch(Character::isLowerCase);
     }
 
     /** The decoded bytes, or null when this is not their canonical text. */

@@ -91,6 +91,16 @@ final class MailedLineTest {
     }
 
     @Test
+    void contactsThatAreCutOffAreNoticedIfLinesBreakAroundTheirBeginning() {
+        String whole = token(seeded, true);
+        int slash = whole.lastIndexOf('/');
+        String contacts = whole.substring(slash, slash + 6) + "\n" + whole.substring(slash + 6, whole.length() - 20);
+
+        assertThat(InvitationToken.read(whole.substring(0, slash) + "\n" + contacts))
+                .isInstanceOf(InvitationToken.Altered.class);
+    }
+
+    @Test
     void differentInvitationsAreRefusedEvenIfOneIsCutOff() {
         String old = Mails.quoted(Mails.wrapped(token(seeded, false), 70));
         String fresh = token(seeded, true);
