@@ -29,7 +29,7 @@ class RandomStoriesTest {
 
     @Test
     void hostsAgreeWithTheModel() {
-        agree(TestSeeds.of(STORIES));
+        agree(TestSeeds.of(STORIES, 274252904));
     }
 
     @Test

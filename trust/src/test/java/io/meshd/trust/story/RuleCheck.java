@@ -176,7 +176,14 @@ final class RuleCheck {
                 .map(one -> "nothing has ended this: " + one.step()).findFirst().orElse(null);
     }
 
-    private static boolean mayEnd(Event event, Event admission) {
+    /** After {@code untrust} of an administrator, {@code admin remove} on the same host also votes for a theft. */
+    private boolean confirmsTheft(Event event) {
+        return event.step().kind() == Kind.ADMIN_REMOVE && story.events.stream().takeWhile(one -> !one.equals(event))
+                .anyMatch(one -> one.step().host() == event.step().host() && one.isVote()
+                        && one.is(Kind.UNTRUST, event.step().subject()));
+    }
+
+    private boolean mayEnd(Event event, Event admission) {
         int subject = event.step().subject();
         boolean isOfAuthor = subject == admission.step().host();
         return !admission.knew(event) && switch (event.step().kind()) {
@@ -185,7 +192,7 @@ final class RuleCheck {
                     || event.step().kept().contains(admission.step().subject()) || (isOfAuthor && event.isVote())
                     || (event.isVote() && admission.step().kind() == Kind.JOIN_MANY);
             case ADMIN_REMOVE, RENEW -> admission.step().kind() == Kind.JOIN_MANY
-                    || (isOfAuthor && !event.knew().containsAll(admission.made()));
+                    || (isOfAuthor && (confirmsTheft(event) || !event.knew().containsAll(admission.made())));
             case REMOVE_MANY -> true;
             default -> false;
         };
