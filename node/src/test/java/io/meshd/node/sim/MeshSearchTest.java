@@ -8,6 +8,7 @@ import io.meshd.node.RelaySettings;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.PathClass;
 import io.meshd.testing.SuccessRate;
+import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -283,7 +284,7 @@ class MeshSearchTest {
     @Tag("long")
     void socketOfAPathThatIsGoneIsClosed() {
         SuccessRate found = new SuccessRate(FOUND_PERCENT_MIN);
-        Simulation.run("search-gone", 2, network -> {
+        Simulation.run("search-gone", TestSeeds.of(2, 892419445), network -> {
             Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.PORT_RESTRICTED);
             meeting.start();
             if (!meeting.search(found)) {
@@ -291,7 +292,9 @@ class MeshSearchTest {
             }
             network.run(300 * SECOND);
             Invariants.require(meeting.isDirect(), "a quiet path is kept");
-            Invariants.require(meeting.alpha.extraSockets() >= 1, "by its socket");
+            // One search in 257 hits the port that the NAT has given to the main socket.
+            Endpoint.Direct path = (Endpoint.Direct) meeting.alpha.view(meeting.beta).endpoint();
+            Invariants.require(meeting.alpha.extraSockets() >= 1 || path.isByOnePort(), "by its socket");
 
             meeting.boxOfAlpha.refuse(meeting.boxOfBeta.address());
             network.run(200 * SECOND);
