@@ -12,7 +12,9 @@ import io.meshd.identity.TrafficOptions;
 import io.meshd.identity.TrustEntry;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Reads {@code [[allowed_peers]]}, which has the same effect as files in {@code authorized_keys/}. */
@@ -21,18 +23,25 @@ final class AllowedPeers {
 
     private AllowedPeers() {}
 
-    static List<TrustEntry> read(List<Section> sections, @Nullable Path file) {
+    /** The entries, and the keys of those that say {@code relay_capable = false}. */
+    record Listed(List<TrustEntry> entries, Set<PublicKey> refusedRelays) {}
+
+    static Listed read(List<Section> sections, @Nullable Path file) {
         List<TrustEntry> entries = new ArrayList<>();
+        Set<PublicKey> refusedRelays = new HashSet<>();
         for (Section section : sections) {
-            AuthorizedKey key = read(section);
+            AuthorizedKey.Member key = read(section);
             if (key != null) {
                 entries.add(new TrustEntry(key, file + ":" + section.line("")));
+                if (!key.relay() && section.has(KeySpecs.ALLOWED_RELAY.name())) {
+                    refusedRelays.add(key.key());
+                }
             }
         }
-        return entries;
+        return new Listed(entries, Set.copyOf(refusedRelays));
     }
 
-    private static @Nullable AuthorizedKey read(Section section) {
+    private static AuthorizedKey.@Nullable Member read(Section section) {
         PublicKey key = section.readRequired(KeySpecs.ALLOWED_PEER_ID);
         String name = section.read(KeySpecs.ALLOWED_NAME,
                 key == null ? "" : key.peerId().substring(0, NAME_DEFAULT_LENGTH));

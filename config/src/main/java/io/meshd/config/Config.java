@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param services       HTTPS, certificates and waking
  * @param bootstrapPeers the seeds, those of the command line first
  * @param allowedPeers   the trusted peers that the configuration itself lists
+ * @param refusedRelays  those of them with an explicit {@code relay_capable = false}
  * @param policy         what peers and strangers may do
  * @param relay          what this node does for others as a relay
  * @param nat            how the node passes NATs
@@ -45,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun tun, UserspaceConfig userspace,
         ServicesConfig services,
         List<BootstrapPeer> bootstrapPeers,
-        List<TrustEntry> allowedPeers, Policy policy, Relay relay, Nat nat, Tunnel tunnel, Names names, Log log,
+        List<TrustEntry> allowedPeers, Set<PublicKey> refusedRelays, Policy policy, Relay relay, Nat nat, Tunnel tunnel, Names names, Log log,
         Metrics metrics, List<Setting> settings, List<Problem> warnings) {
     /** The default UDP port. */
     public static final int PORT_DEFAULT = 51821;
@@ -317,17 +319,19 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
      * @param serve             whether it forwards ciphertext between peers that it trusts
      * @param maxPeers          the largest number of peers at a time
      * @param maxBytesPerSecond the limit for forwarded packets; 0: no limit
+     * @param fallbackBytesPerSecond the same for those that it forwards as a last resort
      * @param listenTcp         where it accepts datagrams over TCP, for peers whose networks block UDP; null: nowhere
      * @param tcpAddress        the address that peers use for that; null: this node's own addresses
      * @param tlsCertificate    the certificate that strangers see there; null: a new one at each start
      * @param tlsKey            the secret key of the certificate
      */
-    public record Relay(boolean serve, int maxPeers, long maxBytesPerSecond, @Nullable HostPort listenTcp,
+    public record Relay(boolean serve, int maxPeers, long maxBytesPerSecond, long fallbackBytesPerSecond, @Nullable HostPort listenTcp,
             @Nullable HostPort tcpAddress, @Nullable Path tlsCertificate, @Nullable Path tlsKey) {
         static Relay read(Section section) {
             boolean serve = section.read(KeySpecs.SERVE);
             int peers = section.read(KeySpecs.MAX_PEERS);
             long rate = section.read(KeySpecs.MAX_RATE);
+            long fallbackRate = section.read(KeySpecs.FALLBACK_RATE);
             List<HostPort> listen = section.read(KeySpecs.LISTEN_TCP, List.of());
             List<HostPort> address = section.read(KeySpecs.TCP_ADDRESS, List.of());
             List<Path> certificate = section.read(KeySpecs.TLS_CERTIFICATE, List.of());
@@ -337,7 +341,7 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
                         "relay.tls_certificate and relay.tls_key need each other: set both");
             }
             section.close();
-            return new Relay(serve, peers, rate, first(listen), first(address), first(certificate), first(key));
+            return new Relay(serve, peers, rate, fallbackRate, first(listen), first(address), first(certificate), first(key));
         }
     }
 

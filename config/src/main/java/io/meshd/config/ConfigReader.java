@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.Home;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
-import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.NodeRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,7 +46,7 @@ final class ConfigReader {
         }
         ServicesConfig services = ServicesConfig.read(root.section(KeySpecs.SERVICES), userspace.expose());
         List<BootstrapPeer> seeds = seeds(root.sections(KeySpecs.SEEDS));
-        List<TrustEntry> allowed = AllowedPeers.read(root.sections(KeySpecs.ALLOWED), file);
+        AllowedPeers.Listed allowed = AllowedPeers.read(root.sections(KeySpecs.ALLOWED), file);
         Config.Policy policy = Config.Policy.read(root.section(KeySpecs.POLICY), overrides, draft);
         Config.Relay relay = Config.Relay.read(root.section(KeySpecs.RELAY));
         Config.Nat nat = Config.Nat.read(root.section(KeySpecs.NAT));
@@ -60,11 +59,8 @@ final class ConfigReader {
         if (home.network() != null) {
             warnOfWhatIsShared();
         }
-        Config config = new Config(file, node, gateway, tun, userspace, services, seeds, allowed, policy, relay, nat,
-                tunnel,
-                names, log,
-                metrics,
-                draft.settings(), draft.warnings());
+        Config config = new Config(file, node, gateway, tun, userspace, services, seeds, allowed.entries(),
+                allowed.refusedRelays(), policy, relay, nat, tunnel, names, log, metrics, draft.settings(), draft.warnings());
         requireClaimable(config);
         return config;
     }

@@ -187,7 +187,7 @@ public final class KeySpecs {
             optional("\"\" or port rules such as \"tcp/22,icmp\"", ServiceRules::parse), "policy.accept", "\"\"",
             "Connections that the peer may open to this host; see `meshd help service`.");
     static final KeySpec.One<Boolean> ALLOWED_RELAY = one("allowed_peers.relay_capable", ValueType.flag(), false,
-            "Use the peer as a relay.");
+            "Use the peer as a relay. If you write false, the peer is no fallback relay either.");
     static final KeySpec.One<List<Expiry>> ALLOWED_EXPIRES = varying("allowed_peers.expires",
             optional("\"\", YYYY-MM-DD or an RFC 3339 time", Expiry::parse), "never", "\"\"",
             "End of the trust; a date means the end of that day, UTC.");
@@ -212,6 +212,8 @@ public final class KeySpecs {
             "Largest number of peers at a time.");
     static final KeySpec.One<Long> MAX_RATE = one("relay.max_bytes_per_second", ValueType.size(), 0L,
             "Limit for all relayed packets together; 0: none.");
+    static final KeySpec.One<Long> FALLBACK_RATE = one("relay.fallback_bytes_per_second", ValueType.size(), 1_000_000L,
+            "Limit for the packets that this host relays as a last resort, without being marked as a relay; 0: none.");
 
     static final KeySpec.One<List<HostPort>> LISTEN_TCP = varying("relay.listen_tcp",
             optional("\"\" or ADDRESS[:PORT]", KeySpecs::listenTcp), "none", "\"\"",
@@ -323,7 +325,7 @@ public final class KeySpecs {
             SEED_PEER, SEED_ADDRESS, ALLOWED_NAME,
             ALLOWED_PEER_ID, ALLOWED_PREFIX, ALLOWED_PREFIXES, ALLOWED_AS, ALLOWED_METRIC,
             ALLOWED_ACCEPT, ALLOWED_RELAY, ALLOWED_EXPIRES, ALLOWED_SEED, STRICT,
-            ALLOW_RELAY, ALLOW_SIGNALING, ACCEPT, SERVE, MAX_PEERS, MAX_RATE, LISTEN_TCP, TCP_ADDRESS,
+            ALLOW_RELAY, ALLOW_SIGNALING, ACCEPT, SERVE, MAX_PEERS, MAX_RATE, FALLBACK_RATE, LISTEN_TCP, TCP_ADDRESS,
             TLS_CERTIFICATE, TLS_KEY, STUN_SERVERS, PORT_MAPPING, LAN_DISCOVERY, DHT, DHT_BOOTSTRAP, PROXY,
             CIPHER, KERNEL, REPEATS, SHAPES, ANSWERS_NAMES, DOMAIN, THROUGH_EXIT, LEVEL, FORMAT, LISTEN);
 

@@ -55,7 +55,7 @@ final class ConfigLoaderTest {
         assertThat(config.bootstrapPeers()).isEmpty();
         assertThat(config.allowedPeers()).isEmpty();
         assertThat(config.policy()).isEqualTo(new Config.Policy(true, true, true, ServiceRules.ALL));
-        assertThat(config.relay()).isEqualTo(new Config.Relay(true, 32, 0, null, null, null, null));
+        assertThat(config.relay()).isEqualTo(new Config.Relay(true, 32, 0, 1_000_000, null, null, null, null));
         assertThat(config.nat()).isEqualTo(new Config.Nat(List.of(), true, true, Config.Nat.DhtUse.MESH,
                 Stream.of("dht.libtorrent.org:25401", "dht.transmissionbt.com:6881", "router.bt.ouinet.work:6881")
                         .map(text -> HostPort.parse(text).orThrow()).toList(),
@@ -167,7 +167,7 @@ final class ConfigLoaderTest {
                 + "seed=\"beta.example:51821\" " + beta.text().substring(beta.text().indexOf("ssh-ed25519")));
         assertThat(config.allowedPeers().getLast().key().name()).isEqualTo(key(2).peerId().substring(0, 8));
         assertThat(config.policy()).isEqualTo(new Config.Policy(false, false, false, ServiceRules.ALL));
-        assertThat(config.relay()).isEqualTo(new Config.Relay(false, 1, 5_000_000_000L, null, null, null, null));
+        assertThat(config.relay()).isEqualTo(new Config.Relay(false, 1, 5_000_000_000L, 1_000_000, null, null, null, null));
         assertThat(config.nat().stunServers()).map(Object::toString).containsExactly("stun.example:3478");
         assertThat(config.names()).isEqualTo(new Config.Names(false, "home.example", false));
         assertThat(config.log()).isEqualTo(new Config.Log(Config.Level.DEBUG, "json"));

@@ -62,7 +62,7 @@ public final class PortSearch {
     private final Map<PublicKey, Heard> heard = new LinkedHashMap<>();
     private @Nullable Search search;
 
-    /** Whether no relay carried the packets when the search began. */
+    /** Whether no marked relay carried the packets when the search began. */
     private boolean isOnlyWay;
     private boolean allowed = true;
 
@@ -310,8 +310,8 @@ public final class PortSearch {
         return context.ownCandidates().stream().anyMatch(own -> own.address().getAddress().equals(outside));
     }
 
-    private static boolean isRelayed(PeerPaths peerPaths) {
-        return peerPaths.chosen() instanceof Endpoint.Relayed;
+    private boolean isRelayed(PeerPaths peerPaths) {
+        return peerPaths.chosen() instanceof Endpoint.Relayed relayed && !context.isFallbackRelay(relayed.relay());
     }
 
     /** Returns a monitor that uses a third peer beyond the router, which also reports where it sees this node. */

@@ -37,4 +37,7 @@ public interface SignallingContext {
 
     /** Returns the difference from one port of this node's NAT to the next; 0 if the ports have no known order. */
     int portStep();
+
+    /** Whether this relay is only a member that relays as a last resort, and so is no reason to do without a search. */
+    boolean isFallbackRelay(PublicKey relay);
 }

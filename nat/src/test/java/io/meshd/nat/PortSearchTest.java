@@ -60,6 +60,11 @@ class PortSearchTest {
         }
 
         @Override
+        public boolean isFallbackRelay(PublicKey relay) {
+            return false;
+        }
+
+        @Override
         public boolean hasSession(PublicKey peer) {
             return true;
         }

@@ -102,6 +102,11 @@ class SignallingTest {
         }
 
         @Override
+        public boolean isFallbackRelay(PublicKey relay) {
+            return false;
+        }
+
+        @Override
         public boolean hasSession(PublicKey peer) {
             return sessions.contains(peer);
         }

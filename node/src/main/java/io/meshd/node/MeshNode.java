@@ -169,7 +169,7 @@ public final class MeshNode {
                 contacts, delays, dht);
         this.events = new EventDispatcher(neighbours, sessions, records, routes, traversal, counters);
         this.inspection = new NodeInspection(faults, tunnel, paths, discovery, guests, traversal, neighbours, dht,
-                new PathDiagnosis(own, neighbours, traversal.reachability().endpoints(), traversal.signalling(),
+                relaying, new PathDiagnosis(own, neighbours, traversal.reachability().endpoints(), traversal.signalling(),
                         relaying, dht));
     }
 

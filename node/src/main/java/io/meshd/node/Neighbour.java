@@ -344,6 +344,7 @@ public final class Neighbour {
             pings.pathChanged();
         }
         memberState = state;
+        changes.add(this);
         if (state == MemberState.DEAD || state == MemberState.LEFT) {
             hasSentHello = false;
         }

@@ -12,6 +12,7 @@ import io.meshd.nat.lan.LanLink;
 import io.meshd.nat.mapping.MappedPort;
 import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.nat.relay.ClientChannelView;
+import io.meshd.nat.relay.ServedChannel;
 import io.meshd.nat.rendezvous.DhtMemory;
 import io.meshd.nat.stun.StunServerView;
 import io.meshd.node.dht.DhtView;
@@ -45,11 +46,12 @@ public final class NodeInspection {
     private final LocalNetwork localNetwork;
     private final Neighbours neighbours;
     private final NodeDht dht;
+    private final Relaying relaying;
     private final PathDiagnosis diagnosis;
 
     NodeInspection(InputFaults faults, Tunnel tunnel, Paths paths, PeerDiscovery discovery, Guests guests,
             NatTraversal traversal,
-            Neighbours neighbours, NodeDht dht, PathDiagnosis diagnosis) {
+            Neighbours neighbours, NodeDht dht, Relaying relaying, PathDiagnosis diagnosis) {
         this.faults = faults;
         this.tunnel = tunnel;
         this.paths = paths;
@@ -60,6 +62,7 @@ public final class NodeInspection {
         this.localNetwork = traversal.localNetwork();
         this.neighbours = neighbours;
         this.dht = dht;
+        this.relaying = relaying;
         this.diagnosis = diagnosis;
     }
 
@@ -110,7 +113,18 @@ public final class NodeInspection {
 
     /** Returns the results of asking relays for a channel to a peer. */
     public List<ClientChannelView> relayChannels(PublicKey peer) {
-        return diagnosis.channels(peer);
+        return relaying.channels(peer);
+    }
+
+    /** Returns the channels for which this node is the relay. */
+    public List<ServedChannel> servedChannels() {
+        return relaying.served();
+    }
+
+    /** Returns whether a peer of {@link MeshNode#neighbours} would relay for this node as a last resort. */
+    public boolean isFallbackRelay(NeighbourView peer) {
+        Neighbour neighbour = neighbours.of(peer.grant().tunnelKey());
+        return neighbour != null && relaying.isFallback(neighbour);
     }
 
     /** Returns what the paths of all peers have done since the start. */

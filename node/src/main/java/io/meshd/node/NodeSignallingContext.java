@@ -1,7 +1,5 @@
 package io.meshd.node;
 
-import java.util.Collection;
-import io.meshd.protocol.MeshSize;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.CandidateKind;
 import io.meshd.nat.SignallingContext;
@@ -9,8 +7,10 @@ import io.meshd.nat.observed.OwnEndpoint;
 import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
+import io.meshd.protocol.MeshSize;
 import io.meshd.protocol.SignalCandidate;
 import java.net.InetAddress;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -116,5 +116,11 @@ final class NodeSignallingContext implements SignallingContext {
     @Override
     public int portStep() {
         return endpoints.nat(clock.getAsLong(), false).portStep();
+    }
+
+    @Override
+    public boolean isFallbackRelay(PublicKey relay) {
+        Neighbour neighbour = neighbours.of(relay);
+        return neighbour != null && !neighbour.grant().relayCapable();
     }
 }

@@ -24,10 +24,11 @@ import org.jspecify.annotations.Nullable;
  * @param endpoint         the endpoint of a stock device; null when the device contacts this host, and for nodes
  * @param keepaliveSeconds persistent keepalive of a stock device, 0 for none
  * @param isEphemeral      whether nothing of it may be kept when it is gone
+ * @param isFallbackRelay  whether it may relay as a last resort, if it offers that
  */
 public record PeerGrant(String name, @Nullable PublicKey key, TunnelKey tunnelKey, List<Prefix> prefixes,
         TrafficOptions traffic, boolean relayCapable, @Nullable PresharedKey presharedKey,
-        @Nullable InetSocketAddress endpoint, int keepaliveSeconds, boolean isEphemeral) {
+        @Nullable InetSocketAddress endpoint, int keepaliveSeconds, boolean isEphemeral, boolean isFallbackRelay) {
     public PeerGrant {
         prefixes = List.copyOf(prefixes);
     }
@@ -37,7 +38,7 @@ public record PeerGrant(String name, @Nullable PublicKey key, TunnelKey tunnelKe
             boolean relayCapable, @Nullable PresharedKey presharedKey, @Nullable InetSocketAddress endpoint,
             int keepaliveSeconds) {
         this(name, key, tunnelKey, prefixes, TrafficOptions.NONE, relayCapable, presharedKey, endpoint,
-                keepaliveSeconds, false);
+                keepaliveSeconds, false, false);
     }
 
     /** Returns whether the peer is the node with this key. */

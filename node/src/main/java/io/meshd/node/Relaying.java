@@ -49,7 +49,7 @@ public final class Relaying {
     private final Counters counters;
     private final RelayClient relays;
     private final RelayServer server;
-    private @Nullable RelaySettings applied;
+    private @Nullable NodeSettings applied;
     /** Relays have sent frames, or fewer relays are trusted. */
     private boolean isNews;
 
@@ -77,7 +77,7 @@ public final class Relaying {
             return;
         }
         switch (frame) {
-            case Frame.RelayOpen(PublicKey peer) -> open(nowNanos, key, peer, outbox);
+            case Frame.RelayOpen request -> open(nowNanos, key, request, outbox);
             case Frame.RelayChannel channel -> {
                 Neighbour far = neighbours.of(channel.peer());
                 if (relays.handle(nowNanos, key, channel, outbox) && far != null) {
@@ -93,11 +93,11 @@ public final class Relaying {
         publishChanges();
     }
 
-    private void open(long nowNanos, PublicKey from, PublicKey peer, Outbox outbox) {
-        Neighbour far = neighbours.of(peer);
+    private void open(long nowNanos, PublicKey from, Frame.RelayOpen request, Outbox outbox) {
+        Neighbour far = neighbours.of(request.peer());
         boolean isStranger = far == null || far.framesOnly;
         boolean isDirect = far != null && isDirect(nowNanos, far);
-        server.open(nowNanos, from, peer,
+        server.open(nowNanos, from, request,
                 isStranger ? RelayReachability.STRANGER : isDirect ? RelayReachability.DIRECT : RelayReachability.AWAY,
                 outbox);
         if (far != null && !isStranger && !isDirect && own.settings().relay().serves()) {
@@ -152,10 +152,12 @@ public final class Relaying {
     /** Updates channels after an input. {@code changed} are the neighbours that it concerns. */
     void maintain(long nowNanos, List<Neighbour> changed, Outbox outbox) {
         RelaySettings settings = own.settings().relay();
-        if (!settings.equals(applied)) {
-            applied = settings;
+        if (!own.settings().equals(applied)) {
+            applied = own.settings();
             server.serve(settings.serves(), settings.peersMax(), outbox);
-            dataPlane.publish(new ByteLimit(nowNanos, settings.bytesPerSecondMax()));
+            server.serveFallback((own.settings().capabilities() & Capability.FALLBACK_RELAY) != 0, outbox);
+            dataPlane.publish(new ByteLimit(nowNanos, settings.bytesPerSecondMax()),
+                    new ByteLimit(nowNanos, settings.fallbackBytesPerSecond()));
         }
         for (Neighbour neighbour : changed) {
             PublicKey key = neighbour.key();
@@ -166,7 +168,11 @@ public final class Relaying {
                 }
                 neighbour.isDirect = isDirect;
                 relays.permit(key, settings.allowed() && mayRelay(neighbour));
-                relays.want(nowNanos, key, settings.allowed() ? relaysWanted(nowNanos, neighbour) : 0);
+                relays.permitFallback(key, isFallback(neighbour));
+                int wanted = settings.allowed() ? relaysWanted(nowNanos, neighbour) : 0;
+                relays.wantFallback(nowNanos, key, wanted == PeerPaths.RELAYS_WANTED_MAX
+                        && needsFallback(nowNanos, neighbour, neighbour.paths));
+                relays.want(nowNanos, key, wanted);
                 neighbour.awaitChange(nowNanos, patienceNanos(nowNanos, neighbour.paths));
             }
         }
@@ -183,6 +189,18 @@ public final class Relaying {
 
     private static boolean mayRelay(Neighbour neighbour) {
         return neighbour.grant().relayCapable() && !neighbour.framesOnly && neighbour.hasCapability(Capability.RELAY);
+    }
+
+    /** Whether a neighbour is not marked as a relay, but may relay for this node as a last resort and is willing. */
+    public boolean isFallback(Neighbour neighbour) {
+        return own.settings().relay().allowed() && neighbour.grant().isFallbackRelay()
+                && !neighbour.grant().relayCapable() && !neighbour.framesOnly
+                && neighbour.hasCapability(Capability.FALLBACK_RELAY);
+    }
+
+    /** Each member that is asked calls the peer, which is of no use while that is offline, or idle in a crowd. */
+    private static boolean needsFallback(long nowNanos, Neighbour neighbour, PeerPaths paths) {
+        return neighbour.isPresent() && !paths.isSparing(nowNanos) && !neighbour.hasCapability(Capability.NO_RELAYED);
     }
 
     private static int relaysWanted(long nowNanos, Neighbour neighbour) {
@@ -253,5 +271,10 @@ public final class Relaying {
     /** Returns the results of asking relays for a channel to a peer. */
     public List<ClientChannelView> channels(PublicKey peer) {
         return relays.of(peer);
+    }
+
+    /** Returns the channels for which this node is the relay. */
+    List<ServedChannel> served() {
+        return List.copyOf(server.channels());
     }
 }

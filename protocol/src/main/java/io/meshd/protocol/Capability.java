@@ -41,5 +41,8 @@ public final class Capability {
     /** The node's host answers {@link Frame.ForHost}: it wakes others, and as administrator issues certificates. */
     public static final long SERVICES = 1 << 13;
 
+    /** The node relays for all members of its mesh if they have no other path, although it is not marked as a relay. */
+    public static final long FALLBACK_RELAY = 1 << 14;
+
     private Capability() {}
 }

@@ -122,9 +122,15 @@ public sealed interface Frame {
     /**
      * Asks a peer to relay datagrams between the sender and a third peer; also keeps an idle channel open.
      *
-     * @param peer the far end
+     * @param peer       the far end
+     * @param isFallback whether the sender has not marked the receiver as a relay
      */
-    record RelayOpen(PublicKey peer) implements Frame {}
+    record RelayOpen(PublicKey peer, boolean isFallback) implements Frame {
+        /** The request to a marked relay. */
+        public RelayOpen(PublicKey peer) {
+            this(peer, false);
+        }
+    }
 
     /**
      * The relay tells one end of a channel which peer is at the other end: as answer to {@link RelayOpen}, and as

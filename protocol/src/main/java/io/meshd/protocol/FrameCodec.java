@@ -207,7 +207,12 @@ public final class FrameCodec {
                 require(isPieceIndex(index, count) && piece.length() > 0, "no piece: " + index + " of " + count);
                 writer.i32(messageId).u8(index).u8(count).u16(requireU16(piece.length())).bytes(piece);
             }
-            case Frame.RelayOpen(var peer) -> writer.array(peer.bytes());
+            case Frame.RelayOpen(var peer, var isFallback) -> {
+                writer.array(peer.bytes());
+                if (isFallback) {
+                    writer.u8(1);
+                }
+            }
             case Frame.RelayChannel(var channel, var peer) -> {
                 require(RelayHeader.isChannel(channel), "no channel: " + channel);
                 writer.i32(channel).array(peer.bytes());
@@ -515,7 +520,7 @@ public final class FrameCodec {
 
     private static @Nullable Frame readRelayOpen(WireReader body) {
         PublicKey peer = readKey(body);
-        return peer == null ? null : new Frame.RelayOpen(peer);
+        return peer == null ? null : new Frame.RelayOpen(peer, body.remaining() > 0 && (body.u8() & 1) != 0);
     }
 
     private static @Nullable Frame readRelayChannel(WireReader body) {

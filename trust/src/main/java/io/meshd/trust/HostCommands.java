@@ -12,6 +12,7 @@ import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.policy.Subject;
 import io.meshd.trust.replay.DhtChoice;
+import io.meshd.trust.replay.FallbackRelays;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Replay;
@@ -168,8 +169,8 @@ public final class HostCommands {
         }
     }
 
-    /** Turns the DHT on or off for the mesh. Returns whether that is a change. */
-    public boolean useDht(boolean isOn) throws DecisionRefused {
+    /** The mesh whose settings this host may change. A host without one begins its own. */
+    private LoggedMesh administered() throws DecisionRefused {
         requireDhtChoice();
         if (meshes.home() == null) {
             Founding.beginOwn(keeper, local);
@@ -177,6 +178,19 @@ public final class HostCommands {
         if (!(meshes.home() instanceof LoggedMesh mesh)) {
             throw new DecisionRefused("an administrator has an earlier version of meshd: upgrade it first");
         }
+        return mesh;
+    }
+
+    /** Turns fallback relays on or off for the mesh. Returns whether that is a change. */
+    public boolean useFallbackRelays(boolean isOn) throws DecisionRefused {
+        LoggedMesh mesh = administered();
+        return FallbackRelays.areOn(mesh.replay()) != isOn
+                && mesh.decide(new Change.UseFallbackRelays(isOn), local.now());
+    }
+
+    /** Turns the DHT on or off for the mesh. Returns whether that is a change. */
+    public boolean useDht(boolean isOn) throws DecisionRefused {
+        LoggedMesh mesh = administered();
         DhtChoice before = DhtChoice.of(mesh.replay());
         // Without a decision, a host goes by its invitation.
         if (before.isOn() != isOn || (!isOn && before.turnedOff() == 0)) {

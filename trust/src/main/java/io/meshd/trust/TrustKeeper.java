@@ -12,6 +12,7 @@ import io.meshd.trust.log.Founders;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.log.LogExchange;
 import io.meshd.trust.replay.DhtChoice;
+import io.meshd.trust.replay.FallbackRelays;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Roster;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -286,7 +288,7 @@ public final class TrustKeeper {
                         policy.isAdministrator(),
                         meshes.home() instanceof LoggedMesh home ? DhtChoice.of(home.replay()) : DhtChoice.NONE,
                         policy.withdrawn(), policy.names(), policy.networks(),
-                        new CertificateCommands(this, local).choice()),
+                        new CertificateCommands(this, local).choice(), fallbackRelays(local)),
                 shared(local), meshes.exchanged().stream().collect(Collectors.toMap(mesh -> mesh.log().id(),
                         mesh -> Math.min(mesh.replay().entries().size(), memory.stored(mesh)), Math::min)),
                 newName, warnings, news,
@@ -294,6 +296,12 @@ public final class TrustKeeper {
                 fleets.served());
         news.clear();
         return state;
+    }
+
+    private Set<PublicKey> fallbackRelays(LocalTrust local) {
+        return meshes.home() instanceof LoggedMesh home
+                ? FallbackRelays.of(home.replay()).stream().map(local.renewals()::present).collect(Collectors.toSet())
+                : Set.of();
     }
 
     private boolean delete(FileOutput output) {

@@ -82,6 +82,7 @@ public final class ConfigurationSources implements AutoCloseable {
 
     private @Nullable TrustWatcher watcher;
     private volatile boolean isDhtTried;
+    private volatile boolean offersFallback = true;
 
     public ConfigurationSources(Home home, ConfigLoader loader, InstantSource clock) {
         this.home = home;
@@ -177,7 +178,7 @@ public final class ConfigurationSources implements AutoCloseable {
             List<Prefix> prefixes = Stream.concat(peer.prefixes().stream(),
                     MapGrants.ofDevices(map, peer, trust, config.tun().deriveFrom()).stream()).toList();
             PeerGrant grant = grant(peer, prefixes, config.policy().accept(), isExit,
-                    DeviceQueries.service(config, overlays, List.of(peer)), warnings);
+                    DeviceQueries.service(config, overlays, List.of(peer)), isFallbackRelay(peer, config, map), warnings);
             if (grant != null) {
                 grants.add(grant);
             }
@@ -189,16 +190,16 @@ public final class ConfigurationSources implements AutoCloseable {
             grants.addAll(expected(setup, trust, ended));
         }
         DhtPlan dht = dht(config, map.dht(), warnings);
+        PublicKey self = setup.identity().publicKey();
+        boolean isFallbackRelay = offersFallback && config.relay().serve() && config.policy().allowRelay()
+                && map.fallbackRelays().contains(self);
         NodeSettings settings = new NodeSettings(config.node().name(), config.node().networkId(),
                 overlays.stream().map(Overlay::address).toList(),
                 claims(trust, config.tun().deriveFrom(), warnings),
                 config.tun().mtu(),
-                capabilities(config) | (dht == null ? 0 : Capability.DHT),
-                new RelaySettings(config.policy().allowRelay(), config.relay().serve(), config.relay().maxPeers(),
-                        config.relay().maxBytesPerSecond(),
-                        config.relay().listenTcp(), config.relay().tcpAddress()),
-                Release.parse(Version.text()));
-        PublicKey self = setup.identity().publicKey();
+                capabilities(config) | (dht == null ? 0 : Capability.DHT)
+                        | (isFallbackRelay ? Capability.FALLBACK_RELAY : 0),
+                relaySettings(config), Release.parse(Version.text()));
         Parties parties = MeshParties.of(policy, config, self, trust, grants);
         NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),
                 config.nat().stunServers(), config.policy().allowSignalingUpgrade(),
@@ -209,6 +210,22 @@ public final class ConfigurationSources implements AutoCloseable {
                         PolicyChecks.warnings(map, parties, trust, self, config.names().domain(), clock.instant())
                                 .stream())
                         .toList());
+    }
+
+    private static RelaySettings relaySettings(Config config) {
+        Config.Relay relay = config.relay();
+        return new RelaySettings(config.policy().allowRelay(), relay.serve(), relay.maxPeers(),
+                relay.maxBytesPerSecond(), relay.listenTcp(), relay.tcpAddress(), relay.fallbackBytesPerSecond());
+    }
+
+    private static boolean isFallbackRelay(TrustedPeer peer, Config config, TrustMap map) {
+        PublicKey key = peer.key();
+        return key != null && map.fallbackRelays().contains(key) && !config.refusedRelays().contains(key);
+    }
+
+    /** For a node within another program, whose author does not expect it to carry the traffic of others. */
+    public void offerNoFallbackRelay() {
+        offersFallback = false;
     }
 
     /** Sets whether later snapshots use the DHT in any case. An invitation turns it on only if it is reached. */
@@ -324,7 +341,7 @@ public final class ConfigurationSources implements AutoCloseable {
 
     /** What the trust grants a peer; null if its preshared key cannot be read, since nothing may pass without it. */
     private @Nullable PeerGrant grant(TrustedPeer peer, List<Prefix> prefixes, ServiceRules accepted, boolean isExit,
-            NameService queries, List<String> warnings) {
+            NameService queries, boolean isFallbackRelay, List<String> warnings) {
         InetSocketAddress endpoint = null;
         int keepalive = 0;
         if (peer.entry() instanceof AuthorizedKey.Stock stock) {
@@ -337,7 +354,7 @@ public final class ConfigurationSources implements AutoCloseable {
         try {
             return new PeerGrant(peer.name(), peer.key(), peer.tunnelKey(), prefixes,
                     traffic.accepting(accept.allowsEverything() ? null : accept.serving(queries)), peer.relay(),
-                    TrustStore.presharedKey(peer), endpoint, keepalive, peer.source().equals(EphemeralHosts.SOURCE));
+                    TrustStore.presharedKey(peer), endpoint, keepalive, peer.source().equals(EphemeralHosts.SOURCE), isFallbackRelay);
         } catch (IOException e) {
             warnings.add(peer.name() + " is ignored: " + FileException.line(e));
             return null;

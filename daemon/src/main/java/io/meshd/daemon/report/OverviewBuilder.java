@@ -52,7 +52,7 @@ public final class OverviewBuilder {
             }
         }
         return new Overview(reached, notReached, exit(routes, exits), offers, removed,
-                devices.stream().filter(device -> device.via() != null).toList(), older);
+                devices.stream().filter(device -> device.via() != null).toList(), older, why.relayedPairs());
     }
 
     /** The peers whose version is older than this one. */

@@ -12,6 +12,7 @@ import io.meshd.node.NeighbourView;
 import io.meshd.node.diagnosis.Cause;
 import io.meshd.node.diagnosis.Verdict;
 import io.meshd.node.shaping.LineView;
+import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.WhyReport;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
@@ -77,6 +78,13 @@ public final class WhyReportBuilder {
                         node.inspection().refusedByPolicy(view).entrySet().stream()
                                 .map(entry -> new WhyReport.Refusal(entry.getKey(), entry.getValue())).toList()),
                 queue(node.inspection().line(view)));
+    }
+
+    /** The pairs of peers for which this host is the relay. */
+    List<Overview.Relayed> relayedPairs() {
+        return node.inspection().servedChannels().stream().map(channel -> new Overview.Relayed(
+                reportBuilder.name(channel.first()), reportBuilder.name(channel.second()), channel.isFallback()))
+                .toList();
     }
 
     private WhyReport.@Nullable Queue queue(@Nullable LineView line) {

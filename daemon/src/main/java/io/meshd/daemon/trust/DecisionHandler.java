@@ -155,6 +155,11 @@ public final class DecisionHandler {
             return new DecideReport(List.of(), trust.command((keeper, local) -> new HostCommands(keeper, local)
                     .useDht(request.action() == DecideRequest.Action.DHT_ON)), null, delivery());
         }
+        if (request.action() == DecideRequest.Action.FALLBACK_RELAYS_ON
+                || request.action() == DecideRequest.Action.FALLBACK_RELAYS_OFF) {
+            return new DecideReport(List.of(), trust.command((keeper, local) -> new HostCommands(keeper, local)
+                    .useFallbackRelays(request.action() == DecideRequest.Action.FALLBACK_RELAYS_ON)), null, delivery());
+        }
         if (request.action() == DecideRequest.Action.WITHDRAW) {
             List<Prefix> withdrawn = trust.command((keeper, local) -> new HostCommands(keeper, local)
                     .withdraw(find(keeper, local, String.valueOf(request.host())), request.networks()));

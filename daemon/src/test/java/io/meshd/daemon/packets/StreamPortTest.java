@@ -53,7 +53,7 @@ class StreamPortTest {
     }
 
     private static Config.Relay listening(int at, @Nullable Path certificate) {
-        return new Config.Relay(true, 1, 0, new HostPort(HERE.getHostAddress(), at), null, certificate, certificate);
+        return new Config.Relay(true, 1, 0, 1_000_000, new HostPort(HERE.getHostAddress(), at), null, certificate, certificate);
     }
 
     private static void requireOpen(int at) throws IOException {
@@ -78,7 +78,7 @@ class StreamPortTest {
             requireOpen(first);
         }
 
-        port.want(new Config.Relay(true, 1, 0, new HostPort("192.0.2.1", first), null, null, null));
+        port.want(new Config.Relay(true, 1, 0, 1_000_000, new HostPort("192.0.2.1", first), null, null, null));
         assertThat(log.warnings()).singleElement().asString().contains("the former setting stays");
         requireOpen(first);
 
@@ -95,7 +95,7 @@ class StreamPortTest {
             port.want(listening(busy.getLocalPort(), null));
             assertThat(log.warnings()).singleElement().asString().contains("cannot use this relay");
 
-            port.want(new Config.Relay(true, 1, 0, null, null, null, null));
+            port.want(new Config.Relay(true, 1, 0, 1_000_000, null, null, null, null));
             assertThat(log.warnings()).isEmpty();
         }
     }

@@ -13,11 +13,13 @@ import io.meshd.protocol.RelayReason;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.protocol.time.TokenBucket;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If a relay ends a channel, disappears, or is itself reached through a relay, its candidates are removed. If a
  * relay is only silent, its candidates stay, but do not count as ready.
+ *
+ * <p>A fallback relay is a member that is not marked as a relay. Only one is asked for a peer, and only while neither a
+ * direct path nor a marked relay works.
  */
 public final class RelayClient {
     /** Most relays that this node asks for one peer while no channel through them works. */
@@ -47,6 +52,10 @@ public final class RelayClient {
     private static final int PATIENT_TRIES = 3;
     /** A channel that is no longer wanted is closed after this time. */
     static final long LINGER_NANOS = 20_000_000_000L;
+    /** Time for hole punching and marked relays, before a fallback relay learns that two hosts talk. */
+    static final long FALLBACK_DELAY_NANOS = 2_000_000_000L;
+    /** A member that could not reach the peer may have ended its port search after this time. */
+    private static final long FALLBACK_PAUSE_NANOS_MAX = 15_000_000_000L;
     private static final long REVIEW_NANOS = 30_000_000_000L;
     private static final long MARGIN_NANOS = 10_000_000L;
     private static final int MARGIN_DIVISOR = 5;
@@ -66,6 +75,7 @@ public final class RelayClient {
     private final PublicKey self;
     private final Paths paths;
     private final Set<PublicKey> permitted = new LinkedHashSet<>();
+    private final Set<PublicKey> fallbacks = new LinkedHashSet<>();
     private final Map<PublicKey, TokenBucket> limits = new LinkedHashMap<>();
     private final Map<PublicKey, Need> needs = new LinkedHashMap<>();
     private long nextNanos = Deadlines.NEVER;
@@ -92,6 +102,8 @@ public final class RelayClient {
         int wanted;
         long unwantedNanos;
         long reviewNanos = Deadlines.NEVER;
+        /** From when a fallback relay may be asked; {@link Deadlines#NEVER} while none is wanted. */
+        long fallbackNanos = Deadlines.NEVER;
 
         Need(PublicKey peer) {
             this.peer = peer;
@@ -99,6 +111,11 @@ public final class RelayClient {
 
         boolean isWanted() {
             return wanted > 0;
+        }
+
+        int tries(PublicKey relay) {
+            ClientChannel channel = channels.get(relay);
+            return channel == null ? 0 : channel.tries;
         }
 
         /** Whether there is no room for another channel. Refused ones take no room: their relays are asked again. */
@@ -123,6 +140,25 @@ public final class RelayClient {
             permitted.add(relay);
         } else {
             permitted.remove(relay);
+        }
+    }
+
+    /** Sets whether a peer that is not permitted as a relay may be a fallback relay. */
+    public void permitFallback(PublicKey member, boolean isPermitted) {
+        if (isPermitted) {
+            fallbacks.add(member);
+        } else {
+            fallbacks.remove(member);
+        }
+    }
+
+    /** Sets whether a peer needs a fallback relay unless a marked one works. Must be followed by {@link #want}. */
+    public void wantFallback(long nowNanos, PublicKey peer, boolean isWanted) {
+        Need need = isWanted && !fallbacks.isEmpty() ? needs.computeIfAbsent(peer, Need::new) : needs.get(peer);
+        if (need != null) {
+            need.fallbackNanos = isWanted
+                    ? Deadlines.earlier(need.fallbackNanos, nowNanos + FALLBACK_DELAY_NANOS)
+                    : Deadlines.NEVER;
         }
     }
 
@@ -159,6 +195,7 @@ public final class RelayClient {
     /** Forgets a peer that is no longer trusted, both as a relay and as a destination. */
     public void forget(PublicKey peer) {
         permitted.remove(peer);
+        fallbacks.remove(peer);
         limits.remove(peer);
         changed |= needs.remove(peer) != null;
     }
@@ -232,6 +269,9 @@ public final class RelayClient {
         note(nowNanos, clientChannel, (clientChannel.isOpen() ? "a relay stopped: " : "a relay refuses: ")
                 + words(clientChannel.reason));
         end(nowNanos, clientChannel, pauseNanos(frame.reason()), out);
+        if (isFallback(clientChannel) && frame.reason() == RelayReason.UNREACHABLE) {
+            clientChannel.nextNanos = Deadlines.earlier(clientChannel.nextNanos, nowNanos + FALLBACK_PAUSE_NANOS_MAX);
+        }
     }
 
     private void note(long nowNanos, ClientChannel clientChannel, String what) {
@@ -304,8 +344,10 @@ public final class RelayClient {
     public void maintain(long nowNanos, Outbox out) {
         nextNanos = Deadlines.NEVER;
         for (Need need : List.copyOf(needs.values())) {
+            closeNeedlessFallbacks(nowNanos, need, out);
             int ready = maintainChannels(nowNanos, need, out);
             if (need.isWanted()) {
+                requestFallback(nowNanos, need, out);
                 requestMissing(nowNanos, need, ready, out);
                 review(nowNanos, need, out);
                 need.channels.values().forEach(clientChannel -> updateDeadline(nowNanos, clientChannel));
@@ -329,17 +371,52 @@ public final class RelayClient {
                 continue;
             }
             if (isOver) {
-                out.send(clientChannel.relay,
-                        new Frame.RelayClose(false, clientChannel.channel, RelayReason.GONE, null));
-                end(nowNanos, clientChannel, 0, out);
-                need.channels.remove(clientChannel.relay);
+                close(nowNanos, need, clientChannel, out);
             } else {
                 nextNanos = Deadlines.earlier(nextNanos, need.unwantedNanos + LINGER_NANOS);
             }
         }
     }
 
-    /** Removes unusable channels, repeats requests that are due, and returns how many channels count as ready. */
+    private void close(long nowNanos, Need need, ClientChannel channel, Outbox out) {
+        out.send(channel.relay, new Frame.RelayClose(false, channel.channel, RelayReason.GONE, null));
+        end(nowNanos, channel, 0, out);
+        need.channels.remove(channel.relay);
+    }
+
+    private boolean isFallback(ClientChannel channel) {
+        return fallbacks.contains(channel.relay);
+    }
+
+    /** Probes would choose between relays by their speed, so a marked relay comes first by being the only one left. */
+    private void closeNeedlessFallbacks(long nowNanos, Need need, Outbox out) {
+        for (ClientChannel channel : List.copyOf(need.channels.values())) {
+            if (isFallback(channel) && channel.isOpen() && (hasMarkedPath(need)
+                    || (need.fallbackNanos == Deadlines.NEVER && Deadlines.isDue(channel.nextNanos, nowNanos)
+                            && !channel.endpoint.equals(paths.of(need.peer).chosen())))) {
+                close(nowNanos, need, channel, out);
+            }
+        }
+    }
+
+    private boolean hasMarkedPath(Need need) {
+        return need.channels.values().stream().anyMatch(channel -> !isFallback(channel)
+                && relayState(channel.relay) == RelayState.USABLE && pathState(channel) == PathState.ALIVE);
+    }
+
+    /** The nearest members are in this host's own network and fail as it does, so those that have refused come last. */
+    private void requestFallback(long nowNanos, Need need, Outbox out) {
+        if (!Deadlines.isDue(need.fallbackNanos, nowNanos)) {
+            nextNanos = Deadlines.earlier(nextNanos, need.fallbackNanos);
+        } else if (need.channels.values().stream()
+                .noneMatch(channel -> relayState(channel.relay) == RelayState.USABLE && isReady(channel, nowNanos))) {
+            askable(nowNanos, need, fallbacks)
+                    .min(Comparator.comparingInt(need::tries).thenComparingLong(this::rttNanos))
+                    .ifPresent(member -> requestChannel(nowNanos, need, member, out));
+        }
+    }
+
+    /** Removes unusable channels, repeats requests that are due, and returns how many marked relays are ready. */
     private int maintainChannels(long nowNanos, Need need, Outbox out) {
         int ready = 0;
         for (ClientChannel clientChannel : new ArrayList<>(need.channels.values())) {
@@ -357,7 +434,7 @@ public final class RelayClient {
                         && Deadlines.isDue(clientChannel.nextNanos, nowNanos)) {
                     ask(nowNanos, clientChannel, out);
                 }
-                ready += isReady(clientChannel, nowNanos) ? 1 : 0;
+                ready += !isFallback(clientChannel) && isReady(clientChannel, nowNanos) ? 1 : 0;
             }
         }
         return ready;
@@ -374,7 +451,7 @@ public final class RelayClient {
             note(nowNanos, clientChannel, "asking a relay");
         }
         asked++;
-        out.send(clientChannel.relay, new Frame.RelayOpen(clientChannel.peer));
+        out.send(clientChannel.relay, new Frame.RelayOpen(clientChannel.peer, isFallback(clientChannel)));
     }
 
     private boolean isReady(ClientChannel clientChannel, long nowNanos) {
@@ -421,23 +498,18 @@ public final class RelayClient {
 
     /** Returns the nearest usable relay that may be asked now; null if there is none, or if enough were asked. */
     private @Nullable PublicKey nearest(long nowNanos, Need need) {
-        if (need.isFull() || need.channels.values().stream()
-                .filter(clientChannel -> clientChannel.isKeptHere && clientChannel.state != ClientChannel.State.REFUSED)
-                .count() >= ASKED_MAX) {
-            return null;
-        }
-        PublicKey nearest = null;
-        for (PublicKey relay : permitted) {
-            ClientChannel clientChannel = need.channels.get(relay);
-            boolean isFree = clientChannel == null
-                    || (clientChannel.state == ClientChannel.State.REFUSED
-                            && Deadlines.isDue(clientChannel.nextNanos, nowNanos));
-            if (isFree && !relay.equals(need.peer) && relayState(relay) == RelayState.USABLE
-                    && (nearest == null || rttNanos(relay) < rttNanos(nearest))) {
-                nearest = relay;
-            }
-        }
-        return nearest;
+        return askable(nowNanos, need, permitted).min(Comparator.comparingLong(this::rttNanos)).orElse(null);
+    }
+
+    private Stream<PublicKey> askable(long nowNanos, Need need, Set<PublicKey> relays) {
+        long asking = need.channels.values().stream().filter(channel -> relays.contains(channel.relay)
+                && channel.isKeptHere && channel.state != ClientChannel.State.REFUSED).count();
+        return need.isFull() || asking >= ASKED_MAX ? Stream.empty() : relays.stream().filter(relay -> {
+            ClientChannel channel = need.channels.get(relay);
+            boolean isFree = channel == null
+                    || (channel.state == ClientChannel.State.REFUSED && Deadlines.isDue(channel.nextNanos, nowNanos));
+            return isFree && !relay.equals(need.peer) && relayState(relay) == RelayState.USABLE;
+        });
     }
 
     /** Replaces the farthest relay in use if another one is clearly nearer. The old channel is no longer refreshed. */
@@ -450,7 +522,7 @@ public final class RelayClient {
         ClientChannel farthest = null;
         int keptHere = 0;
         for (ClientChannel clientChannel : need.channels.values()) {
-            if (clientChannel.isKeptHere && clientChannel.isOpen()) {
+            if (clientChannel.isKeptHere && clientChannel.isOpen() && !isFallback(clientChannel)) {
                 keptHere++;
                 farthest = farthest == null || rttNanos(clientChannel.relay) > rttNanos(farthest.relay)
                         ? clientChannel
@@ -475,7 +547,7 @@ public final class RelayClient {
     }
 
     private RelayState relayState(PublicKey relay) {
-        PeerPaths peerPaths = permitted.contains(relay) ? paths.find(relay) : null;
+        PeerPaths peerPaths = permitted.contains(relay) || fallbacks.contains(relay) ? paths.find(relay) : null;
         if (peerPaths == null || !peerPaths.hasSession()) {
             return RelayState.GONE;
         }

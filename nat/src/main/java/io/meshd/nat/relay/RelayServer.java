@@ -49,6 +49,7 @@ public final class RelayServer {
     private final Map<PublicKey, Subscriber> subscribers = new LinkedHashMap<>();
     private final Map<PublicKey, Requester> requesters = new LinkedHashMap<>();
     private boolean serves;
+    private boolean servesFallback;
     private int peersMax;
     private boolean changed;
     private long sweepNanos = Deadlines.NEVER;
@@ -101,26 +102,37 @@ public final class RelayServer {
         }
     }
 
+    /** Sets whether this node also relays for peers that have not marked it as a relay. */
+    public void serveFallback(boolean isServing, Outbox out) {
+        servesFallback = isServing;
+        byChannel.values().stream().filter(channel -> channel.isFallback() && !isServing).toList()
+                .forEach(channel -> end(channel, null, RelayReason.NOT_SERVING, out));
+    }
+
     /** A peer requests a channel to another, or refreshes the one that it has. */
-    public void open(long nowNanos, PublicKey from, PublicKey to, RelayReachability relayReachability, Outbox out) {
+    public void open(long nowNanos, PublicKey from, Frame.RelayOpen request, RelayReachability relayReachability, Outbox out) {
         if (!mayAsk(nowNanos, from)) {
             return;
         }
+        PublicKey to = request.peer();
+        boolean isWilling = serves && (servesFallback || !request.isFallback());
         ServedChannel known = find(from, to);
-        if (known != null && serves) {
+        if (known != null && isWilling) {
+            known.requested(from, request.isFallback());
             known.used(nowNanos);
             out.send(from, new Frame.RelayChannel(known.channel(), to));
             return;
         }
         RelayReason refusal = requester(from).isRefusedBy(to, nowNanos)
                 ? RelayReason.REFUSED
-                : refusal(from, to, relayReachability);
+                : isWilling ? refusal(from, to, relayReachability) : RelayReason.NOT_SERVING;
         if (refusal != null) {
             refused++;
             out.send(from, new Frame.RelayClose(true, 0, refusal, to));
             return;
         }
         ServedChannel servedChannel = new ServedChannel(freeChannel(), from, to, nowNanos);
+        servedChannel.requested(from, request.isFallback());
         byChannel.put(servedChannel.channel(), servedChannel);
         subscriber(from).channels.put(to, servedChannel);
         subscriber(to).channels.put(from, servedChannel);
@@ -143,9 +155,6 @@ public final class RelayServer {
     }
 
     private @Nullable RelayReason refusal(PublicKey from, PublicKey to, RelayReachability relayReachability) {
-        if (!serves) {
-            return RelayReason.NOT_SERVING;
-        }
         if (from.equals(to) || relayReachability == RelayReachability.STRANGER) {
             return RelayReason.UNKNOWN_PEER;
         }

@@ -11,6 +11,8 @@ public final class ServedChannel {
     private final PublicKey first;
     private final PublicKey second;
     private volatile long usedNanos;
+    private volatile boolean isMarkedByFirst;
+    private volatile boolean isMarkedBySecond;
 
     ServedChannel(int channel, PublicKey first, PublicKey second, long nowNanos) {
         this.channel = channel;
@@ -32,6 +34,20 @@ public final class ServedChannel {
     /** Returns the other end. */
     public PublicKey second() {
         return second;
+    }
+
+    /** Notes how an end has last requested the channel. */
+    void requested(PublicKey end, boolean isFallback) {
+        if (end.equals(first)) {
+            isMarkedByFirst = !isFallback;
+        } else {
+            isMarkedBySecond = !isFallback;
+        }
+    }
+
+    /** Whether neither end has asked this node as a marked relay. Any thread. */
+    public boolean isFallback() {
+        return !isMarkedByFirst && !isMarkedBySecond;
     }
 
     PublicKey other(PublicKey end) {

@@ -31,7 +31,7 @@ class RelayServerTest {
     }
 
     private int opened(int from, int to) {
-        server.open(now, key(from), key(to), RelayReachability.DIRECT, out);
+        server.open(now, key(from), new Frame.RelayOpen(key(to)), RelayReachability.DIRECT, out);
         return out.frames().stream().map(RecordingOutbox.SentFrame::frame)
                 .filter(Frame.RelayChannel.class::isInstance).map(Frame.RelayChannel.class::cast).toList().getLast()
                 .channel();
@@ -39,7 +39,7 @@ class RelayServerTest {
 
     private void assertRefused(PublicKey from, PublicKey to, RelayReachability relayReachability, RelayReason reason) {
         out.clear();
-        server.open(now, from, to, relayReachability, out);
+        server.open(now, from, new Frame.RelayOpen(to), relayReachability, out);
         assertThat(out.frames()).containsExactly(
                 new RecordingOutbox.SentFrame(from, null, new Frame.RelayClose(true, 0, reason, to)));
     }
@@ -95,7 +95,7 @@ class RelayServerTest {
     void answersSoManyQuestionsASecond() {
         server.serve(true, 32, out);
         for (int i = 0; i < 1_000; i++) {
-            server.open(now, key(1), key(2), RelayReachability.AWAY, out);
+            server.open(now, key(1), new Frame.RelayOpen(key(2)), RelayReachability.AWAY, out);
         }
         assertThat(out.frames()).hasSize(64);
         now += SECONDS;
@@ -227,8 +227,8 @@ class RelayServerTest {
         int channel = server.channels().stream().skip(random.nextInt(3)).findFirst().map(ServedChannel::channel)
                 .orElse(1);
         switch (random.nextInt(6)) {
-            case 0, 1 -> server.open(at, one, other, RelayReachability.DIRECT, out);
-            case 2 -> server.open(at, one, other, RelayReachability.values()[random.nextInt(3)], out);
+            case 0, 1 -> server.open(at, one, new Frame.RelayOpen(other), RelayReachability.DIRECT, out);
+            case 2 -> server.open(at, one, new Frame.RelayOpen(other), RelayReachability.values()[random.nextInt(3)], out);
             case 3 -> server.closed(at, one, new Frame.RelayClose(false, channel,
                     RelayReason.values()[random.nextInt(RelayReason.values().length)], null), out);
             case 4 -> server.lost(one, out);

@@ -7,7 +7,6 @@ import io.meshd.nat.PeerPaths;
 import io.meshd.nat.Signalling;
 import io.meshd.nat.SignallingView;
 import io.meshd.nat.observed.OwnEndpoints;
-import io.meshd.nat.relay.ClientChannelView;
 import io.meshd.node.Neighbour;
 import io.meshd.node.Neighbours;
 import io.meshd.node.OwnRecord;
@@ -48,7 +47,6 @@ public final class PathDiagnosis {
     private final Signalling signalling;
     private final RelayDiagnosis relayDiagnosis;
     private final DhtDiagnosis dhtDiagnosis;
-    private final Relaying relaying;
 
     public PathDiagnosis(OwnRecord own, Neighbours neighbours, OwnEndpoints endpoints, Signalling signalling,
             Relaying relaying, NodeDht dht) {
@@ -57,18 +55,12 @@ public final class PathDiagnosis {
         this.neighbours = neighbours;
         this.endpoints = endpoints;
         this.signalling = signalling;
-        this.relaying = relaying;
         this.relayDiagnosis = new RelayDiagnosis(own, neighbours, relaying);
     }
 
     /** Returns the content of the peer's last signal and the results of signals to it; null when there were none. */
     public @Nullable SignallingView call(PublicKey peer) {
         return signalling.view(peer);
-    }
-
-    /** Returns the results of asking relays for a channel to the peer. */
-    public List<ClientChannelView> channels(PublicKey peer) {
-        return relaying.channels(peer);
     }
 
     /** Explains how a neighbour is reached. {@code state} is its state in membership. */

@@ -2,6 +2,7 @@ package io.meshd.node.forwarding;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.nat.relay.ByteLimit;
+import io.meshd.nat.relay.ServedChannel;
 import io.meshd.node.Counters;
 import io.meshd.node.Neighbour;
 import io.meshd.protocol.ip.IcmpPackets;
@@ -39,6 +40,7 @@ public final class DataPlane {
     private volatile Forwarding forwarding = Forwarding.NOTHING;
     private volatile RelayTable relays = RelayTable.EMPTY;
     private volatile ByteLimit relayLimit = new ByteLimit(0, 0);
+    private volatile ByteLimit fallbackLimit = new ByteLimit(0, 0);
     /** The node thread sleeps, and the next packet must wake it. */
     private volatile boolean watching = true;
     private volatile boolean traffic;
@@ -95,16 +97,19 @@ public final class DataPlane {
         relays = next;
     }
 
-    public void publish(ByteLimit next) {
-        relayLimit = next;
+    /** Sets the limits for all relayed packets, and for those that this node carries as a fallback relay. */
+    public void publish(ByteLimit all, ByteLimit asFallback) {
+        relayLimit = all;
+        fallbackLimit = asFallback;
     }
 
     RelayTable relays() {
         return relays;
     }
 
-    ByteLimit relayLimit() {
-        return relayLimit;
+    /** Whether the limits let this node relay so many more bytes on a channel. */
+    boolean mayRelay(long nowNanos, ServedChannel channel, int bytes) {
+        return (!channel.isFallback() || fallbackLimit.allows(nowNanos, bytes)) && relayLimit.allows(nowNanos, bytes);
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.meshd.node.forwarding;
 
-import io.meshd.nat.relay.ByteLimit;
 import io.meshd.node.Counters;
 import io.meshd.node.Neighbour;
 import io.meshd.protocol.DropReason;
@@ -153,9 +152,8 @@ public final class RelayForwarder {
             counters.dropped(DropReason.NO_SESSION);
             return;
         }
-        ByteLimit limit = plane.relayLimit();
         int frame = RelayHeader.BYTES + length;
-        if (!limit.allows(nowNanos, frame)) {
+        if (!plane.mayRelay(nowNanos, onward.channel(), frame)) {
             counters.dropped(DropReason.RATE_LIMITED);
             return;
         }

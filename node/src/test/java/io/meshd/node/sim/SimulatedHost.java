@@ -112,6 +112,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
     private boolean exchangesDecisions;
     private boolean opensPartial = true;
     private boolean repeats = true;
+    private boolean offersFallback;
     private Consumer<DecisionStore.View> decider = _ -> {};
     private BiConsumer<PublicKey, @Nullable Founders> logNamed = (_, _) -> {};
     private Runnable logGrown = () -> {};
@@ -216,8 +217,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
     void trust(SimulatedHost other, List<Prefix> prefixes, TrafficOptions traffic) {
         trusted.put(other.key, other);
         grants.put(other.key,
-                new PeerGrant(other.name, other.key, other.key.tunnelKey(), prefixes, traffic, false, null,
-                        null, 0, false));
+                new PeerGrant(other.name, other.key, other.key.tunnelKey(), prefixes, traffic, false, null, null, 0, false, false));
         grantsChanged("trusts " + other.name + " with " + prefixes);
     }
 
@@ -256,8 +256,21 @@ final class SimulatedHost implements NodeEnvironment, Station {
                 (relaying.serves() ? Capability.RELAY : 0) | (relaying.allowed() ? 0 : Capability.NO_RELAYED)
                         | (signals ? 0 : Capability.NO_SIGNALS) | (exchangesDecisions ? Capability.DECISIONS : 0)
                         | Capability.SHAPES | (repeats ? Capability.REPEATS : 0)
-                        | (opensPartial ? Capability.PARTIAL_ENCRYPTION : 0) | (dht == null ? 0 : Capability.DHT),
+                        | (opensPartial ? Capability.PARTIAL_ENCRYPTION : 0) | (dht == null ? 0 : Capability.DHT)
+                        | (offersFallback && relaying.serves() ? Capability.FALLBACK_RELAY : 0),
                 relaying));
+    }
+
+    /** Sets whether it relays as a last resort, if it serves at all. */
+    void offerFallback(boolean offers) {
+        offersFallback = offers;
+        relaying(settings.relay());
+    }
+
+    /** What the log of its mesh makes others grant it. */
+    PeerGrant asMember(boolean isMarked) {
+        return new PeerGrant(name, key, key.tunnelKey(), settings.addresses().stream().map(Prefix::host).toList(),
+                TrafficOptions.NONE, isMarked, null, null, 0, false, true);
     }
 
     /** Earlier versions do not. */

@@ -21,7 +21,7 @@ record CommandGroup(String title, List<String> daily, List<String> others) {
                     List.of("netcheck", "log", "routes", "sessions", "counters", "snapshot")),
             new CommandGroup("Administrators", List.of(), List.of("admin list", "admin add", "admin remove",
                     "admin withdraw", "admin recovery", "admin confirm", "admin takeover", "decisions", "dht on",
-                    "dht off")),
+                    "dht off", "fallback-relays on", "fallback-relays off")),
             new CommandGroup("Groups, rules and names", List.of(),
                     List.of("allow", "disallow", "group add", "group remove", "group list", "name add", "name forward",
                             "name remove", "name list", "policy show", "policy apply")),

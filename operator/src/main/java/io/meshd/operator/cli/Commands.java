@@ -13,6 +13,7 @@ import io.meshd.operator.cli.daemon.ReloadCommand;
 import io.meshd.operator.cli.daemon.Supervisor;
 import io.meshd.operator.cli.daemon.UpCommand;
 import io.meshd.operator.cli.join.DhtCommand;
+import io.meshd.operator.cli.join.FallbackRelaysCommand;
 import io.meshd.operator.cli.join.IdentityCommand;
 import io.meshd.operator.cli.join.InviteCancelCommand;
 import io.meshd.operator.cli.join.InviteCommand;
@@ -87,6 +88,7 @@ final class Commands {
         commands.add(new TakeoverCommand());
         commands.add(new DecisionsCommand());
         commands.addAll(DhtCommand.commands());
+        commands.addAll(FallbackRelaysCommand.commands());
         commands.add(new ClaimCommand(runner));
         commands.add(new ExitCommand());
         commands.addAll(PortCommand.commands());

@@ -47,6 +47,9 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
         /** Turns the DHT on for the mesh. */
         DHT_ON,
         DHT_OFF,
+        /** Lets all members relay as a last resort. */
+        FALLBACK_RELAYS_ON,
+        FALLBACK_RELAYS_OFF,
         /** Waits a moment for members to confirm that they have this host's decisions. */
         AWAIT
     }
@@ -57,7 +60,7 @@ public record DecideRequest(Action action, @Nullable String host, AuthorizedKey.
         if (switch (action) {
             case CHANGE, SHARE -> entry == null;
             case REMOVE, REVIEW, ADMIT, WITHDRAW -> entry == null && host == null;
-            case CONFIRM, CLAIM, LEAVE, DHT_ON, DHT_OFF, AWAIT -> false;
+            case CONFIRM, CLAIM, LEAVE, DHT_ON, DHT_OFF, FALLBACK_RELAYS_ON, FALLBACK_RELAYS_OFF, AWAIT -> false;
         }) {
             throw new IllegalArgumentException("this action needs \"host\", or \"name\" and \"entry\"");
         }

@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
  * @param removed    peers whose trust ended lately, the last one first
  * @param devices    the WireGuard devices of other hosts
  * @param older      on an administrator, the peers with an older version of meshd
+ * @param relaying   the pairs of peers for which this host is the relay
  */
 public record Overview(List<String> reached, List<Missing> notReached, @Nullable Exit exitNode, List<Offer> offers,
-        List<Removed> removed, List<DevicesReport.Device> devices, List<Older> older) {
+        List<Removed> removed, List<DevicesReport.Device> devices, List<Older> older, List<Relayed> relaying) {
     public Overview {
         reached = List.copyOf(reached);
         notReached = List.copyOf(notReached);
@@ -26,12 +27,20 @@ public record Overview(List<String> reached, List<Missing> notReached, @Nullable
         // Earlier versions of the daemon do not report them.
         devices = devices == null ? List.of() : List.copyOf(devices);
         older = older == null ? List.of() : List.copyOf(older);
+        relaying = relaying == null ? List.of() : List.copyOf(relaying);
     }
 
     public Overview(List<String> reached, List<Missing> notReached, @Nullable Exit exitNode, List<Offer> offers,
             List<Removed> removed) {
-        this(reached, notReached, exitNode, offers, removed, List.of(), List.of());
+        this(reached, notReached, exitNode, offers, removed, List.of(), List.of(), List.of());
     }
+
+    /**
+     * Two peers, by their names, that have a channel through this host.
+     *
+     * @param fallback whether this host is their last resort, and no marked relay
+     */
+    public record Relayed(String first, String second, boolean fallback) {}
 
     /**
      * A peer with an older version.

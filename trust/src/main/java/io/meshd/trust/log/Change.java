@@ -170,6 +170,9 @@ public sealed interface Change {
     /** Says whether the hosts of the mesh find each other through the DHT. */
     record UseDht(boolean isOn) implements Change {}
 
+    /** Says whether members that are not marked as relays relay as a last resort. They do until one says no. */
+    record UseFallbackRelays(boolean isOn) implements Change {}
+
     /** Gives the mesh a root certificate, in place of those that the author knew. */
     record NewRoot(MeshRoot root) implements Change {}
 

@@ -40,6 +40,7 @@ final class ChangeCodec {
     private static final int NEW_ROOT = 17;
     private static final int ISSUER_KEY = 18;
     private static final int TAKE_OVER = 19;
+    private static final int USE_FALLBACK_RELAYS = 20;
 
     /** The only flag that all kinds have. */
     private static final int CRITICAL = 1;
@@ -102,6 +103,7 @@ final class ChangeCodec {
             case Change.CancelMany(PublicKey guest, boolean removesHosts) ->
                 writer.u8(CANCEL_MANY).u8(flag(removesHosts, REMOVES_HOSTS)).key(guest);
             case Change.UseDht(boolean isOn) -> writer.u8(USE_DHT).u8(flag(isOn, ON));
+            case Change.UseFallbackRelays(boolean isOn) -> writer.u8(USE_FALLBACK_RELAYS).u8(flag(isOn, ON));
             case Change.NewRoot(MeshRoot root) -> root.write(writer.u8(NEW_ROOT).u8(0));
             case Change.IssuerKey(long root, PublicKey administrator, Bytes wrapped) ->
                 writer.u8(ISSUER_KEY).u8(0).i64(root).key(administrator).bytes(wrapped);
@@ -156,6 +158,7 @@ final class ChangeCodec {
             case INVITE_MANY, CANCEL_MANY, SUCCEED, NEW_ROOT, ISSUER_KEY, TAKE_OVER ->
                 ofLaterKind(kind, flags, reader.array(reader.remaining()));
             case USE_DHT -> new Change.UseDht((flags & ON) != 0);
+            case USE_FALLBACK_RELAYS -> new Change.UseFallbackRelays((flags & ON) != 0);
             case WITHDRAW -> new Change.Withdraw();
             case AMEND -> amend(flags, reader);
             default -> new Change.Unknown(kind, (flags & CRITICAL) != 0, reader.bytes(reader.remaining()));

@@ -64,6 +64,8 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
                     "cancelled " + invitation(guest) + (removesHosts ? ", and removed its hosts" : ""));
             case Change.UseDht(boolean isOn) ->
                 new DecisionSummary("dht", null, "turned the DHT " + (isOn ? "on" : "off"));
+            case Change.UseFallbackRelays(boolean isOn) ->
+                new DecisionSummary("fallback_relays", null, "turned fallback relays " + (isOn ? "on" : "off"));
             case Change.NewRoot(MeshRoot root) ->
                 new DecisionSummary("root", null,
                         "made the root certificate " + root.idText() + " for " + root.domain());

@@ -1,9 +1,7 @@
 package io.meshd.trust.replay;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
-import io.meshd.trust.log.LogEntry;
 import java.util.List;
 
 /**
@@ -22,13 +20,8 @@ public record DhtChoice(boolean isOn, int turnedOff, List<PublicKey> seniority) 
 
     /** The DHT is on if somebody has turned it on who knew of all decisions to turn it off. */
     public static DhtChoice of(Replay replay) {
-        List<LogEntry> all = replay.ordered().stream().filter(entry -> entry.change() instanceof Change.UseDht
-                && replay.standing(entry).compareTo(Authority.Standing.LATE) < 0).toList();
-        List<LogEntry> off = all.stream().filter(entry -> entry.change().equals(new Change.UseDht(false))).toList();
-        return new DhtChoice(
-                all.reversed().stream().takeWhile(entry -> !off.contains(entry))
-                        .anyMatch(entry -> off.stream().allMatch(entry::knows)),
-                off.size(),
+        MeshSwitch decided = MeshSwitch.of(replay, new Change.UseDht(true), new Change.UseDht(false));
+        return new DhtChoice(decided.isTurnedOn(), decided.turnedOff(),
                 replay.roster().hosts().stream().filter(Roster.Host::isIn).map(Roster.Host::key).toList());
     }
 }

@@ -91,7 +91,8 @@ public final class Lineage {
     /** Invitations and certificates are not copied. But a cancelled invitation can make an admission void. */
     public static boolean changesAccess(LogEntry entry) {
         return switch (entry.change()) {
-            case Change.OfHost _,Change.Vote _,Change.Succeed _,Change.UseDht _,Change.Cancel _ -> true;
+            case Change.OfHost _,Change.Vote _,Change.Succeed _,Change.Cancel _ -> true;
+            case Change.UseDht _,Change.UseFallbackRelays _ -> true;
             case Change.Amend amend -> amend.form() != Change.Amend.Form.RESTATED;
             case Change.CancelMany cancel -> cancel.removesHosts();
             case Change.Unknown unknown -> unknown.isCritical();

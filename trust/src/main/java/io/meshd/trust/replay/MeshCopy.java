@@ -63,6 +63,7 @@ public final class MeshCopy {
         }
         copyPolicy();
         copyDht();
+        copyFallbackRelays();
         decide(new Change.TakeOver(Stream
                 .concat(Stream.of(new Change.TakeOver.Source(from.log().founders(), heads())),
                         from.lineage().sources().stream())
@@ -174,6 +175,12 @@ public final class MeshCopy {
         }
         if (DhtChoice.of(target.replay()).isOn() != wanted.isOn()) {
             decide(new Change.UseDht(wanted.isOn()));
+        }
+    }
+
+    private void copyFallbackRelays() throws DecisionRefused {
+        if (FallbackRelays.areOn(target.replay()) != FallbackRelays.areOn(source)) {
+            decide(new Change.UseFallbackRelays(FallbackRelays.areOn(source)));
         }
     }
 

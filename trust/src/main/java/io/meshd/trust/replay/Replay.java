@@ -542,7 +542,7 @@ public final class Replay {
                 Effect.COUNTS;
             case Change.Rename _,Change.Grant _,Change.Expire _,Change.Amend _ when standing == Authority.Standing.LATE ->
                 Effect.VOID;
-            case Change.UseDht _ when standing == Authority.Standing.LATE -> Effect.VOID;
+            case Change.UseDht _,Change.UseFallbackRelays _ when standing == Authority.Standing.LATE -> Effect.VOID;
             case Change.Succeed _,Change.NewRoot _ when standing != Authority.Standing.COUNTS -> Effect.VOID;
             case Change.Amend _ when standing == Authority.Standing.UNCONFIRMED -> Effect.ON_HOLD;
             case Change.Amend _,Change.Succeed _ when policy().isOverruled(entry) -> Effect.OVERRULED;

@@ -37,6 +37,11 @@ final class OverviewText {
             table.row("devices", names(overview.devices().stream().map(device -> device.name() + " via " + device.via())
                     .toList(), paint, Colour.FAINT));
         }
+        if (!overview.relaying().isEmpty()) {
+            table.row("relay for", names(overview.relaying().stream()
+                    .map(pair -> pair.first() + " and " + pair.second() + (pair.fallback() ? " (as fallback)" : ""))
+                    .toList(), paint, Colour.FAINT));
+        }
         Overview.Exit exit = overview.exitNode();
         if (exit != null) {
             table.row("exit node", exit.available()
