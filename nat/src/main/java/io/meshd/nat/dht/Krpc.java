@@ -13,16 +13,16 @@ import org.jspecify.annotations.Nullable;
 /** Writes the queries of the DHT's protocol and reads their answers (BEP 5, 32, 42, 43 and 44). */
 public final class Krpc {
 
-    /** Longer datagrams are dropped unread. */
-    public static final int MESSAGE_BYTES_MAX = 1_500;
+    /** Longer datagrams are dropped unread. Nodes of pubky/mainline send 20 nodes beside a value, in about 1,650 bytes. */
+    public static final int MESSAGE_BYTES_MAX = 2_048;
 
     static final int MESSAGE_BYTES_TYPICAL = 256;
 
     /** Stands for the sequence number where there is no item. */
     static final long NO_SEQUENCE = -1;
 
-    /** A bucket of Kademlia. Further nodes of an answer are ignored. */
-    private static final int NODES_MAX = 8;
+    /** A bootstrap node names so many, and for the next ten minutes only three. Further nodes are ignored. */
+    private static final int NODES_MAX = 16;
 
     private static final int TOKEN_BYTES_MAX = 64;
     private static final int V4_BYTES = 4;
@@ -75,9 +75,10 @@ public final class Krpc {
      * @param token     permits a write; null if the node stores no items
      * @param sequence  that of its item, or {@link #NO_SEQUENCE}
      * @param value     empty if the node has no newer item
+     * @param isLibtorrent whether the node names that program; see {@link IgnoredNetworks}
      */
     record Reply(int transaction, @Nullable NodeId id, @Nullable InetSocketAddress seen, List<DhtNode> nodes,
-            @Nullable Bytes token, long sequence, Bytes value, Bytes signature) {}
+            @Nullable Bytes token, long sequence, Bytes value, Bytes signature, boolean isLibtorrent) {}
 
     /** Null unless the datagram is an answer or an error. {@code v6} says in which of the two DHTs it came. */
     static @Nullable Reply decode(byte[] datagram, boolean v6) {
@@ -88,7 +89,7 @@ public final class Krpc {
         int transaction = ByteBuffer.wrap(string(message, "t").toArray()).getInt();
         byte type = string(message, "y").at(0);
         if (type == 'e') {
-            return new Reply(transaction, null, null, List.of(), null, NO_SEQUENCE, Bytes.EMPTY, Bytes.EMPTY);
+            return new Reply(transaction, null, null, List.of(), null, NO_SEQUENCE, Bytes.EMPTY, Bytes.EMPTY, false);
         }
         if (type != 'r' || !(message.get("r") instanceof Map<?, ?> fields)
                 || string(fields, "id").length() != NodeId.BYTES) {
@@ -97,6 +98,7 @@ public final class Krpc {
         int addressBytes = v6 ? V6_BYTES : V4_BYTES;
         Bytes seen = string(message, "ip");
         Bytes token = string(fields, "token");
+        Bytes client = string(message, "v");
         return new Reply(transaction, new NodeId(string(fields, "id")),
                 seen.length() == addressBytes + Short.BYTES
                         ? endpoint(ByteBuffer.wrap(seen.toArray()), addressBytes)
@@ -104,7 +106,8 @@ public final class Krpc {
                 nodes(string(fields, v6 ? "nodes6" : "nodes"), addressBytes),
                 token.length() == 0 || token.length() > TOKEN_BYTES_MAX ? null : token,
                 fields.get("seq") instanceof Long sequence && sequence >= 0 ? sequence : NO_SEQUENCE,
-                string(fields, "v"), string(fields, "sig"));
+                string(fields, "v"), string(fields, "sig"),
+                client.length() >= 2 && client.at(0) == 'L' && client.at(1) == 'T');
     }
 
     private static Bytes string(Map<?, ?> fields, String key) {

@@ -65,6 +65,7 @@ final class NodeLookup {
         boolean hasAnswered;
         /** Whether it has answered this lookup, and not only an earlier one. */
         boolean isAlive;
+        boolean isLibtorrent;
         Reading reading = Reading.UNASKED;
         long askedNanos;
 
@@ -219,6 +220,7 @@ final class NodeLookup {
     private boolean readNearest(long nowNanos, boolean isWalking) {
         int wanted = SlotCopies.COPIES * ASKED_PER_COPY;
         boolean isOpen = false;
+        int ofLibtorrent = 0;
         for (Known one : nearest) {
             // Nodes whose IDs do not fit are the last resort.
             if (wanted <= 0 || (one.rank >= 0 && (isWalking || (isOpen && nearest.getFirst().rank < 0)))) {
@@ -231,7 +233,11 @@ final class NodeLookup {
                 isOpen = true;
                 wanted -= nowNanos - one.askedNanos < SLOW_NANOS ? 1 : 0;
             } else if (one.reading == Reading.STORES) {
-                wanted -= ASKED_PER_COPY;
+                // Some more are asked for the copies that hosts in the IgnoredNetworks need.
+                boolean isSpare = !family.isV6 && one.isLibtorrent
+                        && ++ofLibtorrent > SlotCopies.COPIES - IgnoredNetworks.OTHER_COPIES
+                        && ofLibtorrent <= SlotCopies.COPIES + IgnoredNetworks.OTHER_COPIES;
+                wanted -= isSpare ? 0 : ASKED_PER_COPY;
             }
         }
         return isOpen;
@@ -247,6 +253,7 @@ final class NodeLookup {
             one.reading = stores ? Reading.STORES : Reading.USELESS;
             if (reply != null) {
                 one.isAlive = true;
+                one.isLibtorrent = reply.isLibtorrent();
                 witness.credit++;
                 List<DhtNode> _ = named(reply);
             }

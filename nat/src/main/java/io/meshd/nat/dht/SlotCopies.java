@@ -55,6 +55,7 @@ final class SlotCopies {
 
         final DhtNode node;
         final long rank;
+        final boolean isLibtorrent;
         Bytes token = Bytes.EMPTY;
         long sequence = Krpc.NO_SEQUENCE;
         List<Bytes> entries = List.of();
@@ -70,8 +71,11 @@ final class SlotCopies {
         int silences;
         int lostWrites;
         int failedWrites;
+        /** Writes in a row that it has answered with an error, although its item has stayed the same. */
+        int refusedWrites;
 
-        Copy(DhtNode node, long rank) {
+        Copy(DhtNode node, long rank, boolean isLibtorrent) {
+            this.isLibtorrent = isLibtorrent;
             this.node = node;
             this.rank = rank;
         }
@@ -190,7 +194,7 @@ final class SlotCopies {
                         known.isBusy = false;
                     }
                     if (reply != null && token != null && id != null) {
-                        Copy copy = known == null ? admit(new DhtNode(id, node), askedNanos) : known;
+                        Copy copy = known == null ? admit(new DhtNode(id, node), reply.isLibtorrent(), askedNanos) : known;
                         copy.token = token;
                         copy.silences = 0;
                         copy.readNanos = known != null || slot.pace().isEager() ? nowNanos : Deadlines.NEVER;
@@ -204,13 +208,19 @@ final class SlotCopies {
     }
 
     /** Adds a node if it is among the nearest, of which each subnet has one. */
-    private Copy admit(DhtNode node, long askedNanos) {
-        Copy copy = new Copy(node, node.rank(slot.key.target()));
+    private Copy admit(DhtNode node, boolean isLibtorrent, long askedNanos) {
+        Copy copy = new Copy(node, node.rank(slot.key.target()), isLibtorrent);
         copy.askedNanos = askedNanos;
         copies.add(copy);
         copies.sort(Comparator.comparingLong(one -> one.rank));
         Set<Bytes> subnets = new HashSet<>();
-        copies.removeIf(one -> !subnets.add(DhtNode.subnet(one.node.at())) || subnets.size() > COPIES);
+        copies.removeIf(one -> !subnets.add(DhtNode.subnet(one.node.at())));
+        if (copies.size() > COPIES) {
+            boolean keepsOthers = !family.isV6
+                    && copies.stream().filter(one -> !one.isLibtorrent).count() <= IgnoredNetworks.OTHER_COPIES;
+            copies.reversed().stream().filter(one -> one.isLibtorrent || !keepsOthers).findFirst()
+                    .ifPresent(copies::remove);
+        }
         return copy;
     }
 
@@ -223,8 +233,13 @@ final class SlotCopies {
             copy.lostWrites = 0;
         }
         if (reply.sequence() == copy.sequence) {
+            if (copy.refusedWrites >= FAULTS_MAX) {
+                // anacrolix/dht compares `cas` with that of the previous write, and so refuses all from the third on.
+                refuse(copy);
+            }
             return;
         }
+        copy.refusedWrites = 0;
         List<Bytes> entries = reply.value().length() == 0 ? List.of() : slot.key.entries(reply);
         if (entries == null) {
             refuse(copy);
@@ -264,9 +279,11 @@ final class SlotCopies {
                         copy.sequence = item.sequence();
                         copy.isWritten = true;
                         copy.failedWrites = 0;
+                        copy.refusedWrites = 0;
                     } else {
                         // Another writer has come between, or the token was for a former address. No poll may follow.
                         copy.isUrgent |= ++copy.failedWrites <= FAULTS_MAX;
+                        copy.refusedWrites += reply == null ? 0 : 1;
                     }
                 });
     }

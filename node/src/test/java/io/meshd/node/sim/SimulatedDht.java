@@ -20,6 +20,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -42,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The liars work together. They name only liars, forged IDs or addresses of strangers, and all report the same wrong
  * outside address. They show each writer what it wrote, and all others the first item that any of them got.
+ *
+ * <p>Honest nodes speak one of the {@link Dialect}s.
  */
 final class SimulatedDht {
 
@@ -72,9 +75,20 @@ final class SimulatedDht {
         private Fitting() {}
     }
 
+    /** How the programs on the public DHT differ, by their sources. */
+    enum Dialect {
+        /** Names itself, and ignores some networks. */
+        LIBTORRENT,
+        /** Names 20 nodes, also beside a value. */
+        PUBKY,
+        /** Compares {@code cas} with that of the previous write. */
+        ANACROLIX,
+        PLAIN
+    }
+
     private record Place(InetSocketAddress node, Bytes target, @Nullable InetAddress writer) {}
 
-    private record Stored(MutableItem item, long atNanos) {}
+    private record Stored(MutableItem item, long atNanos, long cas) {}
 
     private final SimulatedNetwork network;
     private final SplittableRandom random;
@@ -87,6 +101,10 @@ final class SimulatedDht {
     private final Map<Bytes, Set<InetAddress>> visitors = new HashMap<>();
     private final List<MutableItem> written = new ArrayList<>();
     private final Set<InetAddress> misreporting = new HashSet<>();
+    private final Set<InetAddress> ignored = new HashSet<>();
+    /** The shares are a guess. */
+    private List<Dialect> dialects = Stream.concat(Collections.nCopies(6, Dialect.LIBTORRENT).stream(),
+            Stream.of(Dialect.PLAIN, Dialect.PLAIN, Dialect.PUBKY, Dialect.ANACROLIX)).toList();
     private boolean areBootstrapNodesDead;
     private int mostInAWindow;
     private int lookups;
@@ -111,6 +129,16 @@ final class SimulatedDht {
     /** From now on, this node reports the liars' wrong outside address. */
     void misreport(InetAddress node) {
         misreporting.add(node);
+    }
+
+    /** From now on, each entry is the dialect of an equal share of the honest nodes. */
+    void speak(List<Dialect> shares) {
+        dialects = shares;
+    }
+
+    /** From now on, this address counts as in a network that libtorrent ignores. */
+    void ignore(InetAddress host) {
+        ignored.add(host);
     }
 
     void killBootstrapNodes() {
@@ -149,6 +177,12 @@ final class SimulatedDht {
         return node >= BOOTSTRAP_NODES && chanceNow(node, 3) < 0.1;
     }
 
+    private Dialect dialect(int node) {
+        return node < BOOTSTRAP_NODES || lies(node)
+                ? Dialect.PLAIN
+                : dialects.get((int) (chanceNow(node, 5) * dialects.size()));
+    }
+
     boolean answersHonestly(InetSocketAddress at) {
         int node = DhtLayout.V4.node(at.getAddress());
         return node >= 0 && port(node) == at.getPort() && !isSilent(node) && !lies(node);
@@ -170,7 +204,8 @@ final class SimulatedDht {
             strays.merge(to, isQuery || to.equals(FALSE_ENDPOINT.getAddress()) ? 1 : 0, Integer::sum);
             return false;
         }
-        if (!isSilent(node) && port(node) == datagram.to().getPort() && !isBanned(from, to) && random.nextInt(50) > 0) {
+        boolean isIgnored = ignored.contains(from) && dialect(node) == Dialect.LIBTORRENT;
+        if (!isIgnored && !isSilent(node) && port(node) == datagram.to().getPort() && !isBanned(from, to) && random.nextInt(50) > 0) {
             Map<String, Object> answer = answer(layout, node, datagram);
             Bytes bytes = Bytes.copyOf(Bencode.encode(answer));
             Invariants.require(!layout.isV6 || bytes.length() <= DATAGRAM_BYTES_V6,
@@ -205,7 +240,7 @@ final class SimulatedDht {
         Place place = new Place(datagram.to(), target, lies(node) ? datagram.from().getAddress() : null);
         int error = !method.equals("find_node") && !stores(node)
                 ? 204
-                : method.equals("put") ? put(place, arguments, datagram.from().getAddress()) : 0;
+                : method.equals("put") ? put(place, arguments, datagram.from().getAddress(), dialect(node)) : 0;
         if (error != 0) {
             return Map.of("t", query.get("t"), "y", "e", "e", List.of(error, "refused"));
         }
@@ -217,7 +252,8 @@ final class SimulatedDht {
             get(place, arguments.get("seq") instanceof Long known ? known : -1, fields);
         }
         boolean misreports = (lies(node) && !layout.isV6) || misreporting.contains(datagram.to().getAddress());
-        return Map.of("t", query.get("t"), "y", "r", "r", fields, "ip",
+        return Map.of("t", query.get("t"), "y", "r", "r", fields, "v",
+                dialect(node) == Dialect.LIBTORRENT ? "LT20" : "XX01", "ip",
                 Bytes.copyOf(compact(new byte[0], misreports ? FALSE_ENDPOINT : datagram.from())));
     }
 
@@ -244,7 +280,7 @@ final class SimulatedDht {
     }
 
     /** Returns the error of BEP 44, or 0. */
-    private int put(Place place, Map<?, ?> arguments, InetAddress writer) {
+    private int put(Place place, Map<?, ?> arguments, InetAddress writer, Dialect dialect) {
         MutableItem item = new MutableItem(PublicKey.of(((Bytes) arguments.get("k")).toArray()),
                 (Long) arguments.get("seq"),
                 (Bytes) arguments.get("v"), (Bytes) arguments.get("sig"));
@@ -255,14 +291,17 @@ final class SimulatedDht {
                 .noneMatch(ago -> token(place, writer, network.nowNanos() - ago).equals(arguments.get("token")))) {
             return 203;
         }
-        if (present != null && arguments.get("cas") instanceof Long expected && expected != present.sequence()) {
+        long cas = arguments.get("cas") instanceof Long given ? given : 0;
+        if (present != null && (dialect == Dialect.ANACROLIX
+                ? items.get(place).cas != 0 && items.get(place).cas != cas
+                : arguments.containsKey("cas") && cas != present.sequence())) {
             return 301;
         }
         if (present != null && item.sequence() < present.sequence()) {
             return 302;
         }
         if (present == null || item.sequence() > present.sequence()) {
-            items.put(place, new Stored(item, network.nowNanos()));
+            items.put(place, new Stored(item, network.nowNanos(), cas));
             written.add(item);
         }
         if (place.writer != null) {
@@ -276,6 +315,9 @@ final class SimulatedDht {
         List<Integer> named = node < BOOTSTRAP_NODES
                 ? random.ints(3, 0, DhtLayout.NODES).boxed().toList()
                 : lies(node) ? layout.nearest(target, this::lies) : layout.known(node, target, generation(node));
+        if (dialect(node) == Dialect.PUBKY && !layout.isV6) {
+            named = Stream.concat(named.stream(), random.ints(0, DhtLayout.NODES).boxed()).limit(20).toList();
+        }
         int trick = lies(node) && !layout.isV6 ? random.nextInt(4) : 0;
         for (int other : named) {
             InetSocketAddress at = new InetSocketAddress(layout.address(other), port(other));
