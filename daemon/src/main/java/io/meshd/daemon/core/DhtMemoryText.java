@@ -29,8 +29,11 @@ final class DhtMemoryText {
         memory.nodes().forEach(node -> nodes.add(new Endpoint.Direct(node).toString()));
         ArrayNode peers = document.putArray("peers");
         for (DhtMemory.Partner peer : memory.peers()) {
-            ArrayNode pairs = peers.addObject().put("peer_id", peer.key().peerId()).put("inbox", text(peer.inbox()))
-                    .put("exposed", peer.isExposed()).put("seen", peer.seenSeconds()).putArray("pairs");
+            ObjectNode entry = peers.addObject().put("peer_id", peer.key().peerId()).put("inbox", text(peer.inbox()))
+                    .put("exposed", peer.isExposed()).put("seen", peer.seenSeconds());
+            ArrayNode former = entry.putArray("former_inboxes");
+            peer.former().forEach(secret -> former.add(text(secret)));
+            ArrayNode pairs = entry.putArray("pairs");
             peer.pairs().forEach(
                     pair -> pairs.addObject().put("own", pair.own().peerId()).put("secret", text(pair.secret())));
         }
@@ -72,7 +75,8 @@ final class DhtMemoryText {
                 ? null
                 : new DhtMemory.Partner(key, elements(entry.path("pairs"), DhtMemoryText::pair),
                         secret(entry.path("inbox")),
-                        entry.path("exposed").asBoolean(true), Math.max(0, entry.path("seen").asLong()));
+                        entry.path("exposed").asBoolean(true),
+                        elements(entry.path("former_inboxes"), DhtMemoryText::secret), Math.max(0, entry.path("seen").asLong()));
     }
 
     private static DhtMemory.@Nullable Pair pair(JsonNode entry) {

@@ -20,7 +20,7 @@ class DhtMemoryTextTest {
             SlotSecret.generate(random),
             List.of(new DhtMemory.Partner(peer,
                     List.of(new DhtMemory.Pair(Identity.generate(random).publicKey(), SlotSecret.generate(random))),
-                    SlotSecret.generate(random), false, 1_700_000_000)));
+                    SlotSecret.generate(random), false, List.of(SlotSecret.generate(random)), 1_700_000_000)));
     private final String text = DhtMemoryText.text(memory);
 
     @Test

@@ -154,7 +154,7 @@ class StateFilesTest {
 
     private static DhtMemory dht(PublicKey peer, List<InetSocketAddress> nodes, boolean isExposed, long seenSeconds) {
         return new DhtMemory(nodes, null,
-                List.of(new DhtMemory.Partner(peer, List.of(), null, isExposed, seenSeconds)));
+                List.of(new DhtMemory.Partner(peer, List.of(), null, isExposed, List.of(), seenSeconds)));
     }
 
     @Test

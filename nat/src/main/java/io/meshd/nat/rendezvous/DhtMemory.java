@@ -4,6 +4,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.SlotSecret;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +35,7 @@ public record DhtMemory(List<InetSocketAddress> nodes, boolean isRefreshed, @Nul
     /** A value that changes when this must be saved at once. Other changes wait, so that the host's disks can sleep. */
     public Object essence() {
         List<Partner> secrets = peers.stream()
-                .map(peer -> new Partner(peer.key, peer.pairs, peer.inbox, peer.isExposed, 0)).toList();
+                .map(peer -> peer.seenAt(0)).toList();
         return List.of(new DhtMemory(List.of(), isRefreshed, inbox, secrets),
                 Math.min(nodes.size(), NODES_FOR_RESTART));
     }
@@ -45,13 +46,34 @@ public record DhtMemory(List<InetSocketAddress> nodes, boolean isRefreshed, @Nul
      * @param pairs       for the last keys of this host, the present one last. A backup of the peer knows a former one
      * @param inbox       the secret of the peer's inbox, or null
      * @param isExposed   whether a host that is no longer trusted may know that secret
+     * @param former      the last inboxes that the peer had before; the DHT may still show calls that name them
      * @param seenSeconds about when they last had a session, since 1970; 0 if never
      */
     public record Partner(PublicKey key, List<Pair> pairs, @Nullable SlotSecret inbox, boolean isExposed,
-            long seenSeconds) {
+            List<SlotSecret> former, long seenSeconds) {
+        public static final int FORMER_MAX = 4;
 
         public Partner {
             pairs = List.copyOf(pairs);
+            former = List.copyOf(former.subList(Math.max(0, former.size() - FORMER_MAX), former.size()));
+        }
+
+        /** Whether a removed host may know this secret of the peer. */
+        boolean isSuspect(SlotSecret secret) {
+            return former.contains(secret) || (isExposed && secret.equals(inbox));
+        }
+
+        Partner withInbox(@Nullable SlotSecret next) {
+            return new Partner(key, pairs, next, false, Stream.concat(former.stream(), Stream.ofNullable(inbox))
+                    .filter(one -> !one.equals(next)).toList(), seenSeconds);
+        }
+
+        Partner exposed() {
+            return new Partner(key, pairs, inbox, true, former, seenSeconds);
+        }
+
+        Partner seenAt(long seconds) {
+            return seconds == seenSeconds ? this : new Partner(key, pairs, inbox, isExposed, former, seconds);
         }
     }
 

@@ -35,6 +35,11 @@ final class InboxExchange {
     /** An exchange that was not answered is repeated after this time. */
     private static final long REPEAT_NANOS = 2 * SECOND;
     private static final int TIMES_MAX = 3;
+    /**
+     * A connected peer learns of a removal within this time, and takes a new inbox. If it keeps its inbox, that is newer
+     * than the removal, or only this host's operator has ended the trust.
+     */
+    private static final long SUSPECT_NANOS = 30 * SECOND;
 
     private final DhtClient client;
     private final InboxSecrets secrets;
@@ -46,6 +51,8 @@ final class InboxExchange {
 
     /** How often each peer is still told. */
     private final Map<PublicKey, Integer> waiting = new LinkedHashMap<>();
+    /** From when each peer is believed if it names a suspect inbox once more. */
+    private final Map<PublicKey, Long> suspects = new LinkedHashMap<>();
     private final Set<PublicKey> blocked = new HashSet<>();
     private long repeatNanos = Deadlines.NEVER;
     private boolean isBlocked;
@@ -66,7 +73,7 @@ final class InboxExchange {
     /** A session with a peer that uses the DHT has begun. */
     void greet(long nowNanos, PublicKey peer) {
         Long atNanos = confirmed.get(peer);
-        if (atNanos == null || nowNanos - atNanos >= AGAIN_NANOS) {
+        if (atNanos == null || secrets.isExposed(peer) || nowNanos - atNanos >= AGAIN_NANOS) {
             waiting.put(peer, TIMES_MAX);
         }
     }
@@ -74,6 +81,7 @@ final class InboxExchange {
     /** Tells all peers, because there is news. */
     void tellAll(Collection<RendezvousContext.Member> members) {
         confirmed.clear();
+        suspects.clear();
         members.stream().filter(one -> one.isPresent() && one.usesDht())
                 .forEach(one -> waiting.put(one.key(), TIMES_MAX));
     }
@@ -81,6 +89,12 @@ final class InboxExchange {
     /** Must be called about once a second. {@code isBlockedNow} says whether the DHT has long been silent. */
     void update(long nowNanos, Map<PublicKey, RendezvousContext.Member> members, boolean isBlockedNow) {
         Stream.of(confirmed.keySet(), waiting.keySet(), blocked).forEach(keys -> keys.retainAll(members.keySet()));
+        suspects.keySet().removeIf(peer -> !members.containsKey(peer) || !members.get(peer).isPresent());
+        suspects.forEach((peer, dueNanos) -> {
+            if (Deadlines.isDue(dueNanos, nowNanos)) {
+                waiting.putIfAbsent(peer, 1);
+            }
+        });
         boolean hasNodesNow = hasOwnNodes(nowNanos);
         if (isBlocked != isBlockedNow || (hasNodesNow && !hasNodes)) {
             tellAll(members.values());
@@ -117,7 +131,12 @@ final class InboxExchange {
     }
 
     void handle(long nowNanos, long wallSeconds, PublicKey peer, Frame.DhtInbox frame) {
-        secrets.told(peer, frame.inbox(), wallSeconds);
+        secrets.seen(peer, wallSeconds);
+        if (!secrets.isSuspect(peer, frame.inbox())
+                || Deadlines.isDue(suspects.computeIfAbsent(peer, _ -> nowNanos + SUSPECT_NANOS), nowNanos)) {
+            suspects.remove(peer);
+            secrets.told(peer, frame.inbox());
+        }
         if (frame.isBlocked()) {
             blocked.add(peer);
         } else {

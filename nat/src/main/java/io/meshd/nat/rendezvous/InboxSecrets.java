@@ -68,7 +68,7 @@ final class InboxSecrets {
         peers.keySet().retainAll(members.stream().map(RendezvousContext.Member::key).collect(Collectors.toSet()));
         members.forEach(member -> peers.compute(member.key(),
                 (key, known) -> withPresentPair(
-                        known == null ? new DhtMemory.Partner(key, List.of(), null, false, 0) : known)));
+                        known == null ? new DhtMemory.Partner(key, List.of(), null, false, List.of(), 0) : known)));
         if (holders.containsAll(before)) {
             return false;
         }
@@ -78,8 +78,7 @@ final class InboxSecrets {
     }
 
     private void exposeAll() {
-        peers.replaceAll(
-                (key, peer) -> new DhtMemory.Partner(key, peer.pairs(), peer.inbox(), true, peer.seenSeconds()));
+        peers.replaceAll((_, peer) -> peer.exposed());
     }
 
     private DhtMemory.Partner withPresentPair(DhtMemory.Partner peer) {
@@ -93,33 +92,43 @@ final class InboxSecrets {
                 .concat(peer.pairs().stream().skip(Math.max(0, peer.pairs().size() + 1 - PAIRS_MAX)),
                         Stream.of(new DhtMemory.Pair(identity.publicKey(), secret)))
                 .toList();
-        return new DhtMemory.Partner(peer.key(), pairs, peer.inbox(), peer.isExposed(), peer.seenSeconds());
+        return new DhtMemory.Partner(peer.key(), pairs, peer.inbox(), peer.isExposed(), peer.former(), peer.seenSeconds());
     }
 
-    /** Takes the inbox that a peer names in a session. */
-    void told(PublicKey key, @Nullable SlotSecret ofPeer, long wallSeconds) {
-        peers.computeIfPresent(key,
-                (_, peer) -> new DhtMemory.Partner(key, peer.pairs(), ofPeer, false, peer.seenSeconds()));
-        seen(key, wallSeconds);
+    /** Whether a host that is no longer trusted may know this inbox of a peer. */
+    boolean isSuspect(PublicKey key, @Nullable SlotSecret ofPeer) {
+        DhtMemory.Partner peer = peers.get(key);
+        return peer != null && ofPeer != null && peer.isSuspect(ofPeer);
     }
 
-    /** Takes the inbox in a call, unless it is the one that a former peer may know. */
-    void called(PublicKey key, SlotSecret ofPeer) {
-        peers.computeIfPresent(key, (_, peer) -> ofPeer.equals(peer.inbox())
-                ? peer
-                : new DhtMemory.Partner(key, peer.pairs(), ofPeer, false, peer.seenSeconds()));
+    boolean isExposed(PublicKey key) {
+        DhtMemory.Partner peer = peers.get(key);
+        return peer != null && peer.isExposed();
+    }
+
+    /** Takes the inbox that a peer names. */
+    void told(PublicKey key, @Nullable SlotSecret ofPeer) {
+        peers.computeIfPresent(key, (_, peer) -> peer.withInbox(ofPeer));
     }
 
     void seen(PublicKey key, long wallSeconds) {
         long rounded = wallSeconds / SEEN_SECONDS * SEEN_SECONDS;
-        peers.computeIfPresent(key, (_, peer) -> peer.seenSeconds() == rounded
-                ? peer
-                : new DhtMemory.Partner(key, peer.pairs(), peer.inbox(), peer.isExposed(), rounded));
+        DhtMemory.Partner before = peers.get(key);
+        if (before != null && before.seenSeconds() > rounded) {
+            // The clock has gone back. Absent peers must not look like those that were seen last.
+            peers.replaceAll((_, peer) -> peer.seenAt(Math.min(peer.seenSeconds(), rounded)));
+        }
+        peers.computeIfPresent(key, (_, peer) -> peer.seenAt(rounded));
+    }
+
+    /** About when this host last had a session with any peer, in seconds since 1970; 0 if never. */
+    long lastSeenSeconds() {
+        return peers.values().stream().mapToLong(DhtMemory.Partner::seenSeconds).max().orElse(0);
     }
 
     /** The peers that were there when this host last had any. */
     Set<PublicKey> lastSeen() {
-        long latest = peers.values().stream().mapToLong(DhtMemory.Partner::seenSeconds).max().orElse(0);
+        long latest = lastSeenSeconds();
         return peers.values().stream().filter(peer -> latest - peer.seenSeconds() <= SEEN_SECONDS)
                 .map(DhtMemory.Partner::key).collect(Collectors.toSet());
     }

@@ -95,6 +95,8 @@ public final class InvitationSlots {
 
         /** Requests that were judged may come again and again, and a judgement reads files. */
         final TokenBucket judgements = TokenBucket.oneEach(SECOND / 2, 32);
+        final DhtBudget fresh = ofFresh.share();
+        final DhtBudget old = ofOld.share();
         Offered offered;
         long busyUntilNanos = Deadlines.NEVER;
 
@@ -214,15 +216,16 @@ public final class InvitationSlots {
             if (fresh.contains(one) && one.challenges.isEmpty()) {
                 challenge(nowNanos, one);
             }
-            if (isBusy || fresh.contains(one)) {
+            if (isBusy && !one.offered.isOpen) {
+                keep(nowNanos, wallSeconds, one, new DhtSlot.Pace(FRESH_POLL_NANOS, HOUR / 2, true, one.old), true);
+            } else if (isBusy || fresh.contains(one)) {
                 keep(nowNanos, wallSeconds, one,
-                        new DhtSlot.Pace(isBusy ? BUSY_POLL_NANOS : fresh.size() * FRESH_POLL_NANOS, HOUR / 2, true,
-                                ofFresh),
+                        new DhtSlot.Pace(isBusy ? BUSY_POLL_NANOS : fresh.size() * FRESH_POLL_NANOS, HOUR / 2, true, one.fresh),
                         true);
             } else if (!isNew || !isLooking) {
                 isLooking |= isNew;
                 keep(nowNanos, wallSeconds, one,
-                        new DhtSlot.Pace((served.size() - fresh.size()) * OLD_POLL_NANOS, 3 * HOUR, true, ofOld),
+                        new DhtSlot.Pace((served.size() - fresh.size()) * OLD_POLL_NANOS, 3 * HOUR, true, one.old),
                         false);
             }
         }

@@ -362,8 +362,8 @@ public final class Rendezvous {
         @Override
         public void called(long nowNanos, PublicKey peer, Call call, boolean isInPairSlot) {
             SlotSecret inbox = call.inbox();
-            if (inbox != null) {
-                secrets.called(peer, inbox);
+            if (inbox != null && !secrets.isSuspect(peer, inbox)) {
+                secrets.told(peer, inbox);
             }
             CallView view = view(peer);
             if (isInPairSlot && view != null && !view.isFresh() && view.knowsInbox()) {
