@@ -43,7 +43,7 @@ final class HolePunchSockets {
         for (; left > 0 && open.size() < wanted; left--) {
             int socket = sockets.open(peer);
             open.add(socket);
-            probe(socket, random, out);
+            probe(nowNanos, socket, random, out);
             flows++;
         }
         if (nowNanos - roundNanos >= repeatNanos) {
@@ -51,13 +51,14 @@ final class HolePunchSockets {
             repeated = 0;
         }
         for (; left > 0 && repeated < open.size(); left--) {
-            probe(open.get(repeated), random, out);
+            probe(nowNanos, open.get(repeated), random, out);
             repeated++;
         }
         return flows;
     }
 
-    private void probe(int socket, RandomGenerator random, Outbox out) {
+    private void probe(long nowNanos, int socket, RandomGenerator random, Outbox out) {
+        sockets.flows.add(nowNanos, new Endpoint.Direct(target, socket));
         out.sendVia(peer, new Endpoint.Direct(target, socket), new Frame.PathProbe(random.nextLong()));
     }
 

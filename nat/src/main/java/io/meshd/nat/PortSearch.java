@@ -84,6 +84,11 @@ public final class PortSearch {
         return sockets;
     }
 
+    /** Returns the count of flows that searches share with the DHT. */
+    public RecentFlows flows() {
+        return sockets.flows;
+    }
+
     // Calls of Signalling.
 
     void allow(long nowNanos, boolean maySearch, Outbox out) {

@@ -1,11 +1,5 @@
 package io.meshd.nat;
 
-import io.meshd.identity.PublicKey;
-import io.meshd.protocol.Endpoint;
-import io.meshd.protocol.Frame;
-import io.meshd.protocol.Outbox;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.random.RandomGenerator;
@@ -48,19 +42,6 @@ final class PortTries {
 
     void searchAll(int count) {
         randomLeft = count;
-    }
-
-    /** Probes at most so many further ports of an address, and returns how many. */
-    int send(PublicKey peer, InetAddress outside, int most, RandomGenerator random, Outbox out) {
-        for (int sent = 0; sent < most; sent++) {
-            int port = next(random);
-            if (port == 0) {
-                return sent;
-            }
-            out.sendVia(peer, new Endpoint.Direct(new InetSocketAddress(outside, port)),
-                    new Frame.PathProbe(random.nextLong()));
-        }
-        return most;
     }
 
     /** Returns the next port to try; 0 if there are no more. */

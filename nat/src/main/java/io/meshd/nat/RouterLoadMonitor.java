@@ -124,6 +124,11 @@ final class RouterLoadMonitor {
         return flows;
     }
 
+    /** Whether it would notice that the router has no room for further flows. */
+    boolean watchesTable() {
+        return takesNewFlows;
+    }
+
     /** Stops monitoring. */
     void end() {
         if (newFlow != null) {

@@ -1,6 +1,7 @@
 package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
+import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.PortSearchMessage;
@@ -49,8 +50,8 @@ final class Search {
     private static final long SLOW_REPEAT_NANOS = 15 * SECONDS;
     /** How long the hard side of a slow search holds its ports: time for a message through the DHT, and for the tries. */
     private static final long SLOW_HOLD_NANOS = 50 * SECONDS;
-    /** So many tries miss all open ports four times in 10,000. Another search would cost a minute. */
-    private static final int SLOW_TRIES = 2_000;
+    /** How long the easy side tries. It has to pause until its first tries have left the NAT; see {@link RecentFlows}. */
+    private static final long SLOW_TRY_NANOS = 42 * SECONDS;
     /** How long to wait for the other side between two steps. */
     static final long STEP_NANOS = 5 * SECONDS;
     private static final long ASK_AGAIN_NANOS = SECONDS;
@@ -214,8 +215,8 @@ final class Search {
     boolean opened(long nowNanos) {
         boolean isNews = role == SearchRole.EASY && (phase == Phase.READY || phase == Phase.AIMED);
         if (isNews) {
-            tries.searchAll(routerLoad == null ? SLOW_TRIES : PortTries.RANDOM);
-            enter(nowNanos, Phase.OPEN, routerLoad == null ? slowNanos(SLOW_TRIES) + SECONDS : OPEN_NANOS);
+            tries.searchAll(PortTries.RANDOM);
+            enter(nowNanos, Phase.OPEN, routerLoad == null ? SLOW_TRY_NANOS : OPEN_NANOS);
         }
         return isNews;
     }
@@ -340,7 +341,21 @@ final class Search {
             flows += punches.send(nowNanos, most, random, out);
         }
         if (role == SearchRole.EASY) {
-            flows += tries.send(peer, outside, most, random, out);
+            boolean isTableWatched = routerLoad != null && routerLoad.watchesTable();
+            tryPorts(nowNanos, isTableWatched ? most : Math.min(most, sockets.flows.roomForSearch(nowNanos)), out);
+        }
+    }
+
+    private void tryPorts(long nowNanos, int most, Outbox out) {
+        for (int left = most; left > 0; left--) {
+            int port = tries.next(random);
+            if (port == 0) {
+                return;
+            }
+            Endpoint.Direct to = new Endpoint.Direct(new InetSocketAddress(outside, port));
+            sockets.flows.add(nowNanos, to);
+            flows++;
+            out.sendVia(peer, to, new Frame.PathProbe(random.nextLong()));
         }
     }
 

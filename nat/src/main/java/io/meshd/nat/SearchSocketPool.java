@@ -21,6 +21,7 @@ final class SearchSocketPool {
     /** If several ports were hit at once, both sides have agreed on one of them within this time. */
     private static final long CHECK_NANOS = 10_000_000_000L;
 
+    final RecentFlows flows = new RecentFlows();
     private final LocalSockets sockets;
     private final Paths paths;
     private final Map<Integer, Kept> kept = new LinkedHashMap<>();

@@ -3,6 +3,7 @@ package io.meshd.node;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.CandidateKind;
+import io.meshd.nat.RecentFlows;
 import io.meshd.nat.dht.AddressVote;
 import io.meshd.nat.rendezvous.RendezvousContext;
 import io.meshd.node.decisions.KeyRenewals;
@@ -128,5 +129,10 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
     @Override
     public void renewed(KeyRenewal renewal) {
         environment.keyRenewed(renewal);
+    }
+
+    @Override
+    public RecentFlows flows() {
+        return traversal.signalling().search().flows();
     }
 }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.trust;
 
 import io.meshd.identity.HostPort;
+import io.meshd.nat.RecentFlows;
 import io.meshd.nat.dht.DhtClient;
 import io.meshd.nat.dht.Krpc;
 import io.meshd.nat.rendezvous.InvitationCaller;
@@ -59,7 +60,7 @@ final class DhtJoinSocket implements AutoCloseable {
         channel.register(selector, SelectionKey.OP_READ);
         SecureRandom random = new SecureRandom();
         long now = System.nanoTime();
-        this.client = new DhtClient(random, this::send);
+        this.client = new DhtClient(random, new RecentFlows(), this::send);
         client.bootstrap(bootstrap);
         client.remember(hint.nodes());
         client.usable(now, true, true);

@@ -1,6 +1,7 @@
 package io.meshd.nat.dht;
 
 import io.meshd.identity.HostPort;
+import io.meshd.nat.RecentFlows;
 import io.meshd.protocol.time.Deadlines;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -40,9 +41,9 @@ public final class DhtClient {
     private long idUntilNanos = Deadlines.NEVER;
 
     /** {@code random} must be cryptographically strong, except in tests. */
-    public DhtClient(RandomGenerator random, Sender sender) {
+    public DhtClient(RandomGenerator random, RecentFlows flows, Sender sender) {
         this.random = random;
-        this.queries = new KrpcQueries(random, sender);
+        this.queries = new KrpcQueries(random, flows, sender);
         this.families = List.of(new DhtFamily(false, queries), new DhtFamily(true, queries));
     }
 

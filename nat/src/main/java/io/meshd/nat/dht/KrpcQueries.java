@@ -1,5 +1,7 @@
 package io.meshd.nat.dht;
 
+import io.meshd.nat.RecentFlows;
+import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.protocol.time.TokenBucket;
 import java.net.InetAddress;
@@ -40,6 +42,7 @@ final class KrpcQueries {
 
     private final RandomGenerator random;
     private final DhtClient.Sender sender;
+    private final RecentFlows flows;
     private final TokenBucket rate = new TokenBucket(QUERIES_A_SECOND, QUERIES_A_SECOND);
 
     /** The least recently asked first. */
@@ -52,7 +55,8 @@ final class KrpcQueries {
     private long bytes;
     private boolean hasRefused;
 
-    KrpcQueries(RandomGenerator random, DhtClient.Sender sender) {
+    KrpcQueries(RandomGenerator random, RecentFlows flows, DhtClient.Sender sender) {
+        this.flows = flows;
         this.random = random;
         this.sender = sender;
         this.self = NodeId.generate(random);
@@ -70,7 +74,7 @@ final class KrpcQueries {
         }
         TokenBucket ofNode = rates.computeIfAbsent(to.getAddress(),
                 _ -> TokenBucket.oneEach(PAUSE_OF_NODE_NANOS, BURST_OF_NODE));
-        if (!ofNode.hasToken(nowNanos) || !rate.take(nowNanos)) {
+        if (!ofNode.hasToken(nowNanos) || !flows.allowsQuery(nowNanos, new Endpoint.Direct(to)) || !rate.take(nowNanos)) {
             hasRefused = true;
             return false;
         }
@@ -93,6 +97,7 @@ final class KrpcQueries {
         pending.put(transaction, new Pending(to, nowNanos + TIMEOUT_NANOS, budget, handler));
         byte[] datagram = query.encode(self, transaction);
         count(nowNanos, datagram, to, budget);
+        flows.add(nowNanos, new Endpoint.Direct(to));
         sender.send(to, datagram);
     }
 

@@ -125,6 +125,11 @@ final class Dialogue {
         return all.stream().filter(which).map(SignalCandidate::address).findFirst();
     }
 
+    /** Whether the peer has just answered, so that both hosts try to connect now. */
+    boolean isAnswered() {
+        return freshNanos != Deadlines.NEVER;
+    }
+
     boolean isOwn(Bytes sealed) {
         return sending.open(sealed) != null;
     }

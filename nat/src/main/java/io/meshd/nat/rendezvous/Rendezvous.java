@@ -311,10 +311,15 @@ public final class Rendezvous {
         agenda.retain(nowNanos, attempt -> absent.contains(attempt.peer())
                 && (attempt.purpose() == CallAgenda.Purpose.LIKELY
                         ? isWatching || lost.containsKey(attempt.peer())
-                        : isAlone || lost.containsKey(attempt.peer())));
+                        : (isAlone || lost.containsKey(attempt.peer())) && !isAnswered(attempt.peer())));
         if (client.isReached()) {
             call(nowNanos, absent, isAlone);
         }
+    }
+
+    private boolean isAnswered(PublicKey peer) {
+        Dialogue dialogue = dialogues.get(peer);
+        return dialogue != null && dialogue.isAnswered();
     }
 
     private void call(long nowNanos, List<PublicKey> absent, boolean isAlone) {

@@ -1,6 +1,7 @@
 package io.meshd.nat.rendezvous;
 
 import io.meshd.identity.PublicKey;
+import io.meshd.nat.RecentFlows;
 import io.meshd.nat.dht.AddressVote;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.KeyRenewal;
@@ -37,6 +38,9 @@ public interface RendezvousContext {
     List<SignalCandidate> ownCandidates();
 
     MappingBehaviour mapping();
+
+    /** The count of flows that the DHT shares with port searches. */
+    RecentFlows flows();
 
     /** Takes this host's outside endpoint. {@code isNew} is false if it is only confirmed. */
     void voted(long nowNanos, AddressVote.Majority outside, boolean isNew);

@@ -71,7 +71,7 @@ public final class NodeDht {
     /** The parts that exist while the DHT is on. */
     private final class Running {
 
-        final DhtClient client = new DhtClient(random,
+        final DhtClient client = new DhtClient(random, context.flows(),
                 (to, datagram) -> environment.transmit(new Endpoint.Direct(to), datagram, 0));
         final InvitationSlots slots = new InvitationSlots(identity, client, NodeDht.this::requested, random);
         final Rendezvous rendezvous;

@@ -6,6 +6,7 @@ import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
+import io.meshd.nat.RecentFlows;
 import io.meshd.nat.dht.DhtClient;
 import io.meshd.nat.rendezvous.InvitationCaller;
 import io.meshd.nat.rendezvous.InvitationSlots;
@@ -197,7 +198,7 @@ final class DhtHomes {
             this.host = host;
             this.at = new InetSocketAddress(segment.v4(segment.nextNumber()).getAddress(), 40_000);
             segment.attach(at.getAddress(), this);
-            this.client = new DhtClient(network.random.split(),
+            this.client = new DhtClient(network.random.split(), new RecentFlows(),
                     (to, datagram) -> network.carry(this, segment, new Datagram(at, to, Bytes.copyOf(datagram), 0)));
             client.usable(network.nowNanos(), true, false);
             client.bootstrap(SimulatedDht.plan(List.of(), List.of()).bootstrap());
