@@ -422,8 +422,9 @@ public final class MeshNode {
     }
 
     /** Sends a guest the answer to this request. */
-    public void answer(long nowNanos, PublicKey guest, Frame.Join join, Frame answer) {
+    public void answer(long nowNanos, PublicKey guest, Frame.Join join, Frame decided) {
         act(nowNanos, () -> {
+            Frame answer = decided instanceof Frame.Welcome welcome ? dht.withFirstPeers(welcome, join) : decided;
             guests.answer(now, guest, answer, outbox);
             contacts.answer(guest, join, answer, outbox);
             guests.fleets().answer(now, guest, join, answer, outbox);

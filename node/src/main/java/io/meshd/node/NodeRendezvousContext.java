@@ -1,5 +1,6 @@
 package io.meshd.node;
 
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.CandidateKind;
@@ -40,7 +41,7 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
                 members.add(new Member(key, isPresent(one, nowNanos), one.hasLeft(),
                         !one.grant().isEphemeral() && !one.grant().prefixes().isEmpty(),
                         record == null || one.hasCapability(Capability.DHT), record != null && isPublic(record),
-                        isReached(one, AddressScope.PRIVATE), isReached(one, AddressScope.GLOBAL)));
+                        isReached(one, AddressScope.PRIVATE), isReached(one, AddressScope.GLOBAL), hasDefaultRoute(one.grant().prefixes())));
             }
         }
         return members;
@@ -59,6 +60,15 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
     private static boolean isPublic(NodeRecord record) {
         return record.endpoints().stream()
                 .anyMatch(at -> at.getAddress() instanceof Inet4Address && AddressScope.of(at) == AddressScope.GLOBAL);
+    }
+
+    @Override
+    public boolean isExit() {
+        return hasDefaultRoute(own.settings().prefixes());
+    }
+
+    private static boolean hasDefaultRoute(List<Prefix> prefixes) {
+        return prefixes.stream().anyMatch(Prefix::isDefaultRoute);
     }
 
     private static boolean isReached(Neighbour one, AddressScope scope) {

@@ -212,8 +212,17 @@ public sealed interface Frame {
      * @param name     the newcomer's name in the mesh
      * @param prefixes the newcomer's prefixes; empty for its derived addresses
      * @param relay    whether peers may send packets through the newcomer
+     * @param firstPeers members that the newcomer may ask for the log, in case it cannot reach the inviter
      */
-    record Welcome(String name, List<Prefix> prefixes, boolean relay, Bytes founders) implements Frame {
+    record Welcome(String name, List<Prefix> prefixes, boolean relay, Bytes founders, List<PublicKey> firstPeers)
+            implements Frame {
+        /** So many fit into a slot of the DHT for IPv6. */
+        public static final int FIRST_PEERS_MAX = 4;
+
+        public Welcome(String name, List<Prefix> prefixes, boolean relay, Bytes founders) {
+            this(name, prefixes, relay, founders, List.of());
+        }
+
         /** The welcome of an inviter without a log of decisions, which {@code founders} names otherwise. */
         public Welcome(String name, List<Prefix> prefixes, boolean relay) {
             this(name, prefixes, relay, Bytes.EMPTY);
@@ -221,6 +230,7 @@ public sealed interface Frame {
 
         public Welcome {
             prefixes = List.copyOf(prefixes);
+            firstPeers = firstPeers.stream().limit(FIRST_PEERS_MAX).toList();
         }
     }
 

@@ -8,6 +8,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the frames by which a node joins a mesh and is introduced to other nodes. */
@@ -67,8 +68,12 @@ public final class JoinCodec {
     static void write(Frame.Welcome welcome, WireWriter writer) {
         writer.shortText(welcome.name()).u8(welcome.relay() ? 1 : 0);
         NodeRecordCodec.writePrefixes(welcome.prefixes(), writer);
-        if (welcome.founders().length() > 0) {
+        if (welcome.founders().length() > 0 || !welcome.firstPeers().isEmpty()) {
             writer.u16(welcome.founders().length()).bytes(welcome.founders());
+        }
+        if (!welcome.firstPeers().isEmpty()) {
+            writer.u8(welcome.firstPeers().size());
+            welcome.firstPeers().forEach(writer::key);
         }
     }
 
@@ -82,9 +87,11 @@ public final class JoinCodec {
         List<Prefix> prefixes = NodeRecordCodec.readPrefixes(body, NodeRecord.PREFIXES_MAX);
         int length = body.remaining() < 2 ? 0 : body.u16();
         Bytes founders = length > body.remaining() ? Bytes.EMPTY : body.bytes(length);
+        int count = body.remaining() == 0 ? 0 : Math.min(body.u8(), body.remaining() / PublicKey.BYTES);
+        List<PublicKey> firstPeers = Stream.generate(body::key).limit(count).toList();
         return body.isFaulty() || !NodeName.isValid(name) || relay > 1
                 ? null
-                : new Frame.Welcome(name, prefixes, relay == 1, founders);
+                : new Frame.Welcome(name, prefixes, relay == 1, founders, firstPeers);
     }
 
     // Refusal.

@@ -189,8 +189,10 @@ public final class ConfigurationSources implements AutoCloseable {
             held.stream().map(PeerGrant::key).filter(Objects::nonNull).forEach(ended::add);
             grants.addAll(expected(setup, trust, ended));
         }
-        DhtPlan dht = dht(config, map.dht(), warnings);
         PublicKey self = setup.identity().publicKey();
+        List<PeerGrant> firstPeers = FirstPeers.grants(home, self, map, grants, warnings);
+        grants.addAll(firstPeers);
+        DhtPlan dht = dht(config, map.dht(), firstPeers, warnings);
         boolean isFallbackRelay = offersFallback && config.relay().serve() && config.policy().allowRelay()
                 && map.fallbackRelays().contains(self);
         NodeSettings settings = new NodeSettings(config.node().name(), config.node().networkId(),
@@ -234,7 +236,7 @@ public final class ConfigurationSources implements AutoCloseable {
     }
 
     /** Null if the DHT is off. An invitation turns it on until a decision comes that its author did not know. */
-    private @Nullable DhtPlan dht(Config config, DhtChoice choice, List<String> warnings) {
+    private @Nullable DhtPlan dht(Config config, DhtChoice choice, List<PeerGrant> firstPeers, List<String> warnings) {
         DhtHint hint = null;
         try {
             hint = DhtHintFile.read(home);
@@ -245,7 +247,8 @@ public final class ConfigurationSources implements AutoCloseable {
         boolean isOn = choice.isOn() || isDhtTried || config.nat().dht() == Config.Nat.DhtUse.ALWAYS
                 || (hint != null && choice.turnedOff() <= hint.turnedOff());
         return isOn && config.dhtRefusal() == null
-                ? new DhtPlan(config.nat().dhtBootstrap(), hint == null ? List.of() : hint.nodes(), choice.seniority())
+                ? new DhtPlan(config.nat().dhtBootstrap(), hint == null ? List.of() : hint.nodes(), choice.seniority(),
+                        firstPeers.stream().map(PeerGrant::key).filter(Objects::nonNull).toList())
                 : null;
     }
 

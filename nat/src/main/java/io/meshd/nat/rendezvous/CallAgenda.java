@@ -3,11 +3,13 @@ package io.meshd.nat.rendezvous;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +52,8 @@ final class CallAgenda {
 
     private final List<Attempt> attempts = new ArrayList<>();
     private final Map<PublicKey, Long> visited = new HashMap<>();
+    /** The peers that may not know this host's inbox, with the day of the last call in the pair's slot. */
+    private final Map<PublicKey, Long> uninformed = new HashMap<>();
     private long visitNanos = Deadlines.NEVER;
     private boolean favoursFirst;
 
@@ -87,6 +91,26 @@ final class CallAgenda {
     void callInPairSlot(long nowNanos, PublicKey peer) {
         attempts.removeIf(one -> one.isOfPair && one.days == 0 && one.peer.equals(peer));
         fallBack(peer, true, 0, nowNanos + 30 * SECOND);
+    }
+
+    /**
+     * Leaves a call in the pair's slot of each new day for a peer that may not know this host's inbox. The peer reads it
+     * when it starts. Visits keep the call there, but the first would come too late.
+     *
+     * @param isStranger whether this host does not know the peer's inbox either
+     */
+    void inform(long nowNanos, PublicKey peer, boolean isStranger, LongSupplier pairDay) {
+        if (uninformed.containsKey(peer) || (isStranger && uninformed.size() < VISITED_EVENLY_MAX)) {
+            Long day = pairDay.getAsLong();
+            if (!day.equals(uninformed.put(peer, day))) {
+                attempts.add(new Attempt(peer, true, 0, Purpose.LIKELY, nowNanos + uninformed.size() * NEXT_PEER_NANOS));
+            }
+        }
+    }
+
+    /** Forgets what {@link #inform} has done, except for these peers. */
+    void keepInforming(Collection<PublicKey> peers) {
+        uninformed.keySet().retainAll(peers);
     }
 
     private void fallBack(PublicKey peer, boolean isOfPair, int days, long dueNanos) {

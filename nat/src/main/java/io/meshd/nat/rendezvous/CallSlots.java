@@ -88,7 +88,7 @@ final class CallSlots {
 
     private final DhtBudget waiting = new DhtBudget(1, 9);
     /** For the peers that probably answer, so that calls of those who are off do not cost a laptop its way home. */
-    private final DhtBudget meeting = new DhtBudget(10, 40);
+    final DhtBudget meeting = new DhtBudget(10, 40);
     private final DhtBudget calling = new DhtBudget(4, 4);
     private final DhtBudget visiting = new DhtBudget(1, 4);
 
@@ -102,7 +102,8 @@ final class CallSlots {
     /** Until when this host answers each peer in its own inbox, the latest caller last. */
     private final SequencedMap<PublicKey, Long> answered = new LinkedHashMap<>();
     private Collection<PublicKey> peers = List.of();
-    private @Nullable DailySlot inbox;
+    /** The own inbox, by each time of the {@link SlotClock}. */
+    private final List<DailySlot> inboxes = new ArrayList<>();
     private long alertUntilNanos = Deadlines.NEVER;
 
     CallSlots(DhtClient client, InboxSecrets secrets, RendezvousContext context, Owner owner, RandomGenerator random) {
@@ -120,30 +121,33 @@ final class CallSlots {
     // The own inbox.
 
     /** Keeps the nodes of the inbox, and polls it if a peer is absent. Must be called about once a second. */
-    void watch(long nowNanos, long wallSeconds, boolean isAnyAbsent) {
-        DailySlot own = inbox;
-        if (own == null || !own.secret.equals(secrets.own())) {
+    void watch(long nowNanos, List<Long> wallSeconds, boolean isAnyAbsent) {
+        if (inboxes.size() != wallSeconds.size() || !inboxes.getFirst().secret.equals(secrets.own())) {
             closeInbox();
-            own = new DailySlot(client, secrets.own(), this::heardInInbox);
-            inbox = own;
+            wallSeconds.forEach(_ -> inboxes.add(new DailySlot(client, secrets.own(), this::heardInInbox)));
         }
         boolean isAlert = alertUntilNanos != Deadlines.NEVER && !Deadlines.isDue(alertUntilNanos, nowNanos);
         long pollNanos = !answered.isEmpty() ? TALKING_POLL_NANOS : isAlert ? CALLING_POLL_NANOS : WAITING_POLL_NANOS;
-        DhtSlot _ = own.keep(nowNanos, wallSeconds, pace(isAnyAbsent ? pollNanos : Deadlines.NEVER,
-                answered.isEmpty() || meeting.isSpent(nowNanos) ? waiting : meeting));
+        DhtSlot.Pace pace = pace(isAnyAbsent ? inboxes.size() * pollNanos : Deadlines.NEVER,
+                answered.isEmpty() || meeting.isSpent(nowNanos) ? waiting : meeting);
+        for (int i = 0; i < inboxes.size(); i++) {
+            DhtSlot _ = inboxes.get(i).keep(nowNanos, wallSeconds.get(i), pace);
+        }
     }
 
     void closeInbox() {
-        if (inbox != null) {
-            inbox.close();
-            inbox = null;
-        }
+        inboxes.forEach(DailySlot::close);
+        inboxes.clear();
+    }
+
+    private List<DhtSlot> ownSlots() {
+        return inboxes.stream().flatMap(inbox -> inbox.slots().stream()).toList();
     }
 
     /** Polls the inbox quickly for a while, because this host has lost a peer or has moved. */
     void alert(long nowNanos) {
         alertUntilNanos = nowNanos + CALL_NANOS;
-        for (DhtSlot slot : inbox == null ? List.<DhtSlot>of() : inbox.slots()) {
+        for (DhtSlot slot : ownSlots()) {
             slot.readAll(nowNanos);
             slot.lookAgain(nowNanos, LOOKED_NANOS);
         }
@@ -289,8 +293,8 @@ final class CallSlots {
         }
         answered.entrySet()
                 .removeIf(one -> Deadlines.isDue(one.getValue(), nowNanos) || !absent.contains(one.getKey()));
-        if (inbox != null && writes) {
-            inbox.slots().forEach(slot -> write(nowNanos, slot, List.copyOf(answered.sequencedKeySet().reversed())));
+        if (writes) {
+            ownSlots().forEach(slot -> write(nowNanos, slot, List.copyOf(answered.sequencedKeySet().reversed())));
         }
     }
 

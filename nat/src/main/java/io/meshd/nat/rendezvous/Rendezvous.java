@@ -7,6 +7,7 @@ import io.meshd.nat.dht.AddressVote;
 import io.meshd.nat.dht.DhtClient;
 import io.meshd.nat.dht.DhtFamily;
 import io.meshd.nat.dht.NodeRefresh;
+import io.meshd.nat.dht.SlotKey;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.SlotSecret;
 import io.meshd.protocol.time.Deadlines;
@@ -15,6 +16,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -54,6 +56,10 @@ public final class Rendezvous {
 
     /** Of the peers that a lone host has seen last, so many probably run. */
     private static final int PROMISING_MAX = 2;
+    /** A host that is awake in one network for so long is no traveller. */
+    private static final long STATIONARY_NANOS = 12 * 3_600 * SECOND;
+    /** If no peer has answered within this time after a start, the clock may be wrong. */
+    private static final long CLOCK_NANOS = 25 * SECOND;
 
     private final PublicKey self;
     private final long epoch;
@@ -63,6 +69,8 @@ public final class Rendezvous {
     private final InboxSecrets secrets;
     private final InboxExchange exchange;
     private final CallSlots slots;
+    private final SlotClock clock;
+    private final ClockSlots clockSlots;
     private final NodeRefresh refresh;
     private final AddressSurvey survey;
     private final CallAgenda agenda = new CallAgenda();
@@ -73,7 +81,11 @@ public final class Rendezvous {
 
     private Map<PublicKey, RendezvousContext.Member> members = Map.of();
     private Watchers watchers;
-    private long wallOffsetNanos;
+    private List<PublicKey> firstPeers = List.of();
+    /** Since when this host is awake in its present network. */
+    private long settledNanos;
+    /** Whether a peer has answered in this run, which shows that the clock is good enough. */
+    private boolean hasMet;
     private int calls;
     private boolean isWatching;
     private long tickNanos;
@@ -101,28 +113,32 @@ public final class Rendezvous {
             DhtClient client, RendezvousContext context, RandomGenerator random) {
         this.self = identity.publicKey();
         this.epoch = epoch;
-        this.wallOffsetNanos = wallOffsetNanos;
+        this.clock = new SlotClock(wallOffsetNanos);
+        this.settledNanos = nowNanos;
         this.context = context;
         this.random = random;
         this.client = client;
         this.secrets = new InboxSecrets(identity, memory, random);
         this.exchange = new InboxExchange(client, secrets, context, random);
         this.slots = new CallSlots(client, secrets, context, new Calls(), random);
+        this.clockSlots = new ClockSlots(client, slots.meeting);
         this.refresh = new NodeRefresh(client, random);
         this.survey = new AddressSurvey(client, random);
         this.watchers = new Watchers(self, List.of());
         this.tickNanos = nowNanos;
         this.graceUntilNanos = nowNanos + GRACE_NANOS;
         // The DHT may be turned off and on again within a run, and the numbers of calls must go on growing.
-        this.calls = Math.clamp((wallSeconds(nowNanos) * 1_000 - epoch) / 100, 0, Integer.MAX_VALUE / 2);
+        this.calls = Math.clamp((clock.wallSeconds(nowNanos) * 1_000 - epoch) / 100, 0, Integer.MAX_VALUE / 2);
         client.remember(memory.nodes());
+        boolean _ = clock.hasPassed(nowNanos, secrets.lastSeenSeconds());
     }
 
     // Input.
 
     /** Must be called at the start, and whenever trust has changed. */
-    public void trust(long nowNanos, List<PublicKey> seniority) {
-        watchers = new Watchers(self, seniority);
+    public void trust(long nowNanos, DhtPlan plan) {
+        watchers = new Watchers(self, plan.seniority());
+        firstPeers = plan.firstPeers();
         Set<PublicKey> before = members.keySet();
         look(nowNanos);
         Stream.of(dialogues, lost).forEach(map -> map.keySet().retainAll(members.keySet()));
@@ -130,6 +146,7 @@ public final class Rendezvous {
         if (isNewInbox) {
             slots.closeInbox();
             slots.leaveInboxes();
+            agenda.keepInforming(List.of());
             hasMoved = true;
         }
         if (isNewInbox || before.isEmpty()) {
@@ -142,13 +159,26 @@ public final class Rendezvous {
             members.values().stream()
                     .filter(one -> !before.isEmpty() && !before.contains(one.key()) && !one.isLasting())
                     .forEach(one -> lost.put(one.key(), nowNanos));
+        } else if (!before.isEmpty()) {
+            members.values().stream().filter(one -> !before.contains(one.key()))
+                    .forEach(newcomer -> callNewcomer(nowNanos, newcomer));
         }
         tickNanos = nowNanos;
+    }
+
+    /** The newcomer may be unable to reach its inviter. An ephemeral one is sought only if no public member helps it. */
+    private void callNewcomer(long nowNanos, RendezvousContext.Member newcomer) {
+        if (!newcomer.isLasting() && !context.isPublic()
+                && members.values().stream().noneMatch(one -> one.isPresent() && one.isPublic())) {
+            lost.put(newcomer.key(), nowNanos);
+        }
+        agenda.call(nowNanos + GRACE_NANOS, newcomer.key());
     }
 
     /** Must be called when this host has other addresses or routes, or has slept. */
     public void networkChanged(long nowNanos) {
         voted.replaceAll((_, last) -> new Voted(last.outside, Deadlines.NEVER));
+        settledNanos = nowNanos;
         doubtedNanos = nowNanos;
         graceUntilNanos = nowNanos + GRACE_NANOS;
         hasMoved = true;
@@ -156,8 +186,7 @@ public final class Rendezvous {
 
     /** Must be called when the wall clock was set. */
     public void clockSet(long offsetNanos) {
-        hasMoved |= Math.abs(offsetNanos - wallOffsetNanos) > LOST_NANOS;
-        wallOffsetNanos = offsetNanos;
+        hasMoved |= clock.set(offsetNanos);
     }
 
     /** Looks for a newcomer that was admitted through the DHT, as soon as it is trusted. */
@@ -171,7 +200,7 @@ public final class Rendezvous {
     }
 
     public void handle(long nowNanos, PublicKey peer, Frame.DhtInbox frame) {
-        exchange.handle(nowNanos, wallSeconds(nowNanos), peer, frame);
+        exchange.handle(nowNanos, clock.wallSeconds(nowNanos), peer, frame);
     }
 
     /** Must be followed by that of the {@link DhtClient}. */
@@ -186,6 +215,7 @@ public final class Rendezvous {
         List<PublicKey> absent = absent();
         if (Deadlines.isDue(graceUntilNanos, nowNanos)) {
             watch(nowNanos, absent);
+            exchangeClocks(nowNanos, absent);
         }
         for (PublicKey peer : absent) {
             Dialogue dialogue = dialogues.get(peer);
@@ -217,7 +247,7 @@ public final class Rendezvous {
             RendezvousContext.Member was = before.get(member.key());
             boolean wasPresent = was != null && was.isPresent();
             if (member.isPresent()) {
-                secrets.seen(member.key(), wallSeconds(nowNanos));
+                secrets.seen(member.key(), clock.wallSeconds(nowNanos));
                 lost.remove(member.key());
                 expected.remove(member.key());
                 if (!wasPresent && dialogues.containsKey(member.key())) {
@@ -275,11 +305,12 @@ public final class Rendezvous {
     private List<PublicKey> absent() {
         List<PublicKey> absent = members.values().stream()
                 .filter(one -> !one.isPresent() && (one.usesDht() || expected.containsKey(one.key()))
-                        && (one.isLasting() || lost.containsKey(one.key()) || expected.containsKey(one.key())))
+                        && (one.isLasting() || firstPeers.contains(one.key()) || lost.containsKey(one.key()) || expected.containsKey(one.key())))
                 .map(RendezvousContext.Member::key).toList();
         Set<PublicKey> lastSeen = absent.size() > 1 ? secrets.lastSeen() : Set.of();
         return absent.stream()
-                .sorted(Comparator.comparing((PublicKey key) -> !lastSeen.contains(key))
+                .sorted(Comparator.comparing((PublicKey key) -> !Objects.requireNonNull(members.get(key)).isExit())
+                        .thenComparing(key -> !lastSeen.contains(key))
                         .thenComparing(watchers.order()))
                 .toList();
     }
@@ -296,7 +327,7 @@ public final class Rendezvous {
         isWatching = isUnseen || watchers.includesThisHost(members.values(), context.isPublic(), exchange::isBlocked);
         boolean isAlone = isAlone();
         if (isWatching) {
-            slots.watch(nowNanos, wallSeconds(nowNanos), isUnseen || !absent.isEmpty());
+            slots.watch(nowNanos, clock.all(nowNanos), isUnseen || !absent.isEmpty());
         } else if (wasWatching) {
             slots.closeInbox();
         }
@@ -312,6 +343,7 @@ public final class Rendezvous {
                 && (attempt.purpose() == CallAgenda.Purpose.LIKELY
                         ? isWatching || lost.containsKey(attempt.peer())
                         : (isAlone || lost.containsKey(attempt.peer())) && !isAnswered(attempt.peer())));
+        agenda.keepInforming(isWatching ? absent : List.of());
         if (client.isReached()) {
             call(nowNanos, absent, isAlone);
         }
@@ -327,6 +359,10 @@ public final class Rendezvous {
             if (absent.contains(newcomer) && !slots.isCalling(newcomer) && slots.hasRoom()) {
                 attempt(nowNanos, new CallAgenda.Attempt(newcomer, true, 0, CallAgenda.Purpose.LIKELY, nowNanos));
             }
+        }
+        for (PublicKey peer : isWatching ? absent : List.<PublicKey>of()) {
+            agenda.inform(nowNanos, peer, secrets.inbox(peer) == null && !secrets.pairs(peer).isEmpty(),
+                    () -> SlotKey.day(secrets.pairs(peer).getLast().secret(), clock.all(nowNanos).getFirst()));
         }
         while (isWatching && slots.hasRoom()) {
             CallAgenda.Attempt due = agenda.takeDue(nowNanos);
@@ -344,13 +380,23 @@ public final class Rendezvous {
         boolean isPromising = lost.containsKey(peer) || expected.containsKey(peer)
                 || (view != null && view.heardNanos() != Deadlines.NEVER && nowNanos - view.heardNanos() < LOST_NANOS)
                 || (isAlone() && absent().stream().limit(PROMISING_MAX).anyMatch(peer::equals));
-        if (slots.call(nowNanos, wallSeconds(nowNanos), attempt, isPromising) && attempt.days() == 0) {
-            agenda.visited(nowNanos, peer);
+        List<Long> times = clock.all(nowNanos);
+        for (long seconds : attempt.purpose() == CallAgenda.Purpose.LIKELY ? times : List.of(times.getFirst())) {
+            if (slots.call(nowNanos, seconds, attempt, isPromising) && attempt.days() == 0) {
+                agenda.visited(nowNanos, peer);
+            }
         }
     }
 
-    private long wallSeconds(long nowNanos) {
-        return Math.floorDiv(nowNanos + wallOffsetNanos, SECOND);
+    private void exchangeClocks(long nowNanos, List<PublicKey> absent) {
+        boolean tells = isWatching && !absent.isEmpty()
+                && (context.isExit() || nowNanos - settledNanos >= STATIONARY_NANOS);
+        clockSlots.write(nowNanos, clock.wallSeconds(nowNanos), tells ? secrets.own() : null);
+        boolean asks = nowNanos - settledNanos >= CLOCK_NANOS;
+        hasMet |= members.values().stream().anyMatch(one -> one.isFar() || isAnswered(one.key()));
+        hasMoved |= clock.hasPassed(nowNanos, clockSlots.read(nowNanos, asks && !hasMet && isWatching
+                ? absent.stream().map(secrets::inbox).filter(Objects::nonNull)
+                : Stream.empty()));
     }
 
     private final class Calls implements CallSlots.Owner {
@@ -389,6 +435,19 @@ public final class Rendezvous {
     public @Nullable CallView view(PublicKey peer) {
         Dialogue dialogue = new Calls().dialogue(peer);
         return dialogue == null ? null : dialogue.view(slots.isCalling(peer), secrets.inbox(peer) != null);
+    }
+
+    /** The present members that a newcomer most likely finds through the DHT, best first. */
+    public Stream<PublicKey> easiestToReach() {
+        return members.values().stream().filter(one -> one.isPresent() && one.isLasting() && one.usesDht())
+                .sorted(Comparator.comparing((RendezvousContext.Member one) -> !one.isPublic())
+                        .thenComparing(one -> !one.isFar()).thenComparing(RendezvousContext.Member::key, watchers.order()))
+                .map(RendezvousContext.Member::key);
+    }
+
+    /** See {@link SlotClock#behindSeconds}. */
+    public long clockBehindSeconds() {
+        return clock.behindSeconds();
     }
 
     public DhtMemory memory() {

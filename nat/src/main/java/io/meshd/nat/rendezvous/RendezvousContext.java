@@ -25,14 +25,18 @@ public interface RendezvousContext {
      * @param isPublic  whether strangers can reach it over IPv4
      * @param isNear    whether it is in this host's local network
      * @param isFar     whether a direct path leads to a public address of it
+     * @param isExit    whether it is this host's exit node
      */
     record Member(PublicKey key, boolean isPresent, boolean hasLeft, boolean isLasting, boolean usesDht,
-            boolean isPublic, boolean isNear, boolean isFar) {}
+            boolean isPublic, boolean isNear, boolean isFar, boolean isExit) {}
 
     List<Member> members(long nowNanos);
 
     /** Whether strangers can reach this host over IPv4. */
     boolean isPublic();
+
+    /** Whether this host offers itself as an exit node. */
+    boolean isExit();
 
     /** Where this host may be reached, best first. */
     List<SignalCandidate> ownCandidates();

@@ -20,6 +20,7 @@ import io.meshd.protocol.ContactCodec;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
+import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.JoinRefusal;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
@@ -44,6 +45,8 @@ public final class NodeDht {
 
     /** Requests that wait for the host's answer. A newcomer without room asks again. */
     private static final int REQUESTS_MAX = 64;
+    /** Three answers of this size fit into a slot. */
+    private static final int WELCOME_BYTES_MAX = 210;
 
     private final Identity identity;
     private final long epoch;
@@ -119,7 +122,7 @@ public final class NodeDht {
             on.client.remember(plan.invited());
             on.client.remember(own);
         }
-        on.rendezvous.trust(nowNanos, plan.seniority());
+        on.rendezvous.trust(nowNanos, plan);
         serve(nowNanos);
     }
 
@@ -221,6 +224,16 @@ public final class NodeDht {
             deliver(nowNanos, request,
                     ContactCodec.answer(identity, request, new Frame.JoinRefused(JoinRefusal.ALTERED, "")));
         }
+    }
+
+    /** Adds the members that a newcomer can find through the DHT, as far as its slots have room for them. */
+    public Frame.Welcome withFirstPeers(Frame.Welcome welcome, Frame.Join join) {
+        int room = Math.max(1, (WELCOME_BYTES_MAX - FrameCodec.encode(welcome).length) / PublicKey.BYTES);
+        return running == null
+                ? welcome
+                : new Frame.Welcome(welcome.name(), welcome.prefixes(), welcome.relay(), welcome.founders(),
+                        running.rendezvous.easiestToReach().filter(key -> !key.equals(join.newcomer())).limit(room)
+                                .toList());
     }
 
     /** Writes the host's answer, if the request came through the DHT. */

@@ -116,7 +116,7 @@ final class SimulatedDht {
     }
 
     static DhtPlan plan(List<InetSocketAddress> invited, List<PublicKey> seniority) {
-        return new DhtPlan(List.of(new HostPort(BOOTSTRAP_NAME, BOOTSTRAP_PORT)), invited, seniority);
+        return new DhtPlan(List.of(new HostPort(BOOTSTRAP_NAME, BOOTSTRAP_PORT)), invited, seniority, List.of());
     }
 
     /** Answers as a name server. */

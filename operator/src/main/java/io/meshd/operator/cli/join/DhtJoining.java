@@ -54,7 +54,8 @@ final class DhtJoining {
             DhtHintFile.write(home,
                     answer.nodes().isEmpty()
                             ? hint
-                            : new DhtHint(hint.madeSeconds(), hint.turnedOff(), answer.nodes()));
+                            : new DhtHint(hint.madeSeconds(), hint.turnedOff(), answer.nodes()),
+                    answer.welcome().firstPeers());
         }
     }
 

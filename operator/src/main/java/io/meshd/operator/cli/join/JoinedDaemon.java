@@ -34,7 +34,6 @@ final class JoinedDaemon {
     /** Only units of another type than notify are started before the daemon is ready. */
     private static final Duration READY_MAX = Duration.ofSeconds(60);
     private static final int LOOKS_PER_VERDICT = 100;
-    private static final String HARD_NAT = "hard_nat";
     private static final String HARD_NATS = "hard_nats";
     /** On an overloaded host, the first answers of a new daemon take longer than a request may. */
     private static final int SLOW_REQUESTS_MAX = 4;
@@ -180,10 +179,9 @@ final class JoinedDaemon {
         for (int look = 1; !isThere(peer, done); look++) {
             boolean isLate = System.nanoTime() - endNanos > 0;
             WhyReport.Verdict verdict = isLate || look % LOOKS_PER_VERDICT == 0 ? verdict(peer) : null;
-            if (verdict != null && verdict.cause().startsWith(HARD_NAT)
-                    && (isLate || verdict.cause().equals(HARD_NATS))) {
-                throw CommandException
-                        .failed(done + ", but cannot connect. " + verdict.text() + " " + verdict.remedy());
+            if (verdict != null && (isLate || (verdict.cause().equals(HARD_NATS) && !hasOtherPeers(done)))) {
+                throw CommandException.failed(done + ", but cannot connect. " + verdict.text()
+                        + (verdict.remedy() == null ? "" : " " + verdict.remedy()));
             }
             if (isLate) {
                 throw CommandException.failed(done + ", but " + name
@@ -236,10 +234,15 @@ final class JoinedDaemon {
             WhyReport why = dht == null || dht.state() != DhtReport.State.REACHED
                     ? null
                     : invocation.daemon().ask(new ControlRequest.Why(peer.peerId()), WhyReport.class);
-            return why == null || !why.relays().isEmpty() ? null : why.verdict();
+            return why == null ? null : why.verdict();
         } catch (ControlException | SocketTimeoutException | EOFException | NotRunningException _) {
             return null;
         }
+    }
+
+    /** One of them may yet relay. */
+    private boolean hasOtherPeers(String done) throws CommandException, ControlException, IOException {
+        return ask(ControlRequest.Simple.PEERS, PeersReport.class, done).peers().size() > 1;
     }
 
     private boolean isThere(PublicKey inviter, String done) throws CommandException, ControlException, IOException {
