@@ -10,6 +10,7 @@ import io.meshd.protocol.time.Deadlines;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +61,8 @@ public final class PortSearch {
     private final Map<PublicKey, Long> wanted = new LinkedHashMap<>();
     private final Map<PublicKey, Long> heldOff = new LinkedHashMap<>();
     private final Map<PublicKey, Heard> heard = new LinkedHashMap<>();
+    /** Where each peer was when a search for it was last considered. */
+    private final Map<PublicKey, InetAddress> targets = new HashMap<>();
     private @Nullable Search search;
 
     /** Whether no marked relay carried the packets when the search began. */
@@ -122,6 +125,7 @@ public final class PortSearch {
         wanted.remove(peer);
         heldOff.remove(peer);
         heard.remove(peer);
+        targets.remove(peer);
         sockets.remove(nowNanos, peer, out);
     }
 
@@ -246,7 +250,7 @@ public final class PortSearch {
             @Nullable InetSocketAddress stableEndpoint, Outbox out) {
         Search current = search;
         if (!allowed || (current != null && !current.peer.equals(peer)) || paths.find(peer) == null
-                || !budget.allows(nowNanos, peer, context.network(), outside)) {
+                || !isInBudget(nowNanos, peer, outside)) {
             return null;
         }
         if (current != null) {
@@ -258,6 +262,17 @@ public final class PortSearch {
     }
 
     // Conditions for a search.
+
+    private boolean isInBudget(long nowNanos, PublicKey peer, InetAddress outside) {
+        targets.put(peer, outside);
+        return budget.allows(nowNanos, peer, context.network(), outside);
+    }
+
+    /** Whether a search for this peer has to wait for up to an hour, because too many have failed. */
+    public boolean isExhausted(long nowNanos, PublicKey peer) {
+        InetAddress target = targets.get(peer);
+        return target != null && budget.isExhausted(nowNanos, peer, context.network(), target);
+    }
 
     /**
      * Prepares a search with a peer. Returns null if it would be useless or is not allowed, or if it would be slow
@@ -274,7 +289,7 @@ public final class PortSearch {
         InetSocketAddress stableEndpoint = role == SearchRole.HARD ? stableEndpoint(last.signal) : null;
         InetAddress outside = stableEndpoint == null ? outside(last.signal) : stableEndpoint.getAddress();
         if (role == null || outside == null || (role == SearchRole.HARD && stableEndpoint == null) || isOwn(outside)
-                || !budget.allows(nowNanos, peer, context.network(), outside)) {
+                || !isInBudget(nowNanos, peer, outside)) {
             return null;
         }
         RouterLoadMonitor routerLoad = routerLoad(nowNanos, peer);

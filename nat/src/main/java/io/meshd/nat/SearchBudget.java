@@ -60,6 +60,12 @@ final class SearchBudget {
 
     /** Whether a search may be made now. */
     boolean allows(long nowNanos, PublicKey peer, Set<InetAddress> network, InetAddress target) {
+        return !isExhausted(nowNanos, peer, network, target) && spent.stream().noneMatch(past -> past.peer.equals(peer)
+                && past.network.equals(network) && target.equals(past.target) && nowNanos - past.againNanos < 0);
+    }
+
+    /** Whether one of the limits for an hour is reached. */
+    boolean isExhausted(long nowNanos, PublicKey peer, Set<InetAddress> network, InetAddress target) {
         while (!spent.isEmpty() && nowNanos - spent.getFirst().atNanos >= PERIOD_NANOS) {
             spent.removeFirst();
         }
@@ -68,10 +74,8 @@ final class SearchBudget {
         found.values().removeIf(one -> nowNanos - one.atNanos >= FOUND_NANOS);
         Found last = found.get(peer);
         boolean wasThere = last != null && last.address.equals(target);
-        return spent.size() < SEARCHES_MAX && (wasThere || there.size() < PER_TARGET_MAX)
-                && there.stream().noneMatch(past -> past.peer.equals(peer) && nowNanos - past.againNanos < 0)
-                && here.stream().filter(past -> past.peer.equals(peer))
-                        .count() < (wasThere ? PER_FOUND_PEER_MAX : PER_PEER_MAX);
+        return spent.size() >= SEARCHES_MAX || (!wasThere && there.size() >= PER_TARGET_MAX) || here.stream()
+                .filter(past -> past.peer.equals(peer)).count() >= (wasThere ? PER_FOUND_PEER_MAX : PER_PEER_MAX);
     }
 
     /**

@@ -354,7 +354,7 @@ public final class Neighbour {
     }
 
     /** Returns whether no authenticated packet has come from it for at least this long. */
-    boolean isSilentFor(long nanos, long nowNanos) {
+    public boolean isSilentFor(long nanos, long nowNanos) {
         long heard = tunnel.lastHeardNanos();
         return heard == Deadlines.NEVER || nowNanos - heard >= nanos;
     }

@@ -6,6 +6,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.nat.PathCounters;
 import io.meshd.nat.Paths;
 import io.meshd.nat.PeerPaths;
+import io.meshd.nat.PortSearch;
 import io.meshd.nat.SignallingView;
 import io.meshd.nat.lan.LanCounters;
 import io.meshd.nat.lan.LanLink;
@@ -46,6 +47,7 @@ public final class NodeInspection {
     private final LocalNetwork localNetwork;
     private final Neighbours neighbours;
     private final NodeDht dht;
+    private final PortSearch search;
     private final Relaying relaying;
     private final PathDiagnosis diagnosis;
 
@@ -62,6 +64,7 @@ public final class NodeInspection {
         this.localNetwork = traversal.localNetwork();
         this.neighbours = neighbours;
         this.dht = dht;
+        this.search = traversal.signalling().search();
         this.relaying = relaying;
         this.diagnosis = diagnosis;
     }
@@ -114,6 +117,11 @@ public final class NodeInspection {
     /** Returns the results of asking relays for a channel to a peer. */
     public List<ClientChannelView> relayChannels(PublicKey peer) {
         return relaying.channels(peer);
+    }
+
+    /** Returns whether a port search for this peer has to wait, because too many have failed. */
+    public boolean isOutOfSearches(long nowNanos, PublicKey peer) {
+        return search.isExhausted(nowNanos, peer);
     }
 
     /** Returns the channels for which this node is the relay. */

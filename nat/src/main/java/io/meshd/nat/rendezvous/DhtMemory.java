@@ -35,7 +35,7 @@ public record DhtMemory(List<InetSocketAddress> nodes, boolean isRefreshed, @Nul
     /** A value that changes when this must be saved at once. Other changes wait, so that the host's disks can sleep. */
     public Object essence() {
         List<Partner> secrets = peers.stream()
-                .map(peer -> peer.seenAt(0)).toList();
+                .map(peer -> peer.seenAt(Long.signum(peer.seenSeconds))).toList();
         return List.of(new DhtMemory(List.of(), isRefreshed, inbox, secrets),
                 Math.min(nodes.size(), NODES_FOR_RESTART));
     }

@@ -10,7 +10,6 @@ import io.meshd.node.dht.NodeDht;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.time.Deadlines;
 import java.net.Inet4Address;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Explains what the DHT has brought of a peer that no host reaches. Node thread; changes nothing. */
@@ -19,45 +18,48 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
     /** Time for the handshakes and the port search that follow a call. */
     private static final long MEETING_NANOS = 60_000_000_000L;
 
+    private static final long SILENT_NANOS = 5_000_000_000L;
     private static final String RELAY = "forward the UDP port on one of the routers, or add a relay that both hosts reach.";
 
     /** Adds to a verdict, or replaces its reason if the DHT knows better. */
     Verdict amend(long nowNanos, Neighbour peer, PublicKey key, Verdict verdict) {
         DhtView own = dht.view(nowNanos);
         CallView call = dht.view(key);
-        if (own == null || call == null || peer.isPresent() || verdict.cause() == Cause.LEFT) {
+        if (own == null || call == null || peer.isPresent()) {
             return verdict;
         }
+        String unreached = peer.name() + " is not reached now.";
         if (call.isFresh() && (peer.tunnel.lastHeardNanos() == Deadlines.NEVER
                 || call.heardNanos() - peer.tunnel.lastHeardNanos() > 0)) {
-            return answered(nowNanos, call).after(verdict.reached());
+            return nowNanos - call.heardNanos() < MEETING_NANOS
+                    ? answered(nowNanos, call).after(unreached)
+                    : answered(nowNanos, call).after(unreached)
+                            .adding("Since then, it may have gone offline, or this host may have been removed.");
         }
-        String found = switch (own.state()) {
-            case STANDBY -> "Other members look for it in the DHT.";
-            case TRYING -> "The DHT has not answered yet.";
-            case UNREACHED -> "The DHT does not answer either: see `meshd netcheck`.";
-            case REACHED -> peer.record() != null && !peer.hasCapability(Capability.DHT)
-                    ? "It did not use the DHT when it was last seen."
-                    : call.isCalling()
-                            ? "This host calls it through the DHT."
-                            : call.knowsInbox()
-                                    ? "It has not answered through the DHT, where this host waits for it."
-                                    : "It has not answered through the DHT. After a missed removal or "
-                                            + "new key, that takes longer. "
-                                            + "If it has been off since this host joined, "
-                                            + "it first needs a member that it knows.";
+        if (verdict.cause() == Cause.LEFT || (peer.chosen() != null && !peer.isSilentFor(SILENT_NANOS, nowNanos))) {
+            return verdict;
+        }
+        return switch (own.state()) {
+            case TRYING -> verdict.adding("The DHT has not answered yet.");
+            case UNREACHED -> verdict.adding("The DHT does not answer either: see `meshd netcheck`.");
+            case STANDBY, REACHED -> peer.record() != null && !peer.hasCapability(Capability.DHT)
+                    ? verdict.adding("It did not use the DHT when it was last seen.")
+                    : silent(peer, own, call, verdict.cause()).after(unreached);
         };
-        // The DHT proves that UDP works, and makes addresses from the operator needless.
-        boolean isMoot = own.state() == DhtView.State.REACHED
-                && Set.of(Cause.UDP_BLOCKED, Cause.UNKNOWN_PLACE, Cause.GONE).contains(verdict.cause());
-        return isMoot
-                ? new Verdict(verdict.cause() == Cause.UDP_BLOCKED ? Cause.NO_ANSWER : verdict.cause(),
-                        verdict.reached(), found,
-                        "Check that " + peer.name()
-                                + " is on, and that `meshd netcheck` there says that the DHT is on and reached.")
-                : new Verdict(verdict.cause(), verdict.reached(),
-                        verdict.because() == null ? found : verdict.because() + " " + found,
-                        verdict.remedy());
+    }
+
+    /** The DHT proves that UDP works, and makes addresses from the operator needless. */
+    private static Reason silent(Neighbour peer, DhtView own, CallView call, Cause cause) {
+        String evidence = own.state() == DhtView.State.STANDBY
+                ? "the members that use the DHT for this host have not reached it"
+                : call.isCalling() ? "it has not answered through the DHT so far" : "it has not answered through the DHT";
+        String otherwise = peer.record() == null
+                ? "it may not trust this host yet. It learns of new members from a member that it knows"
+                : "this host may have been removed, or one of the two has missed a removal or has a wrong date";
+        return new Reason(cause == Cause.GONE || cause == Cause.UNKNOWN_PLACE ? cause : Cause.NO_ANSWER,
+                "It is probably offline: " + evidence + ". If it is online, " + otherwise + "."
+                        + (own.state() == DhtView.State.STANDBY ? " Its NAT may also prevent a path." : ""),
+                "Check that " + peer.name() + " is online and runs meshd. If so, see `meshd status` there.");
     }
 
     private Reason answered(long nowNanos, CallView call) {
@@ -88,6 +90,6 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
                         call.mapping().isDependent() || endpoints.mapping().isDependent()
                                 ? Cause.HARD_NAT
                                 : Cause.NO_ANSWER,
-                        answered + " But no packet passed between the two networks.", "If it still runs, " + RELAY);
+                        answered + " But no packet passed the NATs of the two networks.", "If it still runs, " + RELAY);
     }
 }

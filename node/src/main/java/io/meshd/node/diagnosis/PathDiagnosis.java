@@ -328,8 +328,8 @@ public final class PathDiagnosis {
         // If this node is the only one that could reach it, the peer may be alive but not trust this node.
         if (state == MemberState.DEAD && !relayDiagnosis.isUnknownToSome(paths.peer())) {
             return isAnyDirect(nowNanos)
-                    ? new Reason(Cause.GONE, "No host of the mesh can reach it.",
-                            "Check that the host is on, that meshd runs there, and that its network allows UDP.")
+                    ? new Reason(Cause.GONE, "No host of the mesh can reach it. It is probably offline.",
+                            "Check that the host is online, that meshd runs there, and that its network allows UDP.")
                     : new Reason(Cause.GONE, "It no longer answers, and no other peer is reached.",
                             "Check that both hosts are online, that meshd runs on " + peer.name()
                                     + ", and that both networks allow UDP.");
@@ -361,8 +361,9 @@ public final class PathDiagnosis {
         if (!isAnyDirect(nowNanos)) {
             return new Reason(Cause.UDP_BLOCKED, (direct.isEmpty()
                     ? "No peer answers."
-                    : noAnswer(direct) + ", and no other peer answers either.") + " This network may block UDP.",
-                    "Allow outgoing UDP in the firewall here, or try another network. If UDP works here, and "
+                    : noAnswer(direct) + ", and no other peer answers either.") + " The peers may be offline, or this network may block UDP.",
+                    "Check that " + peer.name() + " is online. "
+                            + "Allow outgoing UDP in the firewall here, or try another network. If UDP works here, and "
                             + peer.name() + " does not trust this host, " + trustThere());
         }
         if (!direct.isEmpty() && direct.stream().noneMatch(path -> endpoints.has(isV6(path)))) {
@@ -388,7 +389,8 @@ public final class PathDiagnosis {
         return direct.isEmpty()
                 ? new Reason(Cause.NO_ANSWER, "This host knows no address of it.", giveAddress(peer))
                 : new Reason(Cause.NO_ANSWER, noAnswer(direct) + (isHere ? ", although others reach it." : "."),
-                        "If it does not trust this host, " + trustThere()
+                        (isHere ? "" : "Check that " + peer.name() + " is online and runs meshd. ")
+                                + "If it does not trust this host, " + trustThere()
                                 + "; otherwise look for a firewall that drops UDP.");
     }
 

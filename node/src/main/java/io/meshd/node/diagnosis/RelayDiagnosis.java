@@ -45,7 +45,7 @@ final class RelayDiagnosis {
                     "Set policy.allow_relay to true on " + peer.name() + ".");
         }
         List<Neighbour> marked = neighbours.all().stream()
-                .filter(other -> other != peer && other.grant().relayCapable()).toList();
+                .filter(other -> other != peer && (other.grant().relayCapable() || relaying.isFallback(other))).toList();
         if (marked.isEmpty()) {
             return new Reason(Cause.NO_RELAY, "No other peer is trusted as a relay here.", trustCommonRelay());
         }
@@ -54,7 +54,7 @@ final class RelayDiagnosis {
             return new Reason(Cause.NO_RELAY, "No trusted relay offers to relay (" + names(marked) + ").",
                     "Check that meshd runs on " + names(marked) + ", with relay.serve = true.");
         }
-        List<Neighbour> reached = serving.stream().filter(relay -> Relaying.isDirect(nowNanos, relay)).toList();
+        List<Neighbour> reached = serving.stream().filter(relay -> relay.isPresent() && Relaying.isDirect(nowNanos, relay)).toList();
         if (reached.isEmpty()) {
             return new Reason(Cause.NO_RELAY, "This host has no direct path to a trusted relay ("
                     + names(serving) + ").", "See `meshd why " + serving.getFirst().name() + "`.");
@@ -87,7 +87,9 @@ final class RelayDiagnosis {
             case NOT_SERVING -> "Set relay.serve to true on " + relay + ".";
             case UNKNOWN_PEER -> "Run on " + relay + ": meshd trust " + (key == null ? "KEY" : key.peerId())
                     + " --add --name " + peer.name();
-            case UNREACHABLE -> trustCommonRelay();
+            case UNREACHABLE -> neighbours.all().stream().anyMatch(other -> other.grant().isFallbackRelay())
+                    ? "Keep a member online that both hosts reach directly, with relay.serve = true."
+                    : trustCommonRelay();
             case QUOTA -> "Increase relay.max_peers on " + relay + ", or use another relay.";
             case REFUSED -> "Run on " + peer.name() + ": meshd trust " + relayKey.peerId() + " --add --name " + relay
                     + " --relay, and: meshd trust " + own.current().node().peerId() + " --add --name "

@@ -17,4 +17,9 @@ public record Verdict(Cause cause, String reached, @Nullable String because, @Nu
     public String text() {
         return Stream.of(reached, because, remedy).filter(part -> part != null).collect(Collectors.joining(" "));
     }
+
+    /** Returns the same with a further sentence of explanation. */
+    Verdict adding(String sentence) {
+        return new Verdict(cause, reached, because == null ? sentence : because + " " + sentence, remedy);
+    }
 }

@@ -23,9 +23,12 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -40,7 +43,7 @@ final class DhtHomes {
     static final long PATIENCE_NANOS = 10 * MINUTE;
 
     /** From the answer to the start of the newcomer's daemon. */
-    private static final long START_NANOS = 2 * SECOND;
+    static final long START_NANOS = 2 * SECOND;
 
     /** The kinds of routers. */
     enum Gate {
@@ -77,7 +80,7 @@ final class DhtHomes {
     }
 
     NatBox router(Gate gate) {
-        NatBox box = network.nat("router", gate.behaviour);
+        NatBox box = network.nat(gate.name().toLowerCase(Locale.ROOT), gate.behaviour);
         if (gate == Gate.LINUX) {
             box.takeStrangers();
         }
@@ -135,7 +138,11 @@ final class DhtHomes {
 
     /** Has the first member make an invitation, as {@code meshd invite --dht} does. */
     InvitationToken invite(boolean isReusable) {
-        SimulatedHost inviter = members.getFirst();
+        return invite(members.getFirst(), isReusable, this::admit);
+    }
+
+    /** The same for an inviter that admits a newcomer in its own way. */
+    InvitationToken invite(SimulatedHost inviter, boolean isReusable, Consumer<SimulatedHost> admission) {
         Identity guest = Identity.generate(network.random);
         long madeSeconds = inviter.wallNanos() / SECOND;
         offered.add(new InvitationSlots.Offered(guest.publicKey(), madeSeconds, Invitation.EXPIRES_MAX, true));
@@ -149,7 +156,7 @@ final class DhtHomes {
         inviter.doorman((key, join) -> {
             admissions++;
             network.hosts().stream().filter(host -> host.key.equals(join.newcomer()) && !members.contains(host))
-                    .forEach(this::admit);
+                    .forEach(admission);
             inviter.turn(node -> node.answer(inviter.clockNanos(), key, join,
                     new Frame.Welcome(join.name(), List.of(), false)));
         });
@@ -175,7 +182,11 @@ final class DhtHomes {
      */
     long timeToJoin(InvitationToken token, List<SimulatedHost> newcomers) {
         long begunNanos = network.nowNanos();
-        newcomers.forEach(host -> new JoinProcess(host, token).tick());
+        newcomers.forEach(host -> join(host, token, (_, nodes) -> {
+            invited.put(host, nodes);
+            admit();
+            network.in(START_NANOS, host::start);
+        }));
         SimulatedHost inviter = members.getFirst();
         while (network.nowNanos() - begunNanos < PATIENCE_NANOS
                 && !newcomers.stream()
@@ -185,17 +196,28 @@ final class DhtHomes {
         return network.nowNanos() - begunNanos;
     }
 
+    /** Runs {@code meshd join}, which ends with the answer and the nodes of the DHT that it has found. */
+    void join(SimulatedHost host, InvitationToken token, BiConsumer<Frame, List<InetSocketAddress>> answered) {
+        new JoinProcess(host, token, answered).tick();
+    }
+
+    /** Closes all invitations, as their use does. */
+    void closeInvitations(SimulatedHost inviter) {
+        offered.replaceAll(one -> new InvitationSlots.Offered(one.guest(), one.madeSeconds(), one.endSeconds(), false));
+        inviter.turn(node -> node.inviteThroughDht(inviter.clockNanos(), NodeDht.Source.SINGLE, offered));
+    }
+
     /** The command, which has another socket than the daemon that it starts. */
     private final class JoinProcess implements Station {
 
-        private final SimulatedHost host;
+        private final BiConsumer<Frame, List<InetSocketAddress>> answered;
         private final InetSocketAddress at;
         private final DhtClient client;
         private final InvitationCaller caller;
 
-        JoinProcess(SimulatedHost host, InvitationToken token) {
+        JoinProcess(SimulatedHost host, InvitationToken token, BiConsumer<Frame, List<InetSocketAddress>> answered) {
             Segment segment = host.segment();
-            this.host = host;
+            this.answered = answered;
             this.at = new InetSocketAddress(segment.v4(segment.nextNumber()).getAddress(), 40_000);
             segment.attach(at.getAddress(), this);
             this.client = new DhtClient(network.random.split(), new RecentFlows(),
@@ -215,9 +237,7 @@ final class DhtHomes {
             if (caller.outcome() == null) {
                 network.in(20 * MILLI, this::tick);
             } else {
-                invited.put(host, client.nodes());
-                admit();
-                network.in(START_NANOS, host::start);
+                answered.accept(caller.outcome().frame(), client.nodes());
             }
         }
 

@@ -109,6 +109,10 @@ final class NatBox implements Station {
         table.takeStrangers();
     }
 
+    boolean takesStrangers() {
+        return table.takesStrangers();
+    }
+
     /** Restarts the box: all mappings are lost, and it continues with another port. */
     void restart() {
         network.note(name, "restarts");

@@ -158,6 +158,10 @@ final class NatTable {
         own = new HashMap<>();
     }
 
+    boolean takesStrangers() {
+        return own != null;
+    }
+
     private boolean isOwn(long nowNanos, InetSocketAddress remote, int port) {
         return own != null && own.getOrDefault(new Pair(remote, port), Long.MIN_VALUE) > nowNanos;
     }

@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Knows the whole network, and tells which paths are possible between two hosts.
@@ -31,6 +32,31 @@ final class Oracle {
     static boolean connects(SimulatedHost a, SimulatedHost b, TraversalMethod most, List<SimulatedHost> relays) {
         return direct(a, b).within(most) || relays.stream().anyMatch(relay -> relay != a && relay != b
                 && direct(a, relay).within(most) && direct(relay, b).within(most));
+    }
+
+    /**
+     * Returns whether two hosts can have a direct path without a public third host, as in the table of docs/relays.md.
+     * Only such a host shows the order of a NAT's ports. A router that takes strangers' datagrams defeats a search.
+     */
+    static boolean meet(SimulatedHost a, SimulatedHost b) {
+        TraversalMethod method = direct(a, b);
+        return method.within(TraversalMethod.PUNCH) || (method == TraversalMethod.SEARCH && Stream.of(a, b)
+                .anyMatch(host -> !isHard(host) && boxes(host).stream().noneMatch(NatBox::takesStrangers)));
+    }
+
+    /** Returns whether a host gets another IPv4 port for each destination. */
+    static boolean isHard(SimulatedHost host) {
+        return new View(boxes(host)).mapping != Dependence.ENDPOINT_INDEPENDENT;
+    }
+
+    /** Returns whether two hosts must exchange packets now, by the topology, their trust and the willing relays. */
+    static boolean mustConnect(SimulatedHost a, SimulatedHost b, List<SimulatedHost> all) {
+        return areMembers(a, b) && (meet(a, b) || all.stream().anyMatch(relay -> relay.settings().relay().serves()
+                && Stream.of(a, b).allMatch(end -> areMembers(end, relay) && meet(end, relay))));
+    }
+
+    private static boolean areMembers(SimulatedHost a, SimulatedHost b) {
+        return a.shouldKnow(b) && b.equals(a.ownerOf(b.overlay(false))) && a.equals(b.ownerOf(a.overlay(false)));
     }
 
     /** Returns whether a chain of direct paths leads from the first host to this one. */

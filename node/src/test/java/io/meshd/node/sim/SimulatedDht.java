@@ -15,6 +15,7 @@ import io.meshd.nat.dht.NodeId;
 import io.meshd.nat.rendezvous.DhtPlan;
 import io.meshd.protocol.DatagramKind;
 import java.io.ByteArrayOutputStream;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -86,14 +87,19 @@ final class SimulatedDht {
         PLAIN
     }
 
-    private record Place(InetSocketAddress node, Bytes target, @Nullable InetAddress writer) {}
+    private record Place(InetSocketAddress node, Bytes target, @Nullable InetAddress writer) {
+        /** The two DHTs share no items. */
+        List<Object> inItsDht() {
+            return List.of(node.getAddress() instanceof Inet6Address, target);
+        }
+    }
 
     private record Stored(MutableItem item, long atNanos, long cas) {}
 
     private final SimulatedNetwork network;
     private final SplittableRandom random;
     private final Map<Place, Stored> items = new HashMap<>();
-    private final Map<Bytes, MutableItem> firstItems = new HashMap<>();
+    private final Map<List<Object>, MutableItem> firstItems = new HashMap<>();
     private final Map<List<InetAddress>, ArrayDeque<Long>> recent = new HashMap<>();
     private final Map<List<InetAddress>, Long> banned = new HashMap<>();
     private final Map<InetAddress, Long> queries = new HashMap<>();
@@ -266,7 +272,7 @@ final class SimulatedDht {
         Stored stored = items.get(place);
         return stored != null && network.nowNanos() - stored.atNanos < ITEM_NANOS
                 ? stored.item
-                : place.writer == null ? null : firstItems.get(place.target);
+                : place.writer == null ? null : firstItems.get(place.inItsDht());
     }
 
     private void get(Place place, long known, Map<String, Object> fields) {
@@ -305,7 +311,7 @@ final class SimulatedDht {
             written.add(item);
         }
         if (place.writer != null) {
-            firstItems.putIfAbsent(place.target, item);
+            firstItems.putIfAbsent(place.inItsDht(), item);
         }
         return 0;
     }

@@ -637,6 +637,12 @@ final class SimulatedHost implements NodeEnvironment, Station {
         wallSkewNanos -= byNanos;
     }
 
+    /** Sets the wall clock right, as NTP does. */
+    void synchronizeClock() {
+        wallSkewNanos = 0;
+        turn(running -> running.clockSet(clockNanos(), wallNanos() - clockNanos()));
+    }
+
     boolean isUp() {
         return node != null;
     }

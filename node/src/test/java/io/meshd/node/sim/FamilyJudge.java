@@ -1,0 +1,156 @@
+package io.meshd.node.sim;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Compares who connects after an event in a {@link Family} with what the {@link Oracle} demands. */
+final class FamilyJudge {
+    static final int LIMIT_SECONDS = 120;
+    private static final int GOAL_SECONDS = 30;
+    private static final int APART_SECONDS = 600;
+    /** A pair that the event has not disturbed exchanges packets within this time. */
+    private static final int UNDISTURBED_SECONDS = 3;
+    /** Calls and port searches have ended after this time, so the diagnosis must be right. */
+    private static final int DIAGNOSIS_SECONDS = 100;
+
+    /** The pairs of many stories that an event concerned or disturbed. */
+    static final class Tally {
+        final List<String> late = new ArrayList<>();
+        int pairs;
+        int withinGoal;
+        int slowCases;
+        int withoutSearches;
+        int diagnoses;
+
+        @Override
+        public String toString() {
+            return ("%d pairs: %d within 30 s, %d late; also late: %d after a missed removal, %d at the limit of "
+                    + "searches; %d diagnoses").formatted(pairs, withinGoal, late.size(), slowCases, withoutSearches,
+                            diagnoses);
+        }
+    }
+
+    /** Two hosts, of which the first sends until a packet arrives, and then the second. */
+    private static final class Pair {
+        final SimulatedHost first;
+        final SimulatedHost second;
+        @Nullable
+        SentPacket last;
+        int arrived;
+        /** For how long it should have been connected. */
+        int seconds;
+
+        Pair(SimulatedHost first, SimulatedHost second) {
+            this.first = first;
+            this.second = second;
+        }
+
+        boolean connects() {
+            if (last != null && last.hasArrived()) {
+                arrived++;
+            }
+            last = arrived == 0 ? first.send(second) : arrived == 1 ? second.send(first) : null;
+            return last == null;
+        }
+    }
+
+    private final Family family;
+    private final Tally tally;
+    private final List<String> events = new ArrayList<>();
+
+    FamilyJudge(Family family, Tally tally) {
+        this.family = family;
+        this.tally = tally;
+    }
+
+    /** The newcomer must reach the administrator host also through a member that it does not know yet. */
+    void afterJoin(SimulatedHost newcomer, long tookNanos) {
+        judge("joins", newcomer, (int) (tookNanos / SimulatedNetwork.SECOND));
+    }
+
+    void after(String what, SimulatedHost host, Runnable event) {
+        event.run();
+        judge(what, host, 0);
+    }
+
+    private void judge(String what, SimulatedHost host, int joinSeconds) {
+        events.add(host + " " + what + " at " + family.network.nowNanos() / SimulatedNetwork.SECOND);
+        family.network.note("story", events.getLast());
+        List<SimulatedHost> hosts = family.hosts();
+        List<SimulatedHost> behind = hosts.stream().filter(family::hasMissedARemoval).toList();
+        List<Pair> open = new ArrayList<>();
+        hosts.forEach(one -> hosts.subList(0, hosts.indexOf(one)).forEach(other -> open.add(new Pair(one, other))));
+        Predicate<Pair> isJoin = pair -> joinSeconds > 0 && pair.first == host && pair.second == family.administrator;
+        Predicate<Pair> must = pair -> Oracle.mustConnect(pair.first, pair.second, hosts)
+                || (isJoin.test(pair) && hosts.stream().anyMatch(relay -> isWayIn(relay, host)));
+        open.stream().filter(isJoin).forEach(pair -> pair.seconds = joinSeconds);
+
+        for (int second = 0; open.stream().anyMatch(must) || (!open.isEmpty() && second < DIAGNOSIS_SECONDS); second++) {
+            for (Pair pair : List.copyOf(open)) {
+                boolean isDue = must.test(pair);
+                if (pair.first.shouldKnow(pair.second) && pair.connects()) {
+                    open.remove(pair);
+                    if (isDue && (pair.seconds > UNDISTURBED_SECONDS || pair.first == host || pair.second == host)) {
+                        count(pair);
+                    }
+                } else if (isDue && ++pair.seconds > LIMIT_SECONDS && isExcused(pair, behind)) {
+                    open.remove(pair);
+                } else if (pair.seconds > APART_SECONDS) {
+                    throw new AssertionError("apart: " + describe(pair));
+                }
+            }
+            family.network.run(SimulatedNetwork.SECOND);
+        }
+        for (Pair pair : open) {
+            tally.diagnoses += VerdictCheck.require(pair.first, pair.second, () -> describe(pair))
+                    + VerdictCheck.require(pair.second, pair.first, () -> describe(pair));
+        }
+    }
+
+    private boolean isWayIn(SimulatedHost relay, SimulatedHost newcomer) {
+        return relay != newcomer && relay.settings().relay().serves() && relay.shouldKnow(family.administrator)
+                && relay.trusts(newcomer) && Oracle.meet(relay, family.administrator) && Oracle.meet(relay, newcomer);
+    }
+
+    private void count(Pair pair) {
+        tally.pairs++;
+        tally.withinGoal += pair.seconds <= GOAL_SECONDS ? 1 : 0;
+        if (pair.seconds > LIMIT_SECONDS) {
+            tally.late.add("seed " + family.network.seed + ": " + describe(pair));
+        }
+    }
+
+    /** The slow cases of docs/protocol.md. Each must concern the pair itself, or all its relays. */
+    private boolean isExcused(Pair pair, List<SimulatedHost> behind) {
+        if (isEveryWay(pair, (a, b) -> behind.contains(a) != behind.contains(b))) {
+            tally.slowCases++;
+        } else if (isEveryWay(pair, (a, b) -> mayNotSearch(a, b) || mayNotSearch(b, a))) {
+            tally.withoutSearches++;
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    private boolean isEveryWay(Pair pair, BiPredicate<SimulatedHost, SimulatedHost> isSlow) {
+        BiPredicate<SimulatedHost, SimulatedHost> isQuick = (a, b) -> a != b && Oracle.meet(a, b) && !isSlow.test(a, b);
+        return !isQuick.test(pair.first, pair.second) && family.hosts().stream()
+                .filter(relay -> relay.settings().relay().serves() && relay.shouldKnow(pair.second)
+                        && relay.trusts(pair.first))
+                .noneMatch(relay -> isQuick.test(pair.first, relay) && isQuick.test(relay, pair.second));
+    }
+
+    private static boolean mayNotSearch(SimulatedHost host, SimulatedHost peer) {
+        return Oracle.direct(host, peer) == TraversalMethod.SEARCH
+                && host.node().inspection().isOutOfSearches(host.clockNanos(), peer.key);
+    }
+
+    private String describe(Pair pair) {
+        return pair.first + " and " + pair.second + " for " + pair.seconds + " s, after " + events + ", in "
+                + family.hosts().stream().map(one -> one + " " + one.segment() + (one.isAwake() ? "" : " offline")
+                        + (one.settings().relay().serves() ? "" : " unwilling")).toList();
+    }
+}
