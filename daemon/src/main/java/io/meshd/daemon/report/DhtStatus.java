@@ -3,6 +3,7 @@ package io.meshd.daemon.report;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.IpAddress;
 import io.meshd.nat.dht.AddressVote;
+import io.meshd.nat.dht.IgnoredNetworks;
 import io.meshd.nat.rendezvous.DhtCheck;
 import io.meshd.node.dht.DhtView;
 import io.meshd.operator.control.DhtReport;
@@ -31,7 +32,7 @@ public final class DhtStatus {
         return new DhtReport(state, switch (view.state()) {
             case STANDBY -> "on; other members use it for this host";
             case TRYING -> "on; no answer yet";
-            case REACHED -> "reached";
+            case REACHED -> "reached" + obstacle(view);
             case UNREACHED -> "not reached: " + problem(view);
         }, view.outside().stream().map(DhtStatus::text).toList(), view.nodes(), view.bytes(), checked == null
                 ? null
@@ -39,12 +40,22 @@ public final class DhtStatus {
                         TimeUnit.NANOSECONDS.toMillis(checked.tookNanos())));
     }
 
+    private static String obstacle(DhtView view) {
+        if (view.clockBehindSeconds() > 0) {
+            return "; the clock of this host seems " + TimeUnit.SECONDS.toHours(view.clockBehindSeconds()) + " h behind";
+        }
+        return view.outside().stream().anyMatch(one -> IgnoredNetworks.contain(one.address()))
+                ? "; many of its nodes ignore the network of this host, so finding peers takes longer"
+                : "";
+    }
+
     /** Why the DHT is not reached, and what helps. */
     public static String problem(DhtView view) {
         return view.isWithoutNodes()
                 ? "this host knows no node, and no name in nat.dht_bootstrap has an address. Check the name "
                         + "server, and its blocklists"
-                : "no node answers. If this network blocks UDP or BitTorrent, only a relay helps";
+                : "no node answers. Check the internet connection, and whether this network wants a login. If it blocks "
+                        + "UDP or BitTorrent, only a relay helps";
     }
 
     private static String text(AddressVote.Majority outside) {

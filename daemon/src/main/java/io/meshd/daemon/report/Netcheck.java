@@ -23,6 +23,7 @@ import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.NetcheckReport;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.MemberState;
 import io.meshd.protocol.time.Deadlines;
 import java.io.IOException;
 import java.net.Inet6Address;
@@ -85,7 +86,8 @@ public final class Netcheck {
                 portMapping(mapped, reportBuilder.nowNanos()),
                 node.inspection().stunServers().stream().map(server -> server(server, reportBuilder.nowNanos()))
                         .toList(),
-                neighbours.stream().filter(view -> view.grant().relayCapable()).map(Netcheck::relay).toList(),
+                neighbours.stream().filter(view -> view.grant().relayCapable() || node.inspection().isFallbackRelay(view))
+.map(Netcheck::relay).toList(),
                 neighbours.stream().flatMap(view -> path(view, reportBuilder).stream()).toList(),
                 node.inspection().bindingLifetimeNanos() / SECOND_NANOS, dht);
     }
@@ -156,8 +158,9 @@ public final class Netcheck {
     private static NetcheckReport.Relay relay(NeighbourView view) {
         boolean serves = view.record() != null && (view.record().capabilities() & Capability.RELAY) != 0;
         boolean isDirect = view.hasSession() && view.endpoint() instanceof Endpoint.Direct;
-        String reason = !view.hasSession()
-                ? "it has no session with this host"
+        boolean isGone = view.state() == MemberState.DEAD || view.state() == MemberState.LEFT;
+        String reason = isGone || !view.hasSession()
+                ? isGone ? "it is not reached" : "it has no session with this host"
                 : !serves ? "relay.serve is false there" : !isDirect ? "it is itself reached by a relay" : null;
         Double rtt = view.candidates().stream().filter(PathView::chosen).map(PathView::rttMillis)
                 .filter(Objects::nonNull).findFirst().orElse(null);
@@ -207,15 +210,16 @@ public final class Netcheck {
                     case ENDPOINT_INDEPENDENT -> "an open NAT, so every peer can reach this host directly";
                     case ADDRESS_DEPENDENT -> "peers behind any NAT reach this host directly, by hole punching";
                     case ADDRESS_AND_PORT_DEPENDENT, UNKNOWN -> "peers behind most NATs reach this host directly, by "
-                            + "hole punching; those whose NAT uses another port for each destination need a relay";
+                            + "hole punching; those whose NAT uses another port for each destination need a port "
+ + "search, or a relay if that fails";
                 };
                 case ADDRESS_DEPENDENT, ADDRESS_AND_PORT_DEPENDENT -> "this NAT uses another port for each destination"
                         + (nat.portStep() == 0
                                 ? ""
                                 : ", each " + Math.abs(nat.portStep()) + (nat.portStep() > 0 ? " above" : " below")
                                         + " the last, so others can predict it")
-                        + ": only peers with a public address or an open NAT reach this host directly; others need a "
-                        + "relay. A mapped port on the router avoids that";
+                        + ": peers behind most home routers reach this host after a port search; those behind a similar "
+                        + "NAT need a relay. A mapped port on the router avoids that";
                 case UNKNOWN -> isSeen
                         ? "a NAT, whose type is not known yet. Another peer outside, or a server in nat.stun_servers, "
                                 + "would help to find out"

@@ -38,7 +38,7 @@ class OverviewIT {
         await(LIMIT,
                 () -> assertThat(overview(alpha).at("/offers/0/prefixes/0").asText()).isEqualTo("192.168.50.0/24"));
         assertThat(alpha.meshd("status").orThrow().out().lines()).startsWith("reached      beta",
-                "not reached  gamma (never seen)", "offered      192.168.50.0/24 by beta");
+                "not reached  gamma (not seen since meshd started)", "offered      192.168.50.0/24 by beta");
 
         alpha.meshd("trust", "beta", "--prefix", "192.168.50.0/24,0.0.0.0/0", "--add").orThrow();
         await(LIMIT, () -> assertThat(overview(alpha).path("exit_node").toString()).contains("\"available\":true"));

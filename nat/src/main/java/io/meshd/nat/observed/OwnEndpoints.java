@@ -124,7 +124,7 @@ public final class OwnEndpoints {
             nextNanos = Deadlines.earlier(nextNanos, seen.untilNanos());
         }
         if (isNews) {
-            nat.conclude(nowNanos, ofFamily(isV6(self)), local.keySet());
+            nat.conclude(nowNanos, typical(nowNanos, isV6(self)), local.keySet());
         }
         return isNews;
     }
@@ -141,6 +141,19 @@ public final class OwnEndpoints {
                         && !(seen.self().getAddress().equals(outside.address())
                                 && seen.self().getPort() == outside.port()))));
         outside.witnesses().forEach(one -> observed(nowNanos, new Observer.OfDht(one.node()), one.self()));
+    }
+
+    /**
+     * Leaves out other ports than the one on which the nodes of the DHT agree. A Linux router makes such an exception for
+     * a peer whose packet came first, and is no symmetric NAT because of that.
+     */
+    private Collection<Observation> typical(long nowNanos, boolean v6) {
+        List<InetSocketAddress> voted = ofFamily(v6).stream()
+                .filter(seen -> seen.observer() instanceof Observer.OfDht && nat(v6).isComparable(seen, nowNanos))
+                .map(Observation::self).toList();
+        boolean isAgreed = voted.size() > 1 && Set.copyOf(voted).size() == 1;
+        return ofFamily(v6).stream().filter(seen -> !isAgreed || voted.contains(seen.self())
+                || !seen.self().getAddress().equals(voted.getFirst().getAddress())).toList();
     }
 
     private Collection<Observation> ofFamily(boolean v6) {
@@ -196,6 +209,12 @@ public final class OwnEndpoints {
     /** Whether the host has an address of a family. */
     public boolean has(boolean v6) {
         return local.keySet().stream().anyMatch(endpoint -> isV6(endpoint) == v6);
+    }
+
+    /** Whether this is the public IPv4 address of a NAT that this host is behind. */
+    public boolean isOfOwnNat(long nowNanos, InetSocketAddress other) {
+        return !isV6(other) && AddressScope.of(other) == AddressScope.GLOBAL && all(nowNanos).stream().anyMatch(
+                own -> own.kind() != CandidateKind.LOCAL && own.endpoint().getAddress().equals(other.getAddress()));
     }
 
     /** Whether this is an address of the host itself. */

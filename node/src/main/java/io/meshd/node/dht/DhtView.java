@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param isWithoutNodes whether it has none to ask, not even by the bootstrap names
  * @param bytes          all that was sent and received since the DHT was turned on in this run
  * @param checked        the result of the last check; null while it runs, or if there was none
+ * @param clockBehindSeconds by how much this host's clock seems to be behind; 0 if it seems right
  */
 public record DhtView(State state, List<AddressVote.Majority> outside, int nodes, boolean isWithoutNodes, long bytes,
-        DhtCheck.@Nullable Checked checked) {
+        DhtCheck.@Nullable Checked checked, long clockBehindSeconds) {
 
     /** Whether the DHT answers. */
     public enum State {

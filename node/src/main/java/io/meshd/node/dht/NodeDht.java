@@ -304,7 +304,7 @@ public final class NodeDht {
         return new DhtView(isUsed ? state : DhtView.State.STANDBY,
                 on.client.families().stream().map(family -> family.outside(nowNanos)).filter(Objects::nonNull).toList(),
                 on.client.nodes().size(), on.client.isWithoutNodes(), on.client.bytes(),
-                check == null ? null : check.result());
+                check == null ? null : check.result(), on.rendezvous.clockBehindSeconds());
     }
 
     /** Null while the DHT is off, and for a peer that is not trusted. */

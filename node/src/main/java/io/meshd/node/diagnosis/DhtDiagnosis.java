@@ -9,7 +9,6 @@ import io.meshd.node.dht.DhtView;
 import io.meshd.node.dht.NodeDht;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.time.Deadlines;
-import java.net.Inet4Address;
 import java.util.stream.Collectors;
 
 /** Explains what the DHT has brought of a peer that no host reaches. Node thread; changes nothing. */
@@ -53,12 +52,12 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
         String evidence = own.state() == DhtView.State.STANDBY
                 ? "the members that use the DHT for this host have not reached it"
                 : call.isCalling() ? "it has not answered through the DHT so far" : "it has not answered through the DHT";
-        String otherwise = peer.record() == null
-                ? "it may not trust this host yet. It learns of new members from a member that it knows"
-                : "this host may have been removed, or one of the two has missed a removal or has a wrong date";
+        String trust = peer.record() == null
+                ? "it has not learned yet to trust this host"
+                : "this host was removed, one of the two has missed a removal";
         return new Reason(cause == Cause.GONE || cause == Cause.UNKNOWN_PLACE ? cause : Cause.NO_ANSWER,
-                "It is probably offline: " + evidence + ". If it is online, " + otherwise + "."
-                        + (own.state() == DhtView.State.STANDBY ? " Its NAT may also prevent a path." : ""),
+                "It is probably offline: " + evidence + ". Less likely, " + trust
+                        + ", a date is wrong, or the NATs allow no path.",
                 "Check that " + peer.name() + " is online and runs meshd. If so, see `meshd status` there.");
     }
 
@@ -73,11 +72,8 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
                     answered + " Both NATs use another port for each destination, so no direct path is possible.",
                     "Use IPv6 on both hosts, " + RELAY);
         }
-        if (call.endpoints().stream().anyMatch(at -> at.getAddress() instanceof Inet4Address && endpoints.all(nowNanos)
-                .stream().anyMatch(own -> own.endpoint().getAddress().equals(at.getAddress())))) {
-            return new Reason(Cause.NO_ANSWER, answered + " This host has that outside address too. Unless both are in "
-                    + "one network, the NAT must pass packets between them, and many do not.",
-                    "If this lasts, use IPv6 on both hosts, or add a relay that both reach.");
+        if (call.endpoints().stream().anyMatch(at -> endpoints.isOfOwnNat(nowNanos, at))) {
+            return new Reason(Cause.NO_ANSWER, answered + " " + Reason.SAME_NAT.because(), Reason.SAME_NAT.remedy());
         }
         return nowNanos - call.heardNanos() < MEETING_NANOS
                 ? new Reason(Cause.TRYING, answered + " Both hosts try to connect."

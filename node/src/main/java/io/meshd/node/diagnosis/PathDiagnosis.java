@@ -209,7 +209,7 @@ public final class PathDiagnosis {
                             + "from time to time.",
                     "Map a port on one of the routers, or use IPv6 on both hosts.");
         }
-        return inVain(nowNanos, peer, direct, call);
+        return isBehindSameNat(nowNanos, direct) ? Reason.SAME_NAT : inVain(nowNanos, peer, direct, call);
     }
 
     /** Explains why a known direct path is not used; null when there is none. */
@@ -370,19 +370,32 @@ public final class PathDiagnosis {
             return join(noCommonFamily(peer, direct), relayDiagnosis.none(nowNanos, peer));
         }
         Reason forbidden = forbidden(peer);
-        boolean areHard = endpoints.mapping().isDependent() && call != null && call.farMapping().isDependent();
         Reason direction = forbidden != null
                 ? forbidden
-                : areHard
-                        ? new Reason(Cause.HARD_NATS, BOTH_HARD, "Map a port on one of the routers.")
-                        : isHere && call != null && call.heardNanos() != Deadlines.NEVER
-                                && (endpoints.mapping().isDependent() || call.farMapping().isDependent())
-                                        ? new Reason(Cause.HARD_NAT,
-                                                "It answers through other peers, but one of the NATs uses another "
-                                                        + "port for each destination, and no search has found it yet.",
-                                                "Map a port on one of the routers.")
-                                        : silent(peer, direct, isHere);
+                : isHere && call != null && call.heardNanos() != Deadlines.NEVER
+                        ? answeredSignals(nowNanos, direct, call)
+                        : silent(peer, direct, isHere);
         return join(direction, relayDiagnosis.none(nowNanos, peer));
+    }
+
+    /** The peer runs and trusts this host, so the cause lies between them. */
+    private Reason answeredSignals(long nowNanos, List<PathView> direct, SignallingView call) {
+        if (endpoints.mapping().isDependent() && call.farMapping().isDependent()) {
+            return new Reason(Cause.HARD_NATS, BOTH_HARD, "Map a port on one of the routers.");
+        }
+        if (isBehindSameNat(nowNanos, direct)) {
+            return Reason.SAME_NAT;
+        }
+        return endpoints.mapping().isDependent() || call.farMapping().isDependent()
+                ? new Reason(Cause.HARD_NAT, "It answers through other peers, but one of the NATs uses another "
+                        + "port for each destination, and no search has found it yet.", "Map a port on one of the routers.")
+                : new Reason(Cause.NO_ANSWER,
+                        noAnswer(direct) + ", although others reach it. A NAT or firewall is in the way.", dropped());
+    }
+
+    private boolean isBehindSameNat(long nowNanos, List<PathView> direct) {
+        return direct.stream().anyMatch(path -> path.endpoint() instanceof Endpoint.Direct at
+                && endpoints.isOfOwnNat(nowNanos, at.address()));
     }
 
     private Reason silent(Neighbour peer, List<PathView> direct, boolean isHere) {

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Explains why no relay helps to reach a peer that has no direct path. Part of {@link PathDiagnosis}. */
 final class RelayDiagnosis {
+    private static final String COMMON_MEMBER = "Keep a member online that both hosts reach directly, with a current "
+            + "version of meshd and relay.serve = true.";
+
     private final OwnRecord own;
     private final Neighbours neighbours;
     private final Relaying relaying;
@@ -46,6 +49,9 @@ final class RelayDiagnosis {
         }
         List<Neighbour> marked = neighbours.all().stream()
                 .filter(other -> other != peer && (other.grant().relayCapable() || relaying.isFallback(other))).toList();
+        if (marked.isEmpty() && hasOtherMembers(peer)) {
+            return new Reason(Cause.NO_RELAY, "No other member is known to offer relaying.", COMMON_MEMBER);
+        }
         if (marked.isEmpty()) {
             return new Reason(Cause.NO_RELAY, "No other peer is trusted as a relay here.", trustCommonRelay());
         }
@@ -87,14 +93,16 @@ final class RelayDiagnosis {
             case NOT_SERVING -> "Set relay.serve to true on " + relay + ".";
             case UNKNOWN_PEER -> "Run on " + relay + ": meshd trust " + (key == null ? "KEY" : key.peerId())
                     + " --add --name " + peer.name();
-            case UNREACHABLE -> neighbours.all().stream().anyMatch(other -> other.grant().isFallbackRelay())
-                    ? "Keep a member online that both hosts reach directly, with relay.serve = true."
-                    : trustCommonRelay();
+            case UNREACHABLE -> hasOtherMembers(peer) ? COMMON_MEMBER : trustCommonRelay();
             case QUOTA -> "Increase relay.max_peers on " + relay + ", or use another relay.";
             case REFUSED -> "Run on " + peer.name() + ": meshd trust " + relayKey.peerId() + " --add --name " + relay
                     + " --relay, and: meshd trust " + own.current().node().peerId() + " --add --name "
                     + own.settings().name();
         };
+    }
+
+    private boolean hasOtherMembers(Neighbour peer) {
+        return neighbours.all().stream().anyMatch(other -> other != peer && other.grant().isFallbackRelay());
     }
 
     private static String trustCommonRelay() {

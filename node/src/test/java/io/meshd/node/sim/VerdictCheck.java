@@ -16,7 +16,7 @@ final class VerdictCheck {
             "The NAT here uses", (host, _) -> Oracle.isHard(host),
             "The NAT there uses", (_, peer) -> Oracle.isHard(peer),
             "one of the NATs uses", (host, peer) -> Oracle.isHard(host) || Oracle.isHard(peer),
-            "that outside address too", (host, peer) -> Oracle.outerAddress(host).equals(Oracle.outerAddress(peer)),
+            "same outside address", (host, peer) -> Oracle.outerAddress(host).equals(Oracle.outerAddress(peer)),
             "thers reach it", (_, peer) -> peer.isAwake(),
             "It may not trust this host", (host, peer) -> !peer.trusts(host),
             "is reached", (_, _) -> false,

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param publicEndpoints        where others see this node, best first
  * @param portMapping            port mappings of the routers
  * @param stunServers            the configured servers
- * @param relays                 the peers that are marked as relays
+ * @param relays                 the peers that are marked as relays, or relay as a last resort
  * @param paths                  the paths in use
  * @param bindingLifetimeSeconds shortest time for which NATs and firewalls are known to keep an idle path
  * @param dht                    null if an earlier version of the daemon reports

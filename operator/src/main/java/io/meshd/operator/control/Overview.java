@@ -52,7 +52,7 @@ public record Overview(List<String> reached, List<Missing> notReached, @Nullable
     /**
      * A peer that is not reached.
      *
-     * @param lastSeen when it was last heard; null if never
+     * @param lastSeen when it was last heard; null if not since the daemon started
      */
     public record Missing(String name, @Nullable Instant lastSeen) {}
 

@@ -4,6 +4,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PrefixMapping;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.operator.control.CountersReport;
+import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.PeersReport;
 import io.meshd.operator.control.RoutesReport;
@@ -83,6 +84,10 @@ final class MeshChecks {
     }
 
     private void seeds() {
+        if (findsPeersByDht(status) && status.seeds().stream().allMatch(seed -> seed.source().equals("disk"))) {
+            findings.pass(Topic.SEEDS, "none is needed, because the DHT is reached");
+            return;
+        }
         List<StatusReport.Seed> seeds = status.seeds();
         for (StatusReport.Seed seed : seeds) {
             // A host that is switched off is normal, and one that is alive needs no seed.
@@ -105,6 +110,11 @@ final class MeshChecks {
         findings.passUnlessFound(Topic.SEEDS, seeds.isEmpty()
                 ? "none, and none is needed while a peer is alive"
                 : Phrases.count(seeds.size(), "seed") + " known, none fails");
+    }
+
+    private static boolean findsPeersByDht(StatusReport status) {
+        DhtReport dht = status.nat().dht();
+        return dht != null && dht.state() == DhtReport.State.REACHED;
     }
 
     private boolean isAlive(StatusReport.Seed seed) {
@@ -149,7 +159,7 @@ final class MeshChecks {
     }
 
     /** Whether a peer is no member now. WireGuard devices, which have no key of meshd, never are. */
-    private static boolean isAway(PeersReport.Peer peer) {
+    static boolean isAway(PeersReport.Peer peer) {
         return peer.peerId() != null && peer.state() != MemberState.ALIVE && peer.state() != MemberState.SUSPECT;
     }
 
@@ -188,7 +198,8 @@ final class MeshChecks {
      * address of a seed, or other peers hear them.
      */
     private void oneSidedTrust() {
-        List<String> expected = status.seeds().stream().filter(MeshChecks::isFailing).map(MeshChecks::nameOf).toList();
+        List<String> expected = status.seeds().stream().filter(MeshChecks::isFailing)
+.filter(seed -> !findsPeersByDht(status) && !seed.source().equals("disk")).map(MeshChecks::nameOf).toList();
         for (PeersReport.Peer peer : snapshot.peers().peers()) {
             boolean isSuspected = peer.why() != null && peer.why().contains(TRUST_THERE);
             if (peer.path().pathClass() == PathClass.NONE && (isSuspected

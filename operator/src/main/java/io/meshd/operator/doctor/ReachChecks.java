@@ -82,7 +82,9 @@ final class ReachChecks {
                 .map(PeersReport.Peer::name).toList();
         List<String> usable = look.relays().stream().filter(NetcheckReport.Relay::usable)
                 .map(NetcheckReport.Relay::relay).toList();
-        if (stranded.isEmpty()) {
+        if (stranded.isEmpty() && usable.isEmpty() && snapshot.peers().peers().stream().anyMatch(MeshChecks::isAway)) {
+            findings.pass(Topic.RELAYS, "none is reached; `meshd why NAME` says whether a missing peer needs one");
+        } else if (stranded.isEmpty()) {
             findings.pass(Topic.RELAYS, usable.isEmpty()
                     ? "none, and none is needed"
                     : Phrases.list(usable)
@@ -96,7 +98,8 @@ final class ReachChecks {
                     + (look.relays().isEmpty() ? "no peer is trusted as a relay" : reasons(look)),
                     MeshChecks.trustRelay(snapshot.peers(), stranded));
         } else {
-            findings.pass(Topic.RELAYS, Phrases.list(usable) + " can relay, if trusted with --relay on both hosts");
+            findings.pass(Topic.RELAYS, Phrases.list(usable) + " can relay; `meshd why " + stranded.getFirst()
+ + "` says why that does not help there");
         }
     }
 
