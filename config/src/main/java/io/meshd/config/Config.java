@@ -160,10 +160,11 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
      * @param identityPath the file of the secret key
      * @param fingerprint  the only fingerprint that the identity may have; null if any is allowed
      * @param listenPort   the UDP port; 0 chooses a free one
+     * @param publicEndpoint where WireGuard devices reach this host; null: where other hosts see it
      * @param prefixes     {@code node.prefixes}; empty if it is not set
      */
     public record Node(String name, String networkId, Path identityPath, @Nullable String fingerprint, int listenPort,
-            List<Prefix> prefixes) {
+            @Nullable HostPort publicEndpoint, List<Prefix> prefixes) {
         public Node {
             prefixes = List.copyOf(prefixes);
         }
@@ -175,10 +176,11 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
             Path identity = section.read(KeySpecs.IDENTITY_PATH, home.identity());
             String fingerprint = section.read(KeySpecs.FINGERPRINT_KEY);
             int port = section.read(KeySpecs.LISTEN_PORT);
+            List<HostPort> endpoint = section.read(KeySpecs.PUBLIC_ENDPOINT, List.of());
             List<Prefix> prefixes = section.readList(KeySpecs.PREFIXES);
             requireDisjoint(section, prefixes);
             section.close();
-            return new Node(name, network, identity, fingerprint.isEmpty() ? null : fingerprint, port, prefixes);
+            return new Node(name, network, identity, fingerprint.isEmpty() ? null : fingerprint, port, first(endpoint), prefixes);
         }
 
         private static void requireDisjoint(Section section, List<Prefix> prefixes) {

@@ -78,6 +78,9 @@ public final class KeySpecs {
     static final KeySpec.One<Integer> LISTEN_PORT = one("node.listen_port", ValueType.number(0, 65_535),
             Config.PORT_DEFAULT,
             "UDP port; 0 chooses a free one.");
+    static final KeySpec.One<List<HostPort>> PUBLIC_ENDPOINT = varying("node.public_endpoint",
+            optional("\"\" or HOST:PORT", HostPort::parse), "the address that others see", "\"\"",
+            "Public DNS name and UDP port at which WireGuard devices reach this host, such as \"home.example:51821\".");
     static final KeySpec.Many<Prefix> PREFIXES = many("node.prefixes", PREFIX, List.of(),
             "network of tun.address, or the derived addresses",
             "Prefixes that this host owns. Peers accept those that their trust files grant. `meshd claim` changes this "
@@ -317,7 +320,7 @@ public final class KeySpecs {
     }
 
     /** All keys, in the order of the template and the reference. */
-    public static final List<KeySpec> ALL = List.of(NAME, NETWORK_ID, IDENTITY_PATH, FINGERPRINT_KEY, LISTEN_PORT,
+    public static final List<KeySpec> ALL = List.of(NAME, NETWORK_ID, IDENTITY_PATH, FINGERPRINT_KEY, LISTEN_PORT, PUBLIC_ENDPOINT,
             PREFIXES, FORWARD, MASQUERADE, EXIT,
             INTERFACE, ADDRESS, PREFIX_LEN, ADDRESSES, DERIVE_FROM, MTU, IN_USERSPACE, ENABLED,
             PROXY_PORT, PROXY_ADDRESS, FORWARDED, EXPOSED, ALL_USERS,

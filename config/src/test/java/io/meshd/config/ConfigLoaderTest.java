@@ -155,7 +155,7 @@ final class ConfigLoaderTest {
                 """.formatted("A".repeat(43), KEY.peerId(), key(2).peerId()));
 
         assertThat(config.node()).isEqualTo(new Config.Node("alpha", "home-net", Path.of("/srv/id"),
-                "SHA256:" + "A".repeat(43), 0, List.of(prefix("10.42.0.0/24"), prefix("fd42::/64"))));
+                "SHA256:" + "A".repeat(43), 0, null, List.of(prefix("10.42.0.0/24"), prefix("fd42::/64"))));
         assertThat(config.tun().addresses()).map(InterfaceAddress::toString).containsExactly("10.42.0.1/25");
         assertThat(config.tun().deriveFrom().v6()).isNull();
         assertThat(config.tun().enabled()).isFalse();

@@ -145,6 +145,7 @@ public final class MeshNode {
         this.traffic = new TrafficCollector(dataPlane, discovery, delays, environment);
         this.routes = new RouteTable(own, neighbours, dataPlane, environment);
         routes.access(plan.access(), plan.withdrawn());
+            routes.devices(plan.devices());
         this.decisions = new DecisionExchange(identity.publicKey(), () -> own.settings().networkId(),
                 new DecisionPeers.OfNode(neighbours), environment, counters, random);
         this.logPeers = new LogPeers(neighbours, environment, origin.epochOffsetNanos());
@@ -230,6 +231,7 @@ public final class MeshNode {
             NodeSettings before = plan.settings();
             plan = next;
             routes.access(next.access(), next.withdrawn());
+            routes.devices(next.devices());
             trust(next.grants());
             // Removes peers that are no longer trusted first, so that they do not learn the new settings.
             settle();

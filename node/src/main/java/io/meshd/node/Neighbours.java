@@ -8,6 +8,7 @@ import io.meshd.nat.Paths;
 import io.meshd.nat.PeerPaths;
 import io.meshd.node.forwarding.AccessTable;
 import io.meshd.node.forwarding.Destinations;
+import io.meshd.node.forwarding.DeviceRoutes;
 import io.meshd.node.forwarding.Forwarding;
 import io.meshd.node.forwarding.HostRoutes;
 import io.meshd.node.guests.Guests;
@@ -220,7 +221,7 @@ public final class Neighbours {
      */
     Forwarding forwarding(List<RouteView> plan, NodeSettings settings, List<Prefix> withdrawn,
             @Nullable HostRoutes routes, Destinations before,
-            @Nullable AccessTable access) {
+            @Nullable AccessTable access, DeviceRoutes ofDevices) {
         List<Routes.Route<Neighbour>> owners = new ArrayList<>();
         List<Routes.Route<Neighbour>> reachable = new ArrayList<>();
         if (routes != null) {
@@ -267,6 +268,6 @@ public final class Neighbours {
                                 .map(entry -> new Routes.Route<>(entry.getKey(), List.copyOf(entry.getValue())))
                                 .toList()),
                 Map.copyOf(mappings),
-                before.updated(settings.addresses(), served, ofPeers, routes), access);
+                before.updated(settings.addresses(), served, ofPeers, routes), access, ofDevices);
     }
 }

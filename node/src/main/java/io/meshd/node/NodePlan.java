@@ -3,9 +3,13 @@ package io.meshd.node;
 import io.meshd.discovery.Seed;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
+import io.meshd.identity.TunnelKey;
 import io.meshd.nat.rendezvous.DhtPlan;
 import io.meshd.trust.policy.AccessPlan;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,10 +25,21 @@ import org.jspecify.annotations.Nullable;
  * @param access        the policy of the mesh; null if it allows everything
  * @param dht           null while the DHT is off
  * @param withdrawn     addresses that no peer reaches, although this node claims them
+ * @param devices       the WireGuard devices that reach the mesh through this node
  */
 public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean isOpen, List<Seed> seeds,
         List<String> seedDomains, List<HostPort> stunServers, boolean allowsSignals, @Nullable AccessPlan access,
-        @Nullable DhtPlan dht, List<Prefix> withdrawn) {
+        @Nullable DhtPlan dht, List<Prefix> withdrawn, ForwardedDevices devices) {
+
+    /**
+     * WireGuard devices by their keys.
+     *
+     * @param lans networks behind peers that only these devices may reach, because this host is in them itself
+     */
+    public record ForwardedDevices(Set<TunnelKey> keys, Map<PublicKey, List<Prefix>> lans) {
+        public static final ForwardedDevices NONE = new ForwardedDevices(Set.of(), Map.of());
+    }
+
 
     public NodePlan {
         grants = List.copyOf(grants);
@@ -37,7 +52,7 @@ public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean is
     /** Creates a plan without a policy. */
     public NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean isOpen, List<Seed> seeds,
             List<String> seedDomains, List<HostPort> stunServers, boolean allowsSignals) {
-        this(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, null, null, List.of());
+        this(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, null, null, List.of(), ForwardedDevices.NONE);
     }
 
     /** Creates a plan with peers, but no seeds or servers. */
@@ -47,19 +62,16 @@ public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean is
 
     /** Returns the same plan with other peers. */
     public NodePlan withGrants(List<PeerGrant> other) {
-        return new NodePlan(settings, other, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, dht,
-                withdrawn);
+        return new NodePlan(settings, other, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, dht, withdrawn, devices);
     }
 
     /** Returns the same plan with another policy. */
     public NodePlan withAccess(@Nullable AccessPlan other) {
-        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, other, dht,
-                withdrawn);
+        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, other, dht, withdrawn, devices);
     }
 
     /** Returns the same plan with another use of the DHT. */
     public NodePlan withDht(@Nullable DhtPlan other) {
-        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, other,
-                withdrawn);
+        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, other, withdrawn, devices);
     }
 }

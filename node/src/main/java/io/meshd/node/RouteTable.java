@@ -3,16 +3,19 @@ package io.meshd.node;
 import io.meshd.identity.Prefix;
 import io.meshd.node.forwarding.AccessTable;
 import io.meshd.node.forwarding.DataPlane;
+import io.meshd.node.forwarding.DeviceRoutes;
 import io.meshd.node.forwarding.HostRoutes;
 import io.meshd.node.forwarding.OffloadPolicy;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.trust.policy.AccessPlan;
 import io.meshd.trust.policy.Parties;
+import io.meshd.tunnel.Routes;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +33,7 @@ final class RouteTable {
     private @Nullable HostRoutes host;
     private @Nullable AccessTable access;
     private List<Prefix> withdrawn = List.of();
+    private NodePlan.ForwardedDevices devices = NodePlan.ForwardedDevices.NONE;
     /** Computed when it is first asked for after a change. */
     private @Nullable OffloadPolicy offloadPolicy;
     /** The routes of each neighbour by its own state, regardless of other owners of the same prefix. */
@@ -55,7 +59,7 @@ final class RouteTable {
         }
         List<RouteView> plan = shared.choose(nowNanos, all).stream().map(SharedPrefixes.Owned::route).toList();
         dataPlane.publish(neighbours.forwarding(plan, own.settings(), withdrawn, host,
-                dataPlane.forwarding().destinations(), access));
+                dataPlane.forwarding().destinations(), access, deviceRoutes(plan)));
         List<RouteView> before = routes == null ? List.of() : routes;
         routes = plan;
         if (!plan.equals(before)) {
@@ -98,6 +102,9 @@ final class RouteTable {
      * the internet from other networks.
      */
     boolean mayOffload(Neighbour neighbour) {
+        if (dataPlane.forwarding().ofDevices().concern(neighbour)) {
+            return false;
+        }
         return access == null || access.isExempt(neighbour.tunnel.key()) || (!neighbour.isStock()
                 && !access.plan().isAwaited() && own.settings().prefixes().stream().allMatch(Parties::isNetwork));
     }
@@ -114,6 +121,35 @@ final class RouteTable {
                             .flatMap(one -> one.grant().prefixes().stream()).filter(Parties::isNetwork).toList());
         }
         return offloadPolicy;
+    }
+
+    /** Sets the devices, which the reader threads get with the next routes. */
+    void devices(NodePlan.ForwardedDevices now) {
+        devices = now;
+    }
+
+    private DeviceRoutes deviceRoutes(List<RouteView> plan) {
+        if (host == null || devices.keys().isEmpty()) {
+            return DeviceRoutes.NONE;
+        }
+        List<Prefix> local = host.prefixes().entrySet().stream().filter(one -> one.getValue() == HostRoutes.Network.OTHER)
+                .map(Map.Entry::getKey).toList();
+        Predicate<Prefix> isHidden = lan -> Parties.isNetwork(lan)
+                && local.stream().anyMatch(network -> Parties.contains(lan, network))
+                && own.settings().prefixes().stream().filter(Parties::isNetwork).noneMatch(lan::overlaps);
+        List<Routes.Route<Neighbour>> ofDevices = new ArrayList<>();
+        List<Routes.Route<Neighbour>> ofGateways = new ArrayList<>();
+        devices.lans().forEach((gateway, lans) -> lans.stream().filter(lan -> local.stream().anyMatch(lan::overlaps))
+                .forEach(lan -> ofGateways.add(new Routes.Route<>(lan, neighbours.of(gateway)))));
+        for (RouteView route : plan) {
+            Neighbour owner = route.active() ? neighbours.of(route.owner()) : null;
+            if (devices.keys().contains(route.owner()) && route.prefix().equals(Prefix.host(route.prefix().address()))) {
+                ofDevices.add(new Routes.Route<>(route.prefix(), owner));
+            } else if (owner != null && !owner.isStock() && owner.mapping == null && isHidden.test(route.prefix())) {
+                ofGateways.add(new Routes.Route<>(route.prefix(), owner));
+            }
+        }
+        return new DeviceRoutes(ofDevices, ofGateways);
     }
 
     /** Sets the routes of this host. */

@@ -40,6 +40,7 @@ import io.meshd.node.NodeSettings;
 import io.meshd.node.PeerGrant;
 import io.meshd.node.RelaySettings;
 import io.meshd.operator.cli.common.Version;
+import io.meshd.operator.plan.ComparedSetup;
 import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.NodeRecord;
@@ -66,6 +67,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -205,13 +207,22 @@ public final class ConfigurationSources implements AutoCloseable {
         Parties parties = MeshParties.of(policy, config, self, trust, grants);
         NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),
                 config.nat().stunServers(), config.policy().allowSignalingUpgrade(),
-                MeshParties.access(policy, parties, self, isExit), dht, map.withdrawn().of(self));
+                MeshParties.access(policy, parties, self, isExit), dht, map.withdrawn().of(self), forwardedDevices(setup, trust));
         return new Snapshot(setup, reading, trust, node, map, parties, overlays,
                 ExitGrants.of(config, setup.store(), ExitGrants.read(home.state().resolve(StateFiles.EXITS))),
                 Stream.concat(warnings.stream().map(Warning::of),
                         PolicyChecks.warnings(map, parties, trust, self, config.names().domain(), clock.instant())
                                 .stream())
                         .toList());
+    }
+
+    private static NodePlan.ForwardedDevices forwardedDevices(Setup setup, Trust trust) {
+        Set<TunnelKey> keys = trust.peers().stream().filter(Devices::isForwarded).map(TrustedPeer::tunnelKey)
+                .collect(Collectors.toSet());
+        return keys.isEmpty()
+                ? NodePlan.ForwardedDevices.NONE
+                : new NodePlan.ForwardedDevices(keys, Devices.leftOutLans(setup.store(),
+                        new ComparedSetup(setup.config(), trust, setup.identity().publicKey())));
     }
 
     private static RelaySettings relaySettings(Config config) {

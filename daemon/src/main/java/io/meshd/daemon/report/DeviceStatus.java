@@ -49,16 +49,14 @@ public final class DeviceStatus {
     public WhyReport why(DevicesReport.Device device, WhyReport home) {
         Party party = now.parties().member(device.name());
         boolean isGranted = party != null && !(party.addresses().isEmpty() && party.networks().isEmpty());
-        return new WhyReport(home.peer(), home.peerId(), new WhyReport.Verdict(home.verdict().cause(),
+        return home.with(new WhyReport.Verdict(home.verdict().cause(),
                 device.name() + " is a WireGuard device of " + home.peer() + ", where `meshd why " + device.name()
                         + "` says whether it is connected. " + home.verdict().text(),
                 isGranted
                         ? home.verdict().remedy()
                         : "This host has no route to " + device.name() + ": run `meshd approve " + home.peer()
                                 + "` with the --prefix of its devices from `meshd status`, on an "
-                                + "administrator, or else here."),
-                home.pathClass(), home.endpoint(), home.relay(), home.relayedAt(), home.mtuBytes(), home.nat(),
-                home.candidates(), home.relays(), home.decisions(), home.services(), home.queue());
+                                + "administrator, or else here."));
     }
 
     /** What the operator must do for this host's own devices. */
@@ -106,7 +104,7 @@ public final class DeviceStatus {
             DeviceProfile printed = Devices.isForwarded(peer) ? DeviceProfile.of(peer.entry()) : null;
             List<Prefix> lacking = printed == null
                     ? List.of()
-                    : printed.lacking(Devices.destinations(now.side(), peer.tunnelKey()));
+                    : printed.lacking(Devices.destinations(now.side(), peer.tunnelKey(), now.node().devices().lans()));
             if (!lacking.isEmpty()) {
                 outdated.computeIfAbsent(lacking, _ -> new ArrayList<>()).add(peer.name());
             }

@@ -7,6 +7,7 @@ import io.meshd.daemon.https.SiteLinks;
 import io.meshd.daemon.lan.PortMapper;
 import io.meshd.daemon.metrics.MetricsSnapshot;
 import io.meshd.daemon.packets.Pings;
+import io.meshd.daemon.report.DeviceEndpoints;
 import io.meshd.daemon.report.DeviceStatus;
 import io.meshd.daemon.report.DhtStatus;
 import io.meshd.daemon.report.ExitNodes;
@@ -237,6 +238,7 @@ final class ControlHandler implements NodeControl {
         List<Warning> warnings = StatusWarnings.of(node, reportBuilder, neighbours, log.present(),
                 Stream.of(StatusWarnings.ownExpiry(daemon.snapshot(), clock.instant()),
                         daemon.streams().warnings(neighbours), devices().warnings(),
+ deviceEndpoints(node, reportBuilder).warnings(neighbours),
                         takeovers.warnings(node, neighbours),
                         DhtStatus.warnings(ofDht, peers.alive() < peers.configured())).flatMap(List::stream).toList());
         return new StatusReport(daemon.program(), daemon.node(),
@@ -270,6 +272,10 @@ final class ControlHandler implements NodeControl {
     private PeersReport peers(MeshNode node, ReportBuilder reportBuilder) {
         return new PeersReport(reportBuilder.peers(trusted(node, reportBuilder),
                 new WhyReportBuilder(node, reportBuilder)::whyNot).peers(), devices().members());
+    }
+
+    private DeviceEndpoints deviceEndpoints(MeshNode node, ReportBuilder reportBuilder) {
+        return new DeviceEndpoints(daemon.snapshot(), node.inspection().ownEndpoints(), reportBuilder.nowNanos());
     }
 
     private DeviceStatus devices() {
@@ -381,7 +387,8 @@ final class ControlHandler implements NodeControl {
         String peer = device == null ? target : device.homeText();
         Optional<WhyReport> report = ask((node, reportBuilder) -> {
             NeighbourView view = find(node.neighbours(reportBuilder.nowNanos()), peer);
-            return Optional.ofNullable(view).map(found -> new WhyReportBuilder(node, reportBuilder).why(found));
+            return Optional.ofNullable(view).map(found -> deviceEndpoints(node, reportBuilder).amend(found,
+ new WhyReportBuilder(node, reportBuilder).why(found)));
         });
         if (report.isEmpty()) {
             throw noPeer(peer);

@@ -249,7 +249,10 @@ class ReloadIT {
                 () -> assertThat(beta.echo(gamma)).as("the round trip time").isNull()));
         all.put("relay.fallback_bytes_per_second",
                 new Change(alpha, base(alpha) + "[relay]\nfallback_bytes_per_second = 1\n",
-                () -> assertThat(beta.echo(gamma)).as("the round trip time").isNull()));
+                () -> assertEchoes(beta, gamma)));
+        // Only `peer add` reads it.
+        all.put("node.public_endpoint", new Change(beta, node + "public_endpoint = \"home.example:7\"\n",
+                () -> assertThat(beta.meshd("config", "show").out()).contains("home.example:7")));
         all.put("relay.listen_tcp", new Change(beta, node + "[relay]\nlisten_tcp = \"127.0.0.1:8443\"\n",
                 () -> assertThat(beta.host().run("ss", "-Hltn").out().replace("]", "")).contains("127.0.0.1:8443")));
         all.put("relay.tcp_address", new Change(beta,

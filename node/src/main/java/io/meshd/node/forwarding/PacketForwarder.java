@@ -82,6 +82,11 @@ public final class PacketForwarder {
             sink.stage(sleeper.tunnel, Arrays.copyOfRange(buffer, offset, offset + exact));
             return;
         }
+        routeTo(nowNanos, owner, buffer, offset, exact, mayWait, sink);
+    }
+
+    private void routeTo(long nowNanos, @Nullable Neighbour owner, byte[] buffer, int offset, int exact, boolean mayWait,
+            OutboundSink sink) {
         // A stock device without an endpoint must contact this host first. A node without one is searched for.
         if (owner == null || (owner.tunnel.isStock() && owner.tunnel.endpoint() == null)) {
             counters.routeMisses.increment();
@@ -327,6 +332,8 @@ public final class PacketForwarder {
         Neighbour owner = mapping == null || mapping.rewriteInbound(inner, at, exact)
                 ? forwarding.owner(inner, at, sender)
                 : null;
+        Neighbour next = mapping == null ? forwarding.ofDevices().nextHop(inner, at, sender) : null;
+        owner = next == null ? owner : forwarding.ofDevices().source(inner, at, sender);
         if (owner == null) {
             counters.dropped(DropReason.UNAUTHORIZED_SOURCE);
             plane.foreignSources().add(nowNanos, sender.key(), IpPacket.source(inner, at));
@@ -344,11 +351,11 @@ public final class PacketForwarder {
             counters.dropped(DropReason.MALFORMED);
             return;
         }
-        if (!forwarding.destinations().include(inner, at) || IpPacket.hasSourceRoute(inner, at, exact)) {
+        if ((next == null && !forwarding.destinations().include(inner, at)) || IpPacket.hasSourceRoute(inner, at, exact)) {
             refuse(nowNanos, DropReason.UNAUTHORIZED_DESTINATION, owner, inner, at, exact, sink);
             return;
         }
-        if (!mayTell(forwarding, sender, inner, at, exact)) {
+        if (!mayTell(forwarding, sender, next, inner, at, exact)) {
             counters.dropped(DropReason.UNRELATED_ICMP);
             return;
         }
@@ -369,19 +376,25 @@ public final class PacketForwarder {
         owner.packetsIn.increment();
         owner.lastFrom = from;
         plane.note(owner);
-        sink.opened(exact);
+        if (next == null) {
+            sink.opened(exact);
+        } else {
+            routeTo(nowNanos, next, inner, at, exact, false, sink.onward());
+        }
     }
 
     /**
      * Returns whether the packet is no ICMP error, or one about a packet that went from its receiver to the sender or to
      * somebody behind it. Otherwise a peer could change how this host reaches others, for example with small packets.
      */
-    private static boolean mayTell(Forwarding forwarding, Peer sender, byte[] inner, int at, int length) {
+    private static boolean mayTell(Forwarding forwarding, Peer sender, @Nullable Neighbour next, byte[] inner, int at, int length) {
         int quote = IcmpQuote.find(inner, at, length);
         return quote == IcmpQuote.NONE || (quote != IcmpQuote.FORBIDDEN
                 && IpPacket.sourceLow(inner, quote) == IpPacket.destinationLow(inner, at)
                 && IpPacket.sourceHigh(inner, quote) == IpPacket.destinationHigh(inner, at)
-                && forwarding.isSentTo(inner, quote, sender));
+                && (next == null
+? forwarding.isSentTo(inner, quote, sender)
+: forwarding.ofDevices().nextHop(inner, quote, next.tunnel) instanceof Neighbour back && back.tunnel == sender));
     }
 
     /** Refuses a packet by the rules. If it belongs to a connection, both ends get a reset. */

@@ -37,6 +37,10 @@ public record WhyReport(String peer, @Nullable String peerId, Verdict verdict,
         decisions = List.copyOf(decisions);
     }
 
+    public WhyReport with(Verdict other) {
+        return new WhyReport(peer, peerId, other, pathClass, endpoint, relay, relayedAt, mtuBytes, nat, candidates, relays, decisions, services, queue);
+    }
+
     /**
      * The explanation.
      *

@@ -1,6 +1,7 @@
 package io.meshd.operator.plan;
 
 import io.meshd.identity.AuthorizedKey;
+import io.meshd.identity.HostPort;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.trust.policy.Parties;
@@ -16,9 +17,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hasDns   whether the operator wants this host as its name server
  * @param isChosen whether the operator chose the {@code allowedIps}, which else follow the mesh
+ * @param endpoint a DNS name, or an address that was this host's own; null for any other, about which it cannot judge
  */
-public record DeviceProfile(int mtu, boolean hasDns, boolean isChosen, List<Prefix> allowedIps) {
-    private static final Pattern COMMENT = Pattern.compile("printed mtu=([0-9]{3,5})( dns)?( chosen)? allowed=(\\S+)");
+public record DeviceProfile(int mtu, boolean hasDns, boolean isChosen, List<Prefix> allowedIps,
+        @Nullable HostPort endpoint) {
+    private static final Pattern COMMENT = Pattern.compile("printed mtu=([0-9]{3,5})( dns)?( chosen)? allowed=(\\S+)(?: endpoint=(\\S+))?");
 
     public DeviceProfile {
         allowedIps = List.copyOf(allowedIps);
@@ -31,12 +34,17 @@ public record DeviceProfile(int mtu, boolean hasDns, boolean isChosen, List<Pref
         return allowed == null
                 ? null
                 : new DeviceProfile(Integer.parseInt(words.group(1)), words.group(2) != null, words.group(3) != null,
-                        allowed);
+ allowed, words.group(5) == null ? null : HostPort.parse(words.group(5)).orNull());
     }
 
     public String comment() {
         return "printed mtu=" + mtu + (hasDns ? " dns" : "") + (isChosen ? " chosen" : "") + " allowed="
-                + allowedIps.stream().distinct().map(Prefix::toString).collect(Collectors.joining(","));
+                + allowedIps.stream().distinct().map(Prefix::toString).collect(Collectors.joining(","))
+ + (endpoint == null ? "" : " endpoint=" + endpoint);
+    }
+
+    public DeviceProfile at(@Nullable HostPort other) {
+        return new DeviceProfile(mtu, hasDns, isChosen, allowedIps, other);
     }
 
     /** Whether the device sends packets for these addresses to this host. */

@@ -1,17 +1,23 @@
 package io.meshd.operator.plan;
 
+import io.meshd.config.TrustStore;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
+import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
+import io.meshd.trust.FileOrigin;
+import io.meshd.trust.GrantLimits;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -143,8 +149,10 @@ public final class Devices {
      * Returns the prefixes that a device sends to this node: all of the mesh except the device's own. They include the
      * whole ranges of derived addresses, so that the device also reaches hosts that join later. Default routes are left
      * out; the operator must ask for them.
+     *
+     * @param lans the result of {@link #leftOutLans}
      */
-    public static List<Prefix> destinations(ComparedSetup node, TunnelKey device) {
+    public static List<Prefix> destinations(ComparedSetup node, TunnelKey device, Map<PublicKey, List<Prefix>> lans) {
         TreeSet<Prefix> all = new TreeSet<>();
         OverlayAddresses ranges = node.config().tun().deriveFrom();
         if (ranges.v4() != null) {
@@ -154,6 +162,7 @@ public final class Devices {
             all.add(ranges.v6());
         }
         all.addAll(node.trust().ownPrefixes());
+        lans.values().forEach(all::addAll);
         node.trust().peers().stream().filter(peer -> !peer.tunnelKey().equals(device))
                 .forEach(peer -> all.addAll(peer.prefixes()));
         List<Prefix> outer = new ArrayList<>();
@@ -164,6 +173,23 @@ public final class Devices {
             }
         }
         return List.copyOf(outer);
+    }
+
+    /** The approved LANs that trust leaves out because this host is in them, by their gateways. Its devices are not. */
+    public static Map<PublicKey, List<Prefix>> leftOutLans(TrustStore store, ComparedSetup node) {
+        GrantLimits limits = new GrantLimits(node.config().tun().deriveFrom(), List.of());
+        List<Prefix> taken = Stream.concat(node.trust().ownPrefixes().stream(),
+                node.trust().peers().stream().flatMap(peer -> peer.prefixes().stream()))
+                .filter(prefix -> !prefix.isDefaultRoute()).toList();
+        Map<PublicKey, List<Prefix>> lans = new TreeMap<>();
+        for (TrustEntry entry : store.entries()) {
+            FileOrigin origin = store.described(entry).origin();
+            if (origin != null && !origin.leftOut().isEmpty() && entry.key() instanceof AuthorizedKey.Member gateway) {
+                lans.put(gateway.key(), origin.leftOut().stream().filter(lan -> !lan.isDefaultRoute()
+                        && limits.allows(lan) && taken.stream().noneMatch(lan::overlaps)).sorted().toList());
+            }
+        }
+        return lans;
     }
 
     private static boolean contains(Prefix range, Prefix prefix) {

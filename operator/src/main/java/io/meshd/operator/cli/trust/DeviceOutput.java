@@ -1,5 +1,6 @@
 package io.meshd.operator.cli.trust;
 
+import io.meshd.config.Setup;
 import io.meshd.config.TrustStore;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
@@ -7,6 +8,7 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PresharedKey;
+import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
@@ -24,7 +26,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.apache.commons.cli.Option;
 import org.jspecify.annotations.Nullable;
 
@@ -81,24 +85,30 @@ final class DeviceOutput {
         }
         int mtu = node.config().tun().mtu();
         DeviceProfile last = Objects.requireNonNullElse(DeviceProfile.of(device),
-                new DeviceProfile(isApp ? MOBILE_MTU : mtu, isApp, false, List.of()));
+                new DeviceProfile(isApp ? MOBILE_MTU : mtu, isApp, false, List.of(), null));
         List<Prefix> chosen = invocation.has(EXIT)
                 ? Prefix.DEFAULT_ROUTES
                 : last.isChosen() && !invocation.has(ALLOWED) ? last.allowedIps() : allowed(invocation);
         return new DeviceProfile(Math.min(mtu, last.mtu()),
                 !invocation.has(NO_DNS) && (last.hasDns() || invocation.has(DNS) || invocation.has(EXIT)),
-                !chosen.isEmpty(), chosen.isEmpty() ? Devices.destinations(node, device.tunnelKey()) : chosen);
+                !chosen.isEmpty(), chosen.isEmpty() ? Devices.destinations(node, device.tunnelKey(), ownLans(invocation, node)) : chosen,
+ last.endpoint());
+    }
+
+    private static Map<PublicKey, List<Prefix>> ownLans(Invocation invocation, ComparedSetup node)
+            throws CommandException {
+        return Devices.leftOutLans(Setup.store(invocation.home(), node.config(), node.key()), node);
     }
 
     /**
      * Returns the configuration.
      *
-     * @param endpointOption the option that names this node's endpoint
-     * @param privateKey     in base64; null if only the device has it
+     * @param endpoint   that of this node; null if it is not known
+     * @param privateKey in base64; null if only the device has it
      */
-    String text(DeviceProfile profile, String endpointOption, @Nullable String privateKey)
+    String text(DeviceProfile profile, @Nullable NodeEndpoint endpoint, @Nullable String privateKey)
             throws CommandException, IOException {
-        DevicePlan plan = DevicePlan.of(node, device, profile, endpoint(endpointOption));
+        DevicePlan plan = DevicePlan.of(node, device, profile, endpoint == null ? null : endpoint.hostPort());
         if (profile.hasDns() && plan.dns().isEmpty()) {
             invocation.note(device.name() + " gets no name server. That needs names.enabled, "
                     + "and an address of this host in AllowedIPs");
@@ -125,20 +135,33 @@ final class DeviceOutput {
         return allowed;
     }
 
-    private @Nullable String endpoint(String option) throws CommandException {
+    /** Chooses the endpoint: that of the option, of the configuration, the device's last DNS name, or what others see. */
+    static @Nullable NodeEndpoint endpoint(Invocation invocation, ComparedSetup node, DeviceProfile profile, String option)
+            throws CommandException {
         String given = invocation.value(option);
-        if (given != null) {
-            return invocation.parsed(option, given, HostPort::parse).toString();
-        }
-        NodeEndpoint endpoint = NodeEndpoint.find(invocation, node, option);
+        HostPort last = profile.endpoint();
+        HostPort chosen = given != null
+                ? invocation.parsed(option, given, HostPort::parse)
+                : Optional.ofNullable(node.config().node().publicEndpoint())
+                        .orElse(last != null && last.address() == null ? last : null);
+        NodeEndpoint endpoint = chosen == null
+                ? NodeEndpoint.find(invocation, node, option)
+                : NodeEndpoint.chosen(invocation, chosen);
         if (endpoint == null) {
             invocation.warn("this host knows no address where the device can reach it: give --" + option);
             return null;
         }
         if (endpoint.reachabilityWarning() != null) {
             invocation.warn(endpoint.reachabilityWarning());
+            NodeEndpoint.publicMember(invocation).ifPresent(name -> invocation
+                    .note(name + " has a public address or a mapped port: you can run `meshd peer add` there instead"));
         }
-        return endpoint.hostPort();
+        if (endpoint.kind() == NodeEndpoint.Kind.OF_PROVIDER) {
+            invocation.warn("your provider may change the address in " + endpoint.hostPort() + ", and WireGuard apps do "
+                    + "not follow it: set node.public_endpoint to a dynamic DNS name. Otherwise the device then loses "
+                    + "the mesh" + (profile.hasDns() ? ", and without --no-dns also all DNS names" : ""));
+        }
+        return endpoint;
     }
 
     /** Prints the configuration, or writes it to the file that the command line names. */

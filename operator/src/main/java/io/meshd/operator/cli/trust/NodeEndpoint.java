@@ -10,7 +10,12 @@ import io.meshd.operator.control.ControlException;
 import io.meshd.operator.control.ControlRequest;
 import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.NetcheckReport;
+import io.meshd.operator.control.SessionsReport;
+import io.meshd.operator.control.StatusReport;
 import io.meshd.operator.plan.ComparedSetup;
+import io.meshd.operator.plan.DeviceProfile;
+import io.meshd.protocol.MappingBehaviour;
+import io.meshd.protocol.PathClass;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -19,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +34,17 @@ import org.jspecify.annotations.Nullable;
  * @param hostPort            HOST:PORT
  * @param reachabilityWarning why a device in another network may not reach it, and what helps; null if it can
  */
-record NodeEndpoint(String hostPort, @Nullable String reachabilityWarning) {
+record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWarning) {
+    /** What this host knows about the address. */
+    enum Kind {
+        /** A DNS name, or the host's own public IPv4 address. */
+        LASTING,
+        /** That of a NAT, or in an IPv6 prefix. Many providers change both. */
+        OF_PROVIDER,
+        /** A local address, or one of the operator at which nobody sees this host. */
+        OTHER
+    }
+
     /** Addresses that are valid only inside one network: RFC 1918, RFC 6598, RFC 4193. */
     private static final List<Prefix> INSIDE = Stream
             .of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10",
@@ -37,7 +53,10 @@ record NodeEndpoint(String hostPort, @Nullable String reachabilityWarning) {
 
     /** Whether a device that the node has not contacted can reach it; the best is first. */
     private enum Reach {
-        OPEN, MAPPED, UNKNOWN, CLOSED
+        OPEN, MAPPED, UNKNOWN,
+        CLOSED,
+        /** Mostly the NAT of a carrier, which forwards no port. */
+        SYMMETRIC
     }
 
     private record Seen(String hostPort, IpAddress address, boolean isLocal, Reach reach,
@@ -67,19 +86,69 @@ record NodeEndpoint(String hostPort, @Nullable String reachabilityWarning) {
             return null;
         }
         String hostPort = text(own, port);
-        return new NodeEndpoint(hostPort,
+        return new NodeEndpoint(hostPort, Kind.OTHER,
                 "the address of this host on the internet is unknown, so the endpoint is its local address "
                         + hostPort + ": for a device in another network, give a reachable one with --" + option
                         + " HOST:PORT");
     }
 
+    /** An endpoint that the operator has named. */
+    static NodeEndpoint chosen(Invocation invocation, HostPort at) throws CommandException {
+        IpAddress address = at.address();
+        Kind kind = address == null ? Kind.LASTING : Kind.OTHER;
+        try {
+            StatusReport status = invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class);
+            if (address != null && isPublic(at.toString()) && status.publicEndpoints().stream()
+                    .anyMatch(seen -> address.equals(HostPort.parse(seen).orThrow().address()))) {
+                kind = status.nat().mapping() == MappingBehaviour.NONE ? Kind.LASTING : Kind.OF_PROVIDER;
+            }
+        } catch (IOException | ControlException _) {
+            // Only a running daemon knows the public address.
+        }
+        return new NodeEndpoint(at.toString(), kind, null);
+    }
+
+    /** The profile of a device whose configuration has this endpoint. */
+    static DeviceProfile noted(DeviceProfile profile, @Nullable NodeEndpoint endpoint) {
+        return profile
+                .at(endpoint == null || endpoint.kind == Kind.OTHER ? null : HostPort.parse(endpoint.hostPort).orNull());
+    }
+
+    /** The name of a peer that strangers reach over IPv4, if there is one. */
+    static Optional<String> publicMember(Invocation invocation) throws CommandException {
+        Set<String> openKinds = Set.of("seed", "local", "port_mapped", "record");
+        try {
+            return invocation.daemon().ask(ControlRequest.Simple.SESSIONS, SessionsReport.class).sessions().stream()
+                    .filter(session -> session.pathClass() == PathClass.DIRECT && session.candidates().stream()
+                            .anyMatch(path -> openKinds.contains(path.kind()) && isPublic(path.endpoint())
+                                    && !path.endpoint().startsWith("[")))
+                    .map(SessionsReport.Session::peer).findFirst();
+        } catch (IOException | ControlException _) {
+            return Optional.empty();
+        }
+    }
+
+    private static boolean isPublic(String endpoint) {
+        HostPort hostPort = HostPort.parse(endpoint).orNull();
+        IpAddress address = hostPort == null ? null : hostPort.address();
+        return address != null && !address.toInetAddress().isLoopbackAddress()
+                && !address.toInetAddress().isLinkLocalAddress()
+                && INSIDE.stream().noneMatch(range -> range.contains(address));
+    }
+
     /** Returns the endpoint seen by other hosts that a device can reach best; null if no host has seen one. */
     static @Nullable NodeEndpoint seen(NetcheckReport report, int port, String option) {
-        Seen best = report.publicEndpoints().stream().flatMap(one -> seen(report, one).stream())
+        // Nobody may have used IPv6 yet.
+        Stream<NetcheckReport.PublicEndpoint> ownV6 = report.families().getLast().addresses().stream()
+                .filter(_ -> report.families().getFirst().nat().mapping().isDependent())
+                .map(address -> new NetcheckReport.PublicEndpoint("[" + address + "]:" + port, "local", List.of(), 0));
+        Seen best = Stream.concat(report.publicEndpoints().stream(), ownV6).flatMap(one -> seen(report, one).stream())
                 .min(Comparator.comparing(Seen::reach).thenComparing(one -> one.address.isV6())).orElse(null);
         return best == null
                 ? null
-                : new NodeEndpoint(best.hostPort, withDht(reachabilityWarning(best, port, option), report.dht()));
+                : new NodeEndpoint(best.reach == Reach.SYMMETRIC ? text(best.address, port) : best.hostPort,
+                        best.isLocal && !best.address.isV6() ? Kind.LASTING : Kind.OF_PROVIDER,
+                        withDht(reachabilityWarning(best, port, option), report.dht()));
     }
 
     private static @Nullable String withDht(@Nullable String warning, @Nullable DhtReport dht) {
@@ -91,7 +160,7 @@ record NodeEndpoint(String hostPort, @Nullable String reachabilityWarning) {
     private static Optional<Seen> seen(NetcheckReport report, NetcheckReport.PublicEndpoint one) {
         HostPort hostPort = HostPort.parse(one.endpoint()).orNull();
         IpAddress address = hostPort == null ? null : hostPort.address();
-        if (address == null || INSIDE.stream().anyMatch(range -> range.contains(address))) {
+        if (address == null || !isPublic(one.endpoint())) {
             return Optional.empty();
         }
         NetcheckReport.Family family = report.families().get(address.isV6() ? 1 : 0);
@@ -105,6 +174,9 @@ record NodeEndpoint(String hostPort, @Nullable String reachabilityWarning) {
             if (mapping.external().equals(one.endpoint())) {
                 return mapping.confirmed() ? Reach.OPEN : Reach.MAPPED;
             }
+        }
+        if (!isLocal && family.nat().mapping().isDependent()) {
+            return Reach.SYMMETRIC;
         }
         String filtering = family.nat().filtering();
         if (filtering.equals("endpoint_independent")) {
@@ -122,6 +194,11 @@ record NodeEndpoint(String hostPort, @Nullable String reachabilityWarning) {
         if (seen.reach == Reach.OPEN || seen.reach == Reach.MAPPED) {
             return null;
         }
+        if (seen.reach == Reach.SYMMETRIC) {
+            return "this host is behind a symmetric NAT, so the device reaches " + text(seen.address, port) + " only if "
+                    + "that NAT forwards UDP port " + port + " to this host. Carrier-grade NATs do not: then add the "
+                    + "device on a host that it can reach";
+        }
         String what = seen.isLocal ? "the firewall" : "the router";
         String why = seen.reach == Reach.CLOSED
                 ? what + " accepts packets only from addresses that this host has contacted, so the device gets no "
@@ -133,7 +210,8 @@ record NodeEndpoint(String hostPort, @Nullable String reachabilityWarning) {
                 ? ": let it accept UDP port " + port + " to this host"
                 : ": let it forward UDP port " + port + " to " + source + ", and give --" + option + " "
                         + text(seen.address, port))
-                + ", or add the device on a host that it can reach";
+                + ", or add the device on a host that it can reach"
+                + (seen.address.isV6() ? ". This endpoint works only while the device has IPv6" : "");
     }
 
     private static String text(IpAddress address, int port) {

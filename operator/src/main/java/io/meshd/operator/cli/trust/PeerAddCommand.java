@@ -114,7 +114,7 @@ public final class PeerAddCommand implements Command {
                 CommandSpec.value(ENDPOINT, "HOST:PORT",
                         "address of the device; default: the device contacts this host"),
                 CommandSpec.value(NODE_ENDPOINT, "HOST:PORT",
-                        "for a new key: address where the device reaches this host")));
+                        "for a new key: where the device reaches this host; default: node.public_endpoint")));
         options.addAll(DeviceOutput.options());
         return options;
     }
@@ -183,18 +183,20 @@ public final class PeerAddCommand implements Command {
                     prefixes, secret != null);
             DeviceProfile profile = DeviceOutput.profile(invocation, node, present == null ? entry : present,
                     given == null);
-            entry = made == null ? entry : entry.withComment(profile.comment());
+            
             if (entry.forwarded()) {
                 DeviceReach.requireRoom(node, name, entry.prefixesHere());
             }
             DeviceFiles.check(invocation, files, entry, former);
+            NodeEndpoint endpoint = made == null ? null : DeviceOutput.endpoint(invocation, node, profile, NODE_ENDPOINT);
+            entry = made == null ? entry : entry.withComment(NodeEndpoint.noted(profile, endpoint).comment());
             boolean isDecided = mesh.enter(entry, former);
             DeviceFiles.write(invocation, files, entry, secret);
             if (returns) {
                 invocation.note("the trust file of " + name
                         + " was missing, and is written again, without its former preshared key or port rules");
             }
-            tell(invocation, files, entry, made, profile,
+            tell(invocation, files, entry, made, profile, endpoint,
                     Devices.announced(node.trust(), node.config().tun().deriveFrom()));
             if (isDecided) {
                 mesh.tell(key);
@@ -375,7 +377,7 @@ public final class PeerAddCommand implements Command {
     }
 
     private static void tell(Invocation invocation, TrustFiles files, AuthorizedKey.Stock entry,
-            @Nullable TunnelPrivateKey made, DeviceProfile profile, List<Prefix> announced)
+            @Nullable TunnelPrivateKey made, DeviceProfile profile, @Nullable NodeEndpoint endpoint, List<Prefix> announced)
             throws CommandException, IOException, InterruptedException {
         Path file = files.file(entry.name());
         ComparedSetup node = files.side();
@@ -384,7 +386,7 @@ public final class PeerAddCommand implements Command {
             throw CommandException.failed(entry.name() + " is not trusted: see `meshd doctor`");
         }
         DeviceOutput output = new DeviceOutput(invocation, node, device);
-        String text = made == null ? null : configuration(output, profile, made);
+        String text = made == null ? null : configuration(output, profile, endpoint, made);
         if (invocation.isJson()) {
             Map<String, @Nullable Object> document = document(entry.name(), entry.tunnelKey(), entry.prefixes(), file);
             document.compute("config", (_, _) -> text);
@@ -420,11 +422,11 @@ public final class PeerAddCommand implements Command {
         }
     }
 
-    private static String configuration(DeviceOutput output, DeviceProfile profile, TunnelPrivateKey made)
+    private static String configuration(DeviceOutput output, DeviceProfile profile, @Nullable NodeEndpoint endpoint, TunnelPrivateKey made)
             throws CommandException, IOException {
         byte[] secret = made.copyOfSecret();
         try {
-            return output.text(profile, NODE_ENDPOINT, Base64.getEncoder().encodeToString(secret));
+            return output.text(profile, endpoint, Base64.getEncoder().encodeToString(secret));
         } finally {
             Arrays.fill(secret, (byte) 0);
         }

@@ -35,7 +35,7 @@ public final class PeerConfigCommand implements Command {
     public CommandSpec spec() {
         List<Option> options = new ArrayList<>(List.of(
                 CommandSpec.value(ENDPOINT, "HOST:PORT",
-                        "address where the device reaches this host; default: the one that others see"),
+                        "where the device reaches this host; default: node.public_endpoint, or what others see"),
                 CommandSpec.value(PRIVATE_KEY, "FILE", "private key of the device, as `wg genkey` prints it")));
         options.addAll(DeviceOutput.options());
         return CommandSpec.of("peer config", "Print the configuration for a WireGuard device, as for wg-quick.")
@@ -67,7 +67,10 @@ public final class PeerConfigCommand implements Command {
                             + "says so, and " + file
                             + " cannot be changed: run this as root, for a device from `meshd peer add`");
         }
-        String text = output.text(profile, ENDPOINT, privateKey(invocation, device));
+        String privateKey = privateKey(invocation, device);
+        NodeEndpoint endpoint = DeviceOutput.endpoint(invocation, files.side(), profile, ENDPOINT);
+        profile = NodeEndpoint.noted(profile, endpoint);
+        String text = output.text(profile, endpoint, privateKey);
         if (asJson) {
             Map<String, Object> document = new LinkedHashMap<>();
             document.put("name", device.name());

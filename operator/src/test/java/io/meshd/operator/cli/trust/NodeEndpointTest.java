@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which endpoint is written into a device's configuration, and the warning about it for the operator. */
 final class NodeEndpointTest {
@@ -64,7 +66,7 @@ final class NodeEndpointTest {
     void mappedPortIsTakenBeforeWhatOthersSaw() {
         for (boolean confirmed : new boolean[]{false, true}) {
             assertThat(endpoint("address_and_port_dependent", List.of(mapping(confirmed)), seen(OUTSIDE, "reflexive"),
-                    seen("11.22.33.1:51821", "port_mapped"))).isEqualTo(new NodeEndpoint("11.22.33.1:51821", null));
+                    seen("11.22.33.1:51821", "port_mapped"))).isEqualTo(new NodeEndpoint("11.22.33.1:51821", NodeEndpoint.Kind.OF_PROVIDER, null));
         }
     }
 
@@ -79,5 +81,21 @@ final class NodeEndpointTest {
     @Test
     void addressOfTheLocalNetworkIsNoPlaceOutside() {
         assertThat(endpoint("unknown", List.of(), seen("192.168.1.7:51821", "local"))).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"fd00::7, 11.22.33.1:51821, symmetric NAT", "2001:db8::7, [2001:db8::7]:51821, has IPv6"})
+    void portOfASymmetricNatIsNeverWritten(String ownV6, String expected, String warning) {
+        NetcheckReport.Nat symmetric = new NetcheckReport.Nat(MappingBehaviour.ADDRESS_AND_PORT_DEPENDENT, "unknown", 0,
+                List.of(), "");
+        NodeEndpoint found = NodeEndpoint.seen(new NetcheckReport(
+                List.of(new NetcheckReport.Family("ipv4", true, null, List.of(), true, null, null, symmetric),
+                        new NetcheckReport.Family("ipv6", true, null, List.of(ownV6), true, null, null,
+                                family("ipv6", "unknown").nat())),
+                List.of(seen(OUTSIDE, "reflexive")), new NetcheckReport.PortMapping(true, List.of(), List.of()),
+                List.of(), List.of(), List.of(), 120, null), 51_821, "endpoint");
+
+        assertThat(found.hostPort()).isEqualTo(expected);
+        assertThat(found.reachabilityWarning()).contains(warning).doesNotContain("40007");
     }
 }
