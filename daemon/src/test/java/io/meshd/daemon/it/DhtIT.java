@@ -4,11 +4,13 @@ import static io.meshd.daemon.lab.LabAssertions.assertFails;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.daemon.lab.DhtSwarm;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
+import io.meshd.daemon.lab.ReleasedMeshd;
 import io.meshd.daemon.lab.Router;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.testing.Needs;
@@ -127,6 +129,49 @@ class DhtIT {
 
         type(alpha, "dht off").orThrow();
         await(MEETING, () -> assertThat(laptop.json("status").at("/nat/dht/state").asText()).isEqualTo("off"));
+    }
+
+    @Test
+    @Tag("nightly")
+    void memberRelaysBetweenANewcomerAndItsInviterUntilThatIsTurnedOff() throws IOException {
+        MeshdHost alpha = home("alpha", NatKind.SYMMETRIC_RANDOM);
+        MeshdHost beta = home("beta", NatKind.PORT_RESTRICTED);
+        MeshdHost gamma = home("gamma", NatKind.SYMMETRIC_RANDOM);
+        join(alpha, beta, "");
+
+        type(gamma, "join " + type(alpha, "invite --dht").orThrow().out().strip()).orThrow();
+
+        await(MEETING, () -> assertSucceeds(gamma.ping(alpha.overlay(false))));
+        assertThat(type(beta, "status").out()).containsPattern("relay for +\\w+ and \\w+ \\(as fallback\\)");
+        assertFails(type(beta, "fallback-relays off"));
+        type(alpha, "fallback-relays off").orThrow();
+        await(MEETING, () -> assertFails(gamma.ping(alpha.overlay(false))));
+        type(alpha, "fallback-relays on").orThrow();
+        awaitMeeting("fallback relays again", gamma, alpha);
+    }
+
+    @Test
+    @Tag("nightly")
+    void hostOfTheEarlierVersionIsFoundAndThenSaidToBeOffline() throws IOException {
+        assumeTrue(ReleasedMeshd.Version.CERTIFICATES.isThere(), ReleasedMeshd.MISSING);
+        MeshdHost alpha = home("alpha", NatKind.PORT_RESTRICTED);
+        MeshdHost beta = home("beta", NatKind.PORT_RESTRICTED);
+        ReleasedMeshd earlier = new ReleasedMeshd(ReleasedMeshd.Version.CERTIFICATES, beta.host());
+        join(alpha, beta, "");
+        type(beta, "down").orThrow();
+        renumber(alpha, beta);
+
+        earlier.meshd("up", "--detach");
+
+        awaitMeeting("an earlier version", alpha, beta);
+        renumber(alpha, beta);
+        awaitMeeting("its new address", alpha, beta);
+        earlier.meshd("down");
+        type(alpha, "down").orThrow();
+        alpha.up();
+        await(MEETING, () -> assertThat(type(alpha, "why beta").out().replaceAll("\\s+", " "))
+                .contains("probably offline").doesNotContain("firewall"));
+        assertThat(type(alpha, "doctor").out()).doesNotContain("--seed", "beta can relay", "meshd trust");
     }
 
     @Test

@@ -38,7 +38,7 @@ final class VerdictCheck {
         List<String> faults = Stream.concat(missing.map(words -> "lacks " + words), FACTS.keySet().stream()
                 .filter(fact -> text.contains(fact) && !FACTS.get(fact).test(host, peer))).sorted().toList();
         if (!faults.isEmpty()) {
-            System.out.println("DIAG " + faults + " " + text + " @" + host + " " + story.get());
+            throw new AssertionError(faults + " in what " + host + " says: " + text + " " + story.get());
         }
         return 1;
     }

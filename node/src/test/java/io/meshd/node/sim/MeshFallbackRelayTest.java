@@ -1,0 +1,128 @@
+package io.meshd.node.sim;
+
+import static io.meshd.node.sim.SimulatedNetwork.MILLI;
+import static io.meshd.node.sim.SimulatedNetwork.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.node.RelaySettings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Members that are not marked as relays carry packets as a last resort. */
+class MeshFallbackRelayTest {
+    /** The link between alpha and gamma is cut, and no relay is marked. */
+    private static void run(String name, Consumer<RelayedMesh> scenario) {
+        Simulation.run("fallback-" + name, 1, network -> {
+            RelayedMesh mesh = new RelayedMesh(network, 2);
+            mesh.relays.forEach(relay -> relay.offerFallback(true));
+            mark(mesh, List.of());
+            scenario.accept(mesh);
+        });
+    }
+
+    private static void mark(RelayedMesh mesh, List<SimulatedHost> marked) {
+        for (SimulatedHost end : List.of(mesh.alpha, mesh.gamma)) {
+            end.trustOnly(mesh.network.hosts().stream().filter(other -> other != end)
+                    .map(other -> other.asMember(marked.contains(other))).toList());
+        }
+    }
+
+    /** Lets packets flow, and returns whether they arrive in the end. */
+    private static boolean talks(RelayedMesh mesh, int seconds) {
+        SimulatedFlow.between(mesh.network, mesh.alpha, mesh.gamma, seconds * SECOND, 100 * MILLI);
+        mesh.network.run(seconds * SECOND);
+        return mesh.alpha.reaches(mesh.gamma, SECOND) && mesh.gamma.reaches(mesh.alpha, SECOND);
+    }
+
+    private static List<SimulatedHost> serving(RelayedMesh mesh) {
+        return mesh.relays.stream().filter(relay -> !relay.node().inspection().servedChannels().isEmpty()).toList();
+    }
+
+    @Test
+    void anotherMemberTakesOverUntilADirectPathWorks() {
+        run("order", mesh -> {
+            mesh.start();
+            assertThat(talks(mesh, 5)).isTrue();
+
+            SimulatedHost first = mesh.relayInUse(mesh.alpha, mesh.gamma);
+            first.crash();
+            assertThat(talks(mesh, 20)).isTrue();
+
+            first.start();
+            mesh.network.mend(mesh.alpha, mesh.gamma);
+            assertThat(talks(mesh, 120)).isTrue();
+            assertThat(serving(mesh)).isEmpty();
+        });
+    }
+
+    @Test
+    void slowerMarkedRelayComesFirst() {
+        run("marked", mesh -> {
+            SimulatedHost far = mesh.relays.getLast();
+            Stream.of(mesh.alpha, mesh.gamma)
+                    .forEach(end -> mesh.network.conditions(end, far, LinkConditions.CLEAN.withDelay(50 * MILLI, 0)));
+            mesh.start();
+            assertThat(talks(mesh, 5)).isTrue();
+
+            mark(mesh, List.of(far));
+
+            assertThat(talks(mesh, 10)).isTrue();
+            assertThat(serving(mesh)).containsExactly(far);
+        });
+    }
+
+    @Test
+    void noMemberIsAskedBesideADirectPath() {
+        run("direct", mesh -> {
+            mesh.network.mend(mesh.alpha, mesh.gamma);
+            mesh.start();
+
+            assertThat(talks(mesh, 10)).isTrue();
+            assertThat(serving(mesh)).isEmpty();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"not offered", "not serving", "relays not allowed", "trusted by hand"})
+    void refusalEndsIt(String refusal) {
+        run("refused", mesh -> {
+            mesh.start();
+            assertThat(talks(mesh, 5)).isTrue();
+
+            mesh.relays.forEach(switch (refusal) {
+                case "not offered" -> relay -> relay.offerFallback(false);
+                case "not serving" -> relay -> relay.relaying(RelaySettings.GUEST);
+                case "relays not allowed" -> _ -> mesh.gamma.relaying(new RelaySettings(false, false, 0, 0));
+                default -> mesh.gamma::trust;
+            });
+
+            assertThat(talks(mesh, 20)).isFalse();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 10, 200", "true, 1000, 1000"})
+    void rateIsLimitedUnlessTheRelayIsMarked(boolean isMarked, int least, int most) {
+        run("rate", mesh -> {
+            mesh.relays.forEach(relay -> relay.relaying(new RelaySettings(true, true, 32, 0, null, null, 80_000)));
+            mark(mesh, isMarked ? mesh.relays : List.of());
+            mesh.start();
+            assertThat(talks(mesh, 5)).isTrue();
+
+            List<SentPacket> sent = new ArrayList<>();
+            while (sent.size() < 1_000) {
+                sent.add(mesh.alpha.send(mesh.gamma, mesh.gamma.overlay(false), 1_000));
+                mesh.network.run(MILLI);
+            }
+            mesh.network.run(SECOND);
+
+            assertThat(sent).filteredOn(SentPacket::hasArrived).hasSizeBetween(least, most);
+        });
+    }
+}

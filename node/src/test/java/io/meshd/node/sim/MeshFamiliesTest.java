@@ -1,0 +1,38 @@
+package io.meshd.node.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.testing.SuccessRate;
+import io.meshd.testing.TestSeeds;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** In generated families, hosts connect whenever a way exists. {@code -Dmeshd.runs=1000} runs as many stories. */
+class MeshFamiliesTest {
+    private static final System.Logger LOG = System.getLogger(MeshFamiliesTest.class.getName());
+    private static final int PAIRS_PER_LATE_ONE = 200;
+    /** A story has about twenty pairs, so a single one can only be judged by whether any of them is late. */
+    private static final int PUNCTUAL_STORIES_PERCENT = 95;
+
+    private static void requireInTime(LongStream seeds) {
+        FamilyJudge.Tally tally = new FamilyJudge.Tally();
+        Simulation.run("family", seeds, network -> new FamilyStory(network, tally).run());
+        LOG.log(System.Logger.Level.INFO, tally.toString());
+        SuccessRate.assertMostly(PUNCTUAL_STORIES_PERCENT,
+                () -> assertThat(tally.late).hasSizeLessThanOrEqualTo(tally.pairs / PAIRS_PER_LATE_ONE));
+    }
+
+    @Test
+    @Tag("long")
+    void pairsConnectInTimeOrAreToldWhyNot() {
+        requireInTime(TestSeeds.of(4, 22));
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("nightly")
+    void pairsOfManyFamiliesConnectInTime() {
+        requireInTime(TestSeeds.of(100));
+    }
+}

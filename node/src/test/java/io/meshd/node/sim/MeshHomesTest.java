@@ -1,0 +1,167 @@
+package io.meshd.node.sim;
+
+import static io.meshd.node.sim.DhtHomes.DAY;
+import static io.meshd.node.sim.DhtHomes.HOUR;
+import static io.meshd.node.sim.DhtHomes.MINUTE;
+import static io.meshd.node.sim.SimulatedNetwork.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.identity.Prefix;
+import io.meshd.nat.dht.NodeId;
+import io.meshd.nat.dht.SlotKey;
+import io.meshd.node.sim.DhtHomes.Gate;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.SlotSecret;
+import io.meshd.testing.SuccessRate;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Situations of homes without a public host that {@link FamilyStory} makes seldom or never. */
+@Tag("long")
+class MeshHomesTest {
+    private static void run(String name, Consumer<DhtHomes> scenario) {
+        Simulation.run("homes-" + name, 1, network -> scenario.accept(new DhtHomes(network)));
+    }
+
+    private static void requireMeeting(DhtHomes homes, SimulatedHost from, SimulatedHost to) {
+        SuccessRate.assertInTime(from + " and " + to, homes.timeToReach(from, to), 2 * MINUTE);
+    }
+
+    private static SimulatedHost joined(Family family, String name, Gate gate) {
+        SimulatedHost host = family.homes.home(name, gate);
+        long _ = family.join(host);
+        requireMeeting(family.homes, host, family.administrator);
+        family.network.run(MINUTE);
+        return host;
+    }
+
+    private static void renumber(SimulatedHost... hosts) {
+        Stream.of(hosts).forEach(host -> DhtHomes.router(host).renumber());
+    }
+
+    @Test
+    void newcomerReachesAnInviterBehindAnotherSymmetricNatThroughAMember() {
+        run("newcomer", homes -> {
+            Family family = new Family(homes, homes.home("alpha", Gate.HARD));
+            SimulatedHost beta = joined(family, "beta", Gate.EASY);
+
+            SimulatedHost gamma = joined(family, "gamma", Gate.HARD);
+
+            assertThat(gamma.view(family.administrator).endpoint())
+                    .isEqualTo(new Endpoint.Relayed(beta.key, family.administrator.key));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 200})
+    void membersMeetThatWereNeverOnlineTogether(int minutesLater) {
+        run("strangers", homes -> {
+            Family family = new Family(homes, homes.home("alpha", Gate.EASY));
+            SimulatedHost beta = joined(family, "beta", Gate.EASY);
+            beta.crash();
+            SimulatedHost gamma = joined(family, "gamma", Gate.EASY);
+            gamma.crash();
+            homes.network.run(3 * HOUR);
+            beta.start();
+            homes.network.await(DhtHomes.PATIENCE_NANOS, "the log", () -> beta.trusts(gamma));
+            family.administrator.crash();
+            renumber(gamma);
+            homes.network.run(minutesLater * MINUTE);
+
+            gamma.start();
+
+            requireMeeting(homes, gamma, beta);
+        });
+    }
+
+    /** A board without a battery continues at the time at which it stopped, or begins long before. */
+    @ParameterizedTest
+    @CsvSource({"21, 21", "0, 21", "21, 3000"})
+    void hostWithAnOldClockFindsItsExitNode(int daysOffline, int daysBehind) {
+        run("clock", homes -> {
+            SimulatedHost exit = homes.home("exit", Gate.EASY);
+            SimulatedHost board = homes.home("board", Gate.EASY);
+            exit.claim(Stream.concat(exit.settings().prefixes().stream(), Prefix.DEFAULT_ROUTES.stream()).toList());
+            homes.settle(exit, board);
+            Stream.of(exit, board).forEach(SimulatedHost::crash);
+            homes.network.run(daysOffline * DAY);
+            renumber(exit, board);
+            exit.start();
+            homes.network.run(3 * HOUR);
+            board.setWallClockBack(daysBehind * DAY);
+
+            board.start();
+
+            requireMeeting(homes, board, exit);
+        });
+    }
+
+    @Test
+    void failingSearchLeavesRoomInATableOfAThousandFlows() {
+        run("table", homes -> {
+            SimulatedHost home = homes.home("home", Gate.LINUX);
+            SimulatedHost laptop = homes.home("laptop", Gate.EASY);
+            NatBox router = DhtHomes.router(home);
+            router.behaviour(router.behaviour().withTimeouts(30 * SECOND, 30 * SECOND));
+            homes.settle(home, laptop);
+            laptop.roam(homes.router(Gate.HARD).inside());
+            laptop.reportAddresses();
+
+            for (int second = 0; second < 300; second++) {
+                boolean _ = home.reaches(laptop, SECOND);
+                assertThat(router.flows()).isLessThan(950);
+            }
+            SuccessRate.assertMostly(90,
+                    () -> assertThat(home.node().inspection().pathCounters().searchFlows()).isGreaterThan(1_000));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"PUBKY", "ANACROLIX ANACROLIX ANACROLIX PLAIN", "LIBTORRENT LIBTORRENT LIBTORRENT PLAIN"})
+    void hostOfAnIgnoredNetworkMeetsItsPeerAgainAndAgain(String dialects) {
+        run("dialects", homes -> {
+            SimulatedHost cloud = homes.home("cloud", Gate.EASY);
+            SimulatedHost home = homes.home("home", Gate.EASY);
+            homes.settle(cloud, home);
+            homes.dht.speak(Stream.of(dialects.split(" ", -1)).map(SimulatedDht.Dialect::valueOf).toList());
+            long longestNanos = 0;
+            for (int night = 0; night < 3; night++) {
+                renumber(cloud, home);
+                homes.dht.ignore(DhtHomes.router(cloud).address());
+                longestNanos = Math.max(longestNanos, homes.timeToReach(home, cloud));
+                homes.network.run(15 * MINUTE);
+            }
+            long seconds = longestNanos / SECOND;
+            SuccessRate.assertMostly(90, () -> assertThat(seconds).isLessThan(120));
+        });
+    }
+
+    @Test
+    void memberAvoidsTheInboxOfAPeerThatHasNotAppliedARemovalYet() {
+        run("exposed", homes -> {
+            SimulatedHost alpha = homes.home("alpha", Gate.EASY);
+            SimulatedHost beta = homes.home("beta", Gate.EASY);
+            SimulatedHost removed = homes.home("removed", Gate.EASY);
+            homes.settle(alpha, beta, removed);
+            removed.crash();
+            SlotSecret exposed = Objects.requireNonNull(beta.node().inspection().dhtMemory().inbox());
+
+            alpha.untrust(removed);
+            homes.network.run(10 * SECOND);
+            beta.crash();
+            renumber(alpha);
+            homes.network.run(20 * MINUTE);
+
+            NodeId target = new SlotKey(exposed, SlotKey.day(exposed, alpha.wallNanos() / SECOND)).target();
+            assertThat(homes.dht.visitors(target)).doesNotContain(DhtHomes.router(alpha).address());
+            beta.start();
+            requireMeeting(homes, beta, alpha);
+        });
+    }
+}
