@@ -47,7 +47,8 @@ import org.jspecify.annotations.Nullable;
 public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun tun, UserspaceConfig userspace,
         ServicesConfig services,
         List<BootstrapPeer> bootstrapPeers,
-        List<TrustEntry> allowedPeers, Set<PublicKey> refusedRelays, Policy policy, Relay relay, Nat nat, Tunnel tunnel, Names names, Log log,
+        List<TrustEntry> allowedPeers, Set<PublicKey> refusedRelays, Policy policy, Relay relay, Nat nat, Tunnel tunnel,
+        Names names, Log log,
         Metrics metrics, List<Setting> settings, List<Problem> warnings) {
     /** The default UDP port. */
     public static final int PORT_DEFAULT = 51821;
@@ -180,7 +181,8 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
             List<Prefix> prefixes = section.readList(KeySpecs.PREFIXES);
             requireDisjoint(section, prefixes);
             section.close();
-            return new Node(name, network, identity, fingerprint.isEmpty() ? null : fingerprint, port, first(endpoint), prefixes);
+            return new Node(name, network, identity, fingerprint.isEmpty() ? null : fingerprint, port, first(endpoint),
+                    prefixes);
         }
 
         private static void requireDisjoint(Section section, List<Prefix> prefixes) {
@@ -327,7 +329,8 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
      * @param tlsCertificate    the certificate that strangers see there; null: a new one at each start
      * @param tlsKey            the secret key of the certificate
      */
-    public record Relay(boolean serve, int maxPeers, long maxBytesPerSecond, long fallbackBytesPerSecond, @Nullable HostPort listenTcp,
+    public record Relay(boolean serve, int maxPeers, long maxBytesPerSecond, long fallbackBytesPerSecond,
+            @Nullable HostPort listenTcp,
             @Nullable HostPort tcpAddress, @Nullable Path tlsCertificate, @Nullable Path tlsKey) {
         static Relay read(Section section) {
             boolean serve = section.read(KeySpecs.SERVE);
@@ -343,7 +346,8 @@ public record Config(@Nullable Path file, Node node, GatewayConfig gateway, Tun 
                         "relay.tls_certificate and relay.tls_key need each other: set both");
             }
             section.close();
-            return new Relay(serve, peers, rate, fallbackRate, first(listen), first(address), first(certificate), first(key));
+            return new Relay(serve, peers, rate, fallbackRate, first(listen), first(address), first(certificate),
+                    first(key));
         }
     }
 

@@ -60,7 +60,8 @@ final class ConfigReader {
             warnOfWhatIsShared();
         }
         Config config = new Config(file, node, gateway, tun, userspace, services, seeds, allowed.entries(),
-                allowed.refusedRelays(), policy, relay, nat, tunnel, names, log, metrics, draft.settings(), draft.warnings());
+                allowed.refusedRelays(), policy, relay, nat, tunnel, names, log, metrics, draft.settings(),
+                draft.warnings());
         requireClaimable(config);
         return config;
     }

@@ -320,7 +320,8 @@ public final class KeySpecs {
     }
 
     /** All keys, in the order of the template and the reference. */
-    public static final List<KeySpec> ALL = List.of(NAME, NETWORK_ID, IDENTITY_PATH, FINGERPRINT_KEY, LISTEN_PORT, PUBLIC_ENDPOINT,
+    public static final List<KeySpec> ALL = List.of(NAME, NETWORK_ID, IDENTITY_PATH, FINGERPRINT_KEY, LISTEN_PORT,
+            PUBLIC_ENDPOINT,
             PREFIXES, FORWARD, MASQUERADE, EXIT,
             INTERFACE, ADDRESS, PREFIX_LEN, ADDRESSES, DERIVE_FROM, MTU, IN_USERSPACE, ENABLED,
             PROXY_PORT, PROXY_ADDRESS, FORWARDED, EXPOSED, ALL_USERS,

@@ -167,7 +167,8 @@ final class ConfigLoaderTest {
                 + "seed=\"beta.example:51821\" " + beta.text().substring(beta.text().indexOf("ssh-ed25519")));
         assertThat(config.allowedPeers().getLast().key().name()).isEqualTo(key(2).peerId().substring(0, 8));
         assertThat(config.policy()).isEqualTo(new Config.Policy(false, false, false, ServiceRules.ALL));
-        assertThat(config.relay()).isEqualTo(new Config.Relay(false, 1, 5_000_000_000L, 1_000_000, null, null, null, null));
+        assertThat(config.relay())
+                .isEqualTo(new Config.Relay(false, 1, 5_000_000_000L, 1_000_000, null, null, null, null));
         assertThat(config.nat().stunServers()).map(Object::toString).containsExactly("stun.example:3478");
         assertThat(config.names()).isEqualTo(new Config.Names(false, "home.example", false));
         assertThat(config.log()).isEqualTo(new Config.Log(Config.Level.DEBUG, "json"));

@@ -38,7 +38,8 @@ public final class RecentFlows {
     /** Whether a query to this node of the DHT may be sent now. */
     public boolean allowsQuery(long nowNanos, Endpoint.Direct to) {
         expire(nowNanos);
-        return flows.size() < WITH_DHT_MAX || flows.containsKey(to) || to.address().getAddress() instanceof Inet6Address;
+        return flows.size() < WITH_DHT_MAX || flows.containsKey(to)
+                || to.address().getAddress() instanceof Inet6Address;
     }
 
     private void expire(long nowNanos) {

@@ -145,7 +145,7 @@ public final class MeshNode {
         this.traffic = new TrafficCollector(dataPlane, discovery, delays, environment);
         this.routes = new RouteTable(own, neighbours, dataPlane, environment);
         routes.access(plan.access(), plan.withdrawn());
-            routes.devices(plan.devices());
+        routes.devices(plan.devices());
         this.decisions = new DecisionExchange(identity.publicKey(), () -> own.settings().networkId(),
                 new DecisionPeers.OfNode(neighbours), environment, counters, random);
         this.logPeers = new LogPeers(neighbours, environment, origin.epochOffsetNanos());
@@ -170,7 +170,8 @@ public final class MeshNode {
                 contacts, delays, dht);
         this.events = new EventDispatcher(neighbours, sessions, records, routes, traversal, counters);
         this.inspection = new NodeInspection(faults, tunnel, paths, discovery, guests, traversal, neighbours, dht,
-                relaying, new PathDiagnosis(own, neighbours, traversal.reachability().endpoints(), traversal.signalling(),
+                relaying,
+                new PathDiagnosis(own, neighbours, traversal.reachability().endpoints(), traversal.signalling(),
                         relaying, dht));
     }
 

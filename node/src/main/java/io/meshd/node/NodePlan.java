@@ -40,7 +40,6 @@ public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean is
         public static final ForwardedDevices NONE = new ForwardedDevices(Set.of(), Map.of());
     }
 
-
     public NodePlan {
         grants = List.copyOf(grants);
         seeds = List.copyOf(seeds);
@@ -52,7 +51,8 @@ public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean is
     /** Creates a plan without a policy. */
     public NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean isOpen, List<Seed> seeds,
             List<String> seedDomains, List<HostPort> stunServers, boolean allowsSignals) {
-        this(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, null, null, List.of(), ForwardedDevices.NONE);
+        this(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, null, null, List.of(),
+                ForwardedDevices.NONE);
     }
 
     /** Creates a plan with peers, but no seeds or servers. */
@@ -62,16 +62,19 @@ public record NodePlan(NodeSettings settings, List<PeerGrant> grants, boolean is
 
     /** Returns the same plan with other peers. */
     public NodePlan withGrants(List<PeerGrant> other) {
-        return new NodePlan(settings, other, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, dht, withdrawn, devices);
+        return new NodePlan(settings, other, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, dht,
+                withdrawn, devices);
     }
 
     /** Returns the same plan with another policy. */
     public NodePlan withAccess(@Nullable AccessPlan other) {
-        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, other, dht, withdrawn, devices);
+        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, other, dht,
+                withdrawn, devices);
     }
 
     /** Returns the same plan with another use of the DHT. */
     public NodePlan withDht(@Nullable DhtPlan other) {
-        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, other, withdrawn, devices);
+        return new NodePlan(settings, grants, isOpen, seeds, seedDomains, stunServers, allowsSignals, access, other,
+                withdrawn, devices);
     }
 }

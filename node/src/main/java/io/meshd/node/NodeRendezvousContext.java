@@ -41,7 +41,8 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
                 members.add(new Member(key, isPresent(one, nowNanos), one.hasLeft(),
                         !one.grant().isEphemeral() && !one.grant().prefixes().isEmpty(),
                         record == null || one.hasCapability(Capability.DHT), record != null && isPublic(record),
-                        isReached(one, AddressScope.PRIVATE), isReached(one, AddressScope.GLOBAL), hasDefaultRoute(one.grant().prefixes())));
+                        isReached(one, AddressScope.PRIVATE), isReached(one, AddressScope.GLOBAL),
+                        hasDefaultRoute(one.grant().prefixes())));
             }
         }
         return members;

@@ -132,7 +132,8 @@ final class RouteTable {
         if (host == null || devices.keys().isEmpty()) {
             return DeviceRoutes.NONE;
         }
-        List<Prefix> local = host.prefixes().entrySet().stream().filter(one -> one.getValue() == HostRoutes.Network.OTHER)
+        List<Prefix> local = host.prefixes().entrySet().stream()
+                .filter(one -> one.getValue() == HostRoutes.Network.OTHER)
                 .map(Map.Entry::getKey).toList();
         Predicate<Prefix> isHidden = lan -> Parties.isNetwork(lan)
                 && local.stream().anyMatch(network -> Parties.contains(lan, network))
@@ -143,7 +144,8 @@ final class RouteTable {
                 .forEach(lan -> ofGateways.add(new Routes.Route<>(lan, neighbours.of(gateway)))));
         for (RouteView route : plan) {
             Neighbour owner = route.active() ? neighbours.of(route.owner()) : null;
-            if (devices.keys().contains(route.owner()) && route.prefix().equals(Prefix.host(route.prefix().address()))) {
+            if (devices.keys().contains(route.owner())
+                    && route.prefix().equals(Prefix.host(route.prefix().address()))) {
                 ofDevices.add(new Routes.Route<>(route.prefix(), owner));
             } else if (owner != null && !owner.isStock() && owner.mapping == null && isHidden.test(route.prefix())) {
                 ofGateways.add(new Routes.Route<>(route.prefix(), owner));

@@ -215,7 +215,8 @@ public sealed interface Frame {
      * @param firstPeers members that the newcomer may ask for the log, in case it cannot reach the inviter
      */
     record Welcome(String name, List<Prefix> prefixes, boolean relay, Bytes founders, List<PublicKey> firstPeers)
-            implements Frame {
+            implements
+                Frame {
         /** So many fit into a slot of the DHT for IPv6. */
         public static final int FIRST_PEERS_MAX = 4;
 

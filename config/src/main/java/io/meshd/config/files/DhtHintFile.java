@@ -32,7 +32,7 @@ public final class DhtHintFile {
         AtomicFile.write(home.state().resolve(NAME),
                 Stream.concat(Stream.of(Instant.ofEpochSecond(hint.madeSeconds()), hint.turnedOff()),
                         Stream.concat(hint.nodes().stream().map(Endpoint.Direct::new),
- firstPeers.stream().map(PublicKey::peerId)))
+                                firstPeers.stream().map(PublicKey::peerId)))
                         .map(line -> line + "\n").collect(Collectors.joining()),
                 Access.SECRET);
     }

@@ -180,7 +180,8 @@ public final class ConfigurationSources implements AutoCloseable {
             List<Prefix> prefixes = Stream.concat(peer.prefixes().stream(),
                     MapGrants.ofDevices(map, peer, trust, config.tun().deriveFrom()).stream()).toList();
             PeerGrant grant = grant(peer, prefixes, config.policy().accept(), isExit,
-                    DeviceQueries.service(config, overlays, List.of(peer)), isFallbackRelay(peer, config, map), warnings);
+                    DeviceQueries.service(config, overlays, List.of(peer)), isFallbackRelay(peer, config, map),
+                    warnings);
             if (grant != null) {
                 grants.add(grant);
             }
@@ -207,7 +208,8 @@ public final class ConfigurationSources implements AutoCloseable {
         Parties parties = MeshParties.of(policy, config, self, trust, grants);
         NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),
                 config.nat().stunServers(), config.policy().allowSignalingUpgrade(),
-                MeshParties.access(policy, parties, self, isExit), dht, map.withdrawn().of(self), forwardedDevices(setup, trust));
+                MeshParties.access(policy, parties, self, isExit), dht, map.withdrawn().of(self),
+                forwardedDevices(setup, trust));
         return new Snapshot(setup, reading, trust, node, map, parties, overlays,
                 ExitGrants.of(config, setup.store(), ExitGrants.read(home.state().resolve(StateFiles.EXITS))),
                 Stream.concat(warnings.stream().map(Warning::of),
@@ -368,7 +370,8 @@ public final class ConfigurationSources implements AutoCloseable {
         try {
             return new PeerGrant(peer.name(), peer.key(), peer.tunnelKey(), prefixes,
                     traffic.accepting(accept.allowsEverything() ? null : accept.serving(queries)), peer.relay(),
-                    TrustStore.presharedKey(peer), endpoint, keepalive, peer.source().equals(EphemeralHosts.SOURCE), isFallbackRelay);
+                    TrustStore.presharedKey(peer), endpoint, keepalive, peer.source().equals(EphemeralHosts.SOURCE),
+                    isFallbackRelay);
         } catch (IOException e) {
             warnings.add(peer.name() + " is ignored: " + FileException.line(e));
             return null;

@@ -76,7 +76,8 @@ final class DhtMemoryText {
                 : new DhtMemory.Partner(key, elements(entry.path("pairs"), DhtMemoryText::pair),
                         secret(entry.path("inbox")),
                         entry.path("exposed").asBoolean(true),
-                        elements(entry.path("former_inboxes"), DhtMemoryText::secret), Math.max(0, entry.path("seen").asLong()));
+                        elements(entry.path("former_inboxes"), DhtMemoryText::secret),
+                        Math.max(0, entry.path("seen").asLong()));
     }
 
     private static DhtMemory.@Nullable Pair pair(JsonNode entry) {

@@ -72,7 +72,9 @@ public final class DeviceEndpoints {
         TrustedPeer device = view.grant().isStock() ? now.trust().peer(view.grant().tunnelKey()) : null;
         DeviceProfile profile = device == null ? null : DeviceProfile.of(device.entry());
         Long heardNanos = view.lastHeardNanos();
-        return profile == null || (heardNanos != null && nowNanos - heardNanos < SILENT_NANOS) ? null : profile.endpoint();
+        return profile == null || (heardNanos != null && nowNanos - heardNanos < SILENT_NANOS)
+                ? null
+                : profile.endpoint();
     }
 
     private @Nullable String problem(HostPort printed) {

@@ -42,7 +42,8 @@ public final class DhtStatus {
 
     private static String obstacle(DhtView view) {
         if (view.clockBehindSeconds() > 0) {
-            return "; the clock of this host seems " + TimeUnit.SECONDS.toHours(view.clockBehindSeconds()) + " h behind";
+            return "; the clock of this host seems " + TimeUnit.SECONDS.toHours(view.clockBehindSeconds())
+                    + " h behind";
         }
         return view.outside().stream().anyMatch(one -> IgnoredNetworks.contain(one.address()))
                 ? "; many of its nodes ignore the network of this host, so finding peers takes longer"

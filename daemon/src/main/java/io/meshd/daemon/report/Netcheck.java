@@ -86,8 +86,9 @@ public final class Netcheck {
                 portMapping(mapped, reportBuilder.nowNanos()),
                 node.inspection().stunServers().stream().map(server -> server(server, reportBuilder.nowNanos()))
                         .toList(),
-                neighbours.stream().filter(view -> view.grant().relayCapable() || node.inspection().isFallbackRelay(view))
-.map(Netcheck::relay).toList(),
+                neighbours.stream()
+                        .filter(view -> view.grant().relayCapable() || node.inspection().isFallbackRelay(view))
+                        .map(Netcheck::relay).toList(),
                 neighbours.stream().flatMap(view -> path(view, reportBuilder).stream()).toList(),
                 node.inspection().bindingLifetimeNanos() / SECOND_NANOS, dht);
     }
@@ -211,7 +212,7 @@ public final class Netcheck {
                     case ADDRESS_DEPENDENT -> "peers behind any NAT reach this host directly, by hole punching";
                     case ADDRESS_AND_PORT_DEPENDENT, UNKNOWN -> "peers behind most NATs reach this host directly, by "
                             + "hole punching; those whose NAT uses another port for each destination need a port "
- + "search, or a relay if that fails";
+                            + "search, or a relay if that fails";
                 };
                 case ADDRESS_DEPENDENT, ADDRESS_AND_PORT_DEPENDENT -> "this NAT uses another port for each destination"
                         + (nat.portStep() == 0

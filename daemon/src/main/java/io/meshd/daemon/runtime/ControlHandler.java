@@ -238,7 +238,7 @@ final class ControlHandler implements NodeControl {
         List<Warning> warnings = StatusWarnings.of(node, reportBuilder, neighbours, log.present(),
                 Stream.of(StatusWarnings.ownExpiry(daemon.snapshot(), clock.instant()),
                         daemon.streams().warnings(neighbours), devices().warnings(),
- deviceEndpoints(node, reportBuilder).warnings(neighbours),
+                        deviceEndpoints(node, reportBuilder).warnings(neighbours),
                         takeovers.warnings(node, neighbours),
                         DhtStatus.warnings(ofDht, peers.alive() < peers.configured())).flatMap(List::stream).toList());
         return new StatusReport(daemon.program(), daemon.node(),
@@ -388,7 +388,7 @@ final class ControlHandler implements NodeControl {
         Optional<WhyReport> report = ask((node, reportBuilder) -> {
             NeighbourView view = find(node.neighbours(reportBuilder.nowNanos()), peer);
             return Optional.ofNullable(view).map(found -> deviceEndpoints(node, reportBuilder).amend(found,
- new WhyReportBuilder(node, reportBuilder).why(found)));
+                    new WhyReportBuilder(node, reportBuilder).why(found)));
         });
         if (report.isEmpty()) {
             throw noPeer(peer);

@@ -72,8 +72,10 @@ final class Daemon {
 
     /** Creates a daemon inside another program. */
     static Daemon embedded(Home home, ConfigLoader loader) {
-        Daemon daemon = new Daemon(DaemonContext.of(home, loader, InstantSource.system(), new BootClock(), Logging.embedded(),
-                SystemdNotifier.NOBODY, new Inbox()), null);
+        Daemon daemon = new Daemon(
+                DaemonContext.of(home, loader, InstantSource.system(), new BootClock(), Logging.embedded(),
+                        SystemdNotifier.NOBODY, new Inbox()),
+                null);
         daemon.context.sources().offerNoFallbackRelay();
         return daemon;
     }

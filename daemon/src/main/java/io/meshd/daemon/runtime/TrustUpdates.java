@@ -152,7 +152,8 @@ final class TrustUpdates implements Part, TrustService.Receiver {
                         grant.prefixes().stream().filter(prefix -> !trusted.contains(prefix))).distinct().toList(),
                 grant.traffic(),
                 grant.relayCapable() && now.relay(),
-                grant.presharedKey(), grant.endpoint(), grant.keepaliveSeconds(), grant.isEphemeral(), grant.isFallbackRelay());
+                grant.presharedKey(), grant.endpoint(), grant.keepaliveSeconds(), grant.isEphemeral(),
+                grant.isFallbackRelay());
     }
 
     /** Applies the present trust files and names soon. */

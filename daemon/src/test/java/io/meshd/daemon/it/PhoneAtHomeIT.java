@@ -59,9 +59,9 @@ class PhoneAtHomeIT {
         await(SOON, () -> assertThat(server.meshd("approve", "alpha").out()).contains("10.99.0."));
 
         await(SOON, () -> assertSucceeds(phone.ping(printer)));
-        server.meshd("allow", "all", "server", "--yes").orThrow();
+        server.meshd("allow", "all", "server", "all", "--yes").orThrow();
         await(SOON, () -> assertFails(phone.ping(printer)));
-        server.meshd("allow", "all", lan).orThrow();
+        server.meshd("allow", "all", lan, "all").orThrow();
         await(SOON, () -> assertSucceeds(phone.ping(printer)));
         server.meshd("approve", "nas", "--remove").orThrow();
         await(SOON, () -> assertFails(phone.ping(printer)));

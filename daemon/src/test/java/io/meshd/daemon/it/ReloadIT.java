@@ -249,7 +249,7 @@ class ReloadIT {
                 () -> assertThat(beta.echo(gamma)).as("the round trip time").isNull()));
         all.put("relay.fallback_bytes_per_second",
                 new Change(alpha, base(alpha) + "[relay]\nfallback_bytes_per_second = 1\n",
-                () -> assertEchoes(beta, gamma)));
+                        () -> assertEchoes(beta, gamma)));
         // Only `peer add` reads it.
         all.put("node.public_endpoint", new Change(beta, node + "public_endpoint = \"home.example:7\"\n",
                 () -> assertThat(beta.meshd("config", "show").out()).contains("home.example:7")));

@@ -53,7 +53,8 @@ class StreamPortTest {
     }
 
     private static Config.Relay listening(int at, @Nullable Path certificate) {
-        return new Config.Relay(true, 1, 0, 1_000_000, new HostPort(HERE.getHostAddress(), at), null, certificate, certificate);
+        return new Config.Relay(true, 1, 0, 1_000_000, new HostPort(HERE.getHostAddress(), at), null, certificate,
+                certificate);
     }
 
     private static void requireOpen(int at) throws IOException {

@@ -11,7 +11,8 @@ import java.util.Set;
 public final class IgnoredNetworks {
     /** So many copies of a slot are kept on nodes with other programs, if a lookup finds any. */
     static final int OTHER_COPIES = 2;
-    private static final Set<Integer> FIRST_BYTES = Set.of(3, 6, 7, 9, 11, 19, 21, 22, 25, 26, 28, 29, 30, 33, 34, 48, 56);
+    private static final Set<Integer> FIRST_BYTES = Set.of(3, 6, 7, 9, 11, 19, 21, 22, 25, 26, 28, 29, 30, 33, 34, 48,
+            56);
 
     private IgnoredNetworks() {}
 

@@ -74,7 +74,8 @@ final class KrpcQueries {
         }
         TokenBucket ofNode = rates.computeIfAbsent(to.getAddress(),
                 _ -> TokenBucket.oneEach(PAUSE_OF_NODE_NANOS, BURST_OF_NODE));
-        if (!ofNode.hasToken(nowNanos) || !flows.allowsQuery(nowNanos, new Endpoint.Direct(to)) || !rate.take(nowNanos)) {
+        if (!ofNode.hasToken(nowNanos) || !flows.allowsQuery(nowNanos, new Endpoint.Direct(to))
+                || !rate.take(nowNanos)) {
             hasRefused = true;
             return false;
         }

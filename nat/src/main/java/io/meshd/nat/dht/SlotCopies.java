@@ -194,7 +194,9 @@ final class SlotCopies {
                         known.isBusy = false;
                     }
                     if (reply != null && token != null && id != null) {
-                        Copy copy = known == null ? admit(new DhtNode(id, node), reply.isLibtorrent(), askedNanos) : known;
+                        Copy copy = known == null
+                                ? admit(new DhtNode(id, node), reply.isLibtorrent(), askedNanos)
+                                : known;
                         copy.token = token;
                         copy.silences = 0;
                         copy.readNanos = known != null || slot.pace().isEager() ? nowNanos : Deadlines.NEVER;

@@ -110,7 +110,8 @@ public final class RelayServer {
     }
 
     /** A peer requests a channel to another, or refreshes the one that it has. */
-    public void open(long nowNanos, PublicKey from, Frame.RelayOpen request, RelayReachability relayReachability, Outbox out) {
+    public void open(long nowNanos, PublicKey from, Frame.RelayOpen request, RelayReachability relayReachability,
+            Outbox out) {
         if (!mayAsk(nowNanos, from)) {
             return;
         }

@@ -103,7 +103,8 @@ final class CallAgenda {
         if (uninformed.containsKey(peer) || (isStranger && uninformed.size() < VISITED_EVENLY_MAX)) {
             Long day = pairDay.getAsLong();
             if (!day.equals(uninformed.put(peer, day))) {
-                attempts.add(new Attempt(peer, true, 0, Purpose.LIKELY, nowNanos + uninformed.size() * NEXT_PEER_NANOS));
+                attempts.add(
+                        new Attempt(peer, true, 0, Purpose.LIKELY, nowNanos + uninformed.size() * NEXT_PEER_NANOS));
             }
         }
     }

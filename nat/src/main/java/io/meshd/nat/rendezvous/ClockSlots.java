@@ -52,7 +52,8 @@ final class ClockSlots {
             writtenSeconds = wallSeconds;
         }
         written.values().forEach(slot -> slot.write(nowNanos,
-                List.of(Bytes.copyOf(new WireWriter(1 + Long.BYTES).u8(KIND).i64(writtenSeconds).toArray())), _ -> true));
+                List.of(Bytes.copyOf(new WireWriter(1 + Long.BYTES).u8(KIND).i64(writtenSeconds).toArray())),
+                _ -> true));
     }
 
     /** Reads the times beside the first of these inboxes. Returns the latest so far, in seconds since 1970, or 0. */

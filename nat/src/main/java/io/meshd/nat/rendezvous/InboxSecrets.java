@@ -92,7 +92,8 @@ final class InboxSecrets {
                 .concat(peer.pairs().stream().skip(Math.max(0, peer.pairs().size() + 1 - PAIRS_MAX)),
                         Stream.of(new DhtMemory.Pair(identity.publicKey(), secret)))
                 .toList();
-        return new DhtMemory.Partner(peer.key(), pairs, peer.inbox(), peer.isExposed(), peer.former(), peer.seenSeconds());
+        return new DhtMemory.Partner(peer.key(), pairs, peer.inbox(), peer.isExposed(), peer.former(),
+                peer.seenSeconds());
     }
 
     /** Whether a host that is no longer trusted may know this inbox of a peer. */

@@ -220,7 +220,8 @@ public final class InvitationSlots {
                 keep(nowNanos, wallSeconds, one, new DhtSlot.Pace(FRESH_POLL_NANOS, HOUR / 2, true, one.old), true);
             } else if (isBusy || fresh.contains(one)) {
                 keep(nowNanos, wallSeconds, one,
-                        new DhtSlot.Pace(isBusy ? BUSY_POLL_NANOS : fresh.size() * FRESH_POLL_NANOS, HOUR / 2, true, one.fresh),
+                        new DhtSlot.Pace(isBusy ? BUSY_POLL_NANOS : fresh.size() * FRESH_POLL_NANOS, HOUR / 2, true,
+                                one.fresh),
                         true);
             } else if (!isNew || !isLooking) {
                 isLooking |= isNew;

@@ -305,7 +305,8 @@ public final class Rendezvous {
     private List<PublicKey> absent() {
         List<PublicKey> absent = members.values().stream()
                 .filter(one -> !one.isPresent() && (one.usesDht() || expected.containsKey(one.key()))
-                        && (one.isLasting() || firstPeers.contains(one.key()) || lost.containsKey(one.key()) || expected.containsKey(one.key())))
+                        && (one.isLasting() || firstPeers.contains(one.key()) || lost.containsKey(one.key())
+                                || expected.containsKey(one.key())))
                 .map(RendezvousContext.Member::key).toList();
         Set<PublicKey> lastSeen = absent.size() > 1 ? secrets.lastSeen() : Set.of();
         return absent.stream()
@@ -441,7 +442,8 @@ public final class Rendezvous {
     public Stream<PublicKey> easiestToReach() {
         return members.values().stream().filter(one -> one.isPresent() && one.isLasting() && one.usesDht())
                 .sorted(Comparator.comparing((RendezvousContext.Member one) -> !one.isPublic())
-                        .thenComparing(one -> !one.isFar()).thenComparing(RendezvousContext.Member::key, watchers.order()))
+                        .thenComparing(one -> !one.isFar())
+                        .thenComparing(RendezvousContext.Member::key, watchers.order()))
                 .map(RendezvousContext.Member::key);
     }
 

@@ -228,7 +228,8 @@ class RelayServerTest {
                 .orElse(1);
         switch (random.nextInt(6)) {
             case 0, 1 -> server.open(at, one, new Frame.RelayOpen(other), RelayReachability.DIRECT, out);
-            case 2 -> server.open(at, one, new Frame.RelayOpen(other), RelayReachability.values()[random.nextInt(3)], out);
+            case 2 ->
+                server.open(at, one, new Frame.RelayOpen(other), RelayReachability.values()[random.nextInt(3)], out);
             case 3 -> server.closed(at, one, new Frame.RelayClose(false, channel,
                     RelayReason.values()[random.nextInt(RelayReason.values().length)], null), out);
             case 4 -> server.lost(one, out);

@@ -51,7 +51,9 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
     private static Reason silent(Neighbour peer, DhtView own, CallView call, Cause cause) {
         String evidence = own.state() == DhtView.State.STANDBY
                 ? "the members that use the DHT for this host have not reached it"
-                : call.isCalling() ? "it has not answered through the DHT so far" : "it has not answered through the DHT";
+                : call.isCalling()
+                        ? "it has not answered through the DHT so far"
+                        : "it has not answered through the DHT";
         String trust = peer.record() == null
                 ? "it has not learned yet to trust this host"
                 : "this host was removed, one of the two has missed a removal";

@@ -361,7 +361,8 @@ public final class PathDiagnosis {
         if (!isAnyDirect(nowNanos)) {
             return new Reason(Cause.UDP_BLOCKED, (direct.isEmpty()
                     ? "No peer answers."
-                    : noAnswer(direct) + ", and no other peer answers either.") + " The peers may be offline, or this network may block UDP.",
+                    : noAnswer(direct) + ", and no other peer answers either.")
+                    + " The peers may be offline, or this network may block UDP.",
                     "Check that " + peer.name() + " is online. "
                             + "Allow outgoing UDP in the firewall here, or try another network. If UDP works here, and "
                             + peer.name() + " does not trust this host, " + trustThere());
@@ -388,7 +389,8 @@ public final class PathDiagnosis {
         }
         return endpoints.mapping().isDependent() || call.farMapping().isDependent()
                 ? new Reason(Cause.HARD_NAT, "It answers through other peers, but one of the NATs uses another "
-                        + "port for each destination, and no search has found it yet.", "Map a port on one of the routers.")
+                        + "port for each destination, and no search has found it yet.",
+                        "Map a port on one of the routers.")
                 : new Reason(Cause.NO_ANSWER,
                         noAnswer(direct) + ", although others reach it. A NAT or firewall is in the way.", dropped());
     }

@@ -48,7 +48,8 @@ final class RelayDiagnosis {
                     "Set policy.allow_relay to true on " + peer.name() + ".");
         }
         List<Neighbour> marked = neighbours.all().stream()
-                .filter(other -> other != peer && (other.grant().relayCapable() || relaying.isFallback(other))).toList();
+                .filter(other -> other != peer && (other.grant().relayCapable() || relaying.isFallback(other)))
+                .toList();
         if (marked.isEmpty() && hasOtherMembers(peer)) {
             return new Reason(Cause.NO_RELAY, "No other member is known to offer relaying.", COMMON_MEMBER);
         }
@@ -60,7 +61,8 @@ final class RelayDiagnosis {
             return new Reason(Cause.NO_RELAY, "No trusted relay offers to relay (" + names(marked) + ").",
                     "Check that meshd runs on " + names(marked) + ", with relay.serve = true.");
         }
-        List<Neighbour> reached = serving.stream().filter(relay -> relay.isPresent() && Relaying.isDirect(nowNanos, relay)).toList();
+        List<Neighbour> reached = serving.stream()
+                .filter(relay -> relay.isPresent() && Relaying.isDirect(nowNanos, relay)).toList();
         if (reached.isEmpty()) {
             return new Reason(Cause.NO_RELAY, "This host has no direct path to a trusted relay ("
                     + names(serving) + ").", "See `meshd why " + serving.getFirst().name() + "`.");

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public record Forwarding(Routes<Neighbour> owners, Routes<Neighbour> reachable,
         @Nullable Routes<List<Neighbour>> sharers,
         Map<Peer, AddressMapping> mappings, Destinations destinations, @Nullable AccessTable access,
- DeviceRoutes ofDevices) {
+        DeviceRoutes ofDevices) {
     /** The value before anything is published: nobody owns any address. */
     static final Forwarding NOTHING = new Forwarding(Routes.of(List.of()), Routes.of(List.of()), null, Map.of(),
             Destinations.NONE, null, DeviceRoutes.NONE);

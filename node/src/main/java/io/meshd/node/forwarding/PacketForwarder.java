@@ -85,7 +85,8 @@ public final class PacketForwarder {
         routeTo(nowNanos, owner, buffer, offset, exact, mayWait, sink);
     }
 
-    private void routeTo(long nowNanos, @Nullable Neighbour owner, byte[] buffer, int offset, int exact, boolean mayWait,
+    private void routeTo(long nowNanos, @Nullable Neighbour owner, byte[] buffer, int offset, int exact,
+            boolean mayWait,
             OutboundSink sink) {
         // A stock device without an endpoint must contact this host first. A node without one is searched for.
         if (owner == null || (owner.tunnel.isStock() && owner.tunnel.endpoint() == null)) {
@@ -351,7 +352,8 @@ public final class PacketForwarder {
             counters.dropped(DropReason.MALFORMED);
             return;
         }
-        if ((next == null && !forwarding.destinations().include(inner, at)) || IpPacket.hasSourceRoute(inner, at, exact)) {
+        if ((next == null && !forwarding.destinations().include(inner, at))
+                || IpPacket.hasSourceRoute(inner, at, exact)) {
             refuse(nowNanos, DropReason.UNAUTHORIZED_DESTINATION, owner, inner, at, exact, sink);
             return;
         }
@@ -387,14 +389,16 @@ public final class PacketForwarder {
      * Returns whether the packet is no ICMP error, or one about a packet that went from its receiver to the sender or to
      * somebody behind it. Otherwise a peer could change how this host reaches others, for example with small packets.
      */
-    private static boolean mayTell(Forwarding forwarding, Peer sender, @Nullable Neighbour next, byte[] inner, int at, int length) {
+    private static boolean mayTell(Forwarding forwarding, Peer sender, @Nullable Neighbour next, byte[] inner, int at,
+            int length) {
         int quote = IcmpQuote.find(inner, at, length);
         return quote == IcmpQuote.NONE || (quote != IcmpQuote.FORBIDDEN
                 && IpPacket.sourceLow(inner, quote) == IpPacket.destinationLow(inner, at)
                 && IpPacket.sourceHigh(inner, quote) == IpPacket.destinationHigh(inner, at)
                 && (next == null
-? forwarding.isSentTo(inner, quote, sender)
-: forwarding.ofDevices().nextHop(inner, quote, next.tunnel) instanceof Neighbour back && back.tunnel == sender));
+                        ? forwarding.isSentTo(inner, quote, sender)
+                        : forwarding.ofDevices().nextHop(inner, quote, next.tunnel) instanceof Neighbour back
+                                && back.tunnel == sender));
     }
 
     /** Refuses a packet by the rules. If it belongs to a connection, both ends get a reset. */

@@ -88,7 +88,8 @@ final class FamilyJudge {
                 || (isJoin.test(pair) && hosts.stream().anyMatch(relay -> isWayIn(relay, host)));
         open.stream().filter(isJoin).forEach(pair -> pair.seconds = joinSeconds);
 
-        for (int second = 0; open.stream().anyMatch(must) || (!open.isEmpty() && second < DIAGNOSIS_SECONDS); second++) {
+        for (int second = 0; open.stream().anyMatch(must)
+                || (!open.isEmpty() && second < DIAGNOSIS_SECONDS); second++) {
             for (Pair pair : List.copyOf(open)) {
                 boolean isDue = must.test(pair);
                 if (pair.first.shouldKnow(pair.second) && pair.connects()) {

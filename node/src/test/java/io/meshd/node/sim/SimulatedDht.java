@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The liars work together. They name only liars, forged IDs or addresses of strangers, and all report the same wrong
  * outside address. They show each writer what it wrote, and all others the first item that any of them got.
  *
- * <p>Honest nodes speak one of the {@link Dialect}s.
+ * <p>Each node speaks one of the {@link Dialect}s.
  */
 final class SimulatedDht {
 
@@ -137,7 +137,7 @@ final class SimulatedDht {
         misreporting.add(node);
     }
 
-    /** From now on, each entry is the dialect of an equal share of the honest nodes. */
+    /** From now on, each entry is the dialect of an equal share of the nodes. */
     void speak(List<Dialect> shares) {
         dialects = shares;
     }
@@ -184,9 +184,7 @@ final class SimulatedDht {
     }
 
     private Dialect dialect(int node) {
-        return node < BOOTSTRAP_NODES || lies(node)
-                ? Dialect.PLAIN
-                : dialects.get((int) (chanceNow(node, 5) * dialects.size()));
+        return node < BOOTSTRAP_NODES ? Dialect.PLAIN : dialects.get((int) (chanceNow(node, 5) * dialects.size()));
     }
 
     boolean answersHonestly(InetSocketAddress at) {
@@ -211,7 +209,8 @@ final class SimulatedDht {
             return false;
         }
         boolean isIgnored = ignored.contains(from) && dialect(node) == Dialect.LIBTORRENT;
-        if (!isIgnored && !isSilent(node) && port(node) == datagram.to().getPort() && !isBanned(from, to) && random.nextInt(50) > 0) {
+        if (!isIgnored && !isSilent(node) && port(node) == datagram.to().getPort() && !isBanned(from, to)
+                && random.nextInt(50) > 0) {
             Map<String, Object> answer = answer(layout, node, datagram);
             Bytes bytes = Bytes.copyOf(Bencode.encode(answer));
             Invariants.require(!layout.isV6 || bytes.length() <= DATAGRAM_BYTES_V6,
@@ -298,7 +297,7 @@ final class SimulatedDht {
             return 203;
         }
         long cas = arguments.get("cas") instanceof Long given ? given : 0;
-        if (present != null && (dialect == Dialect.ANACROLIX
+        if (present != null && (dialect == Dialect.ANACROLIX && place.writer == null
                 ? items.get(place).cas != 0 && items.get(place).cas != cas
                 : arguments.containsKey("cas") && cas != present.sequence())) {
             return 301;

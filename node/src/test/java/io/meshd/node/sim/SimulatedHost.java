@@ -217,7 +217,8 @@ final class SimulatedHost implements NodeEnvironment, Station {
     void trust(SimulatedHost other, List<Prefix> prefixes, TrafficOptions traffic) {
         trusted.put(other.key, other);
         grants.put(other.key,
-                new PeerGrant(other.name, other.key, other.key.tunnelKey(), prefixes, traffic, false, null, null, 0, false, false));
+                new PeerGrant(other.name, other.key, other.key.tunnelKey(), prefixes, traffic, false, null, null, 0,
+                        false, false));
         grantsChanged("trusts " + other.name + " with " + prefixes);
     }
 

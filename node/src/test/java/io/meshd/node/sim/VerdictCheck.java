@@ -30,7 +30,8 @@ final class VerdictCheck {
         if (!host.isAwake() || !host.trusts(peer)) {
             return 0;
         }
-        String text = Objects.requireNonNull(host.node().inspection().verdict(host.clockNanos(), host.view(peer))).text();
+        String text = Objects.requireNonNull(host.node().inspection().verdict(host.clockNanos(), host.view(peer)))
+                .text();
         String cause = !peer.isAwake()
                 ? "offline|was stopped"
                 : !peer.trusts(host) || Oracle.meet(host, peer) ? "trust|removed" : "NAT";

@@ -38,7 +38,8 @@ public record WhyReport(String peer, @Nullable String peerId, Verdict verdict,
     }
 
     public WhyReport with(Verdict other) {
-        return new WhyReport(peer, peerId, other, pathClass, endpoint, relay, relayedAt, mtuBytes, nat, candidates, relays, decisions, services, queue);
+        return new WhyReport(peer, peerId, other, pathClass, endpoint, relay, relayedAt, mtuBytes, nat, candidates,
+                relays, decisions, services, queue);
     }
 
     /**

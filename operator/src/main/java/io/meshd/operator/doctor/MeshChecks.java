@@ -199,7 +199,8 @@ final class MeshChecks {
      */
     private void oneSidedTrust() {
         List<String> expected = status.seeds().stream().filter(MeshChecks::isFailing)
-.filter(seed -> !findsPeersByDht(status) && !seed.source().equals("disk")).map(MeshChecks::nameOf).toList();
+                .filter(seed -> !findsPeersByDht(status) && !seed.source().equals("disk")).map(MeshChecks::nameOf)
+                .toList();
         for (PeersReport.Peer peer : snapshot.peers().peers()) {
             boolean isSuspected = peer.why() != null && peer.why().contains(TRUST_THERE);
             if (peer.path().pathClass() == PathClass.NONE && (isSuspected

@@ -99,7 +99,7 @@ final class ReachChecks {
                     MeshChecks.trustRelay(snapshot.peers(), stranded));
         } else {
             findings.pass(Topic.RELAYS, Phrases.list(usable) + " can relay; `meshd why " + stranded.getFirst()
- + "` says why that does not help there");
+                    + "` says why that does not help there");
         }
     }
 

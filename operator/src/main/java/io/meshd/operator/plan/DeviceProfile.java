@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record DeviceProfile(int mtu, boolean hasDns, boolean isChosen, List<Prefix> allowedIps,
         @Nullable HostPort endpoint) {
-    private static final Pattern COMMENT = Pattern.compile("printed mtu=([0-9]{3,5})( dns)?( chosen)? allowed=(\\S+)(?: endpoint=(\\S+))?");
+    private static final Pattern COMMENT = Pattern
+            .compile("printed mtu=([0-9]{3,5})( dns)?( chosen)? allowed=(\\S+)(?: endpoint=(\\S+))?");
 
     public DeviceProfile {
         allowedIps = List.copyOf(allowedIps);
@@ -34,13 +35,13 @@ public record DeviceProfile(int mtu, boolean hasDns, boolean isChosen, List<Pref
         return allowed == null
                 ? null
                 : new DeviceProfile(Integer.parseInt(words.group(1)), words.group(2) != null, words.group(3) != null,
- allowed, words.group(5) == null ? null : HostPort.parse(words.group(5)).orNull());
+                        allowed, words.group(5) == null ? null : HostPort.parse(words.group(5)).orNull());
     }
 
     public String comment() {
         return "printed mtu=" + mtu + (hasDns ? " dns" : "") + (isChosen ? " chosen" : "") + " allowed="
                 + allowedIps.stream().distinct().map(Prefix::toString).collect(Collectors.joining(","))
- + (endpoint == null ? "" : " endpoint=" + endpoint);
+                + (endpoint == null ? "" : " endpoint=" + endpoint);
     }
 
     public DeviceProfile at(@Nullable HostPort other) {

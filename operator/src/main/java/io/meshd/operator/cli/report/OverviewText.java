@@ -30,7 +30,10 @@ final class OverviewText {
         }
         if (!overview.notReached().isEmpty()) {
             table.row("not reached", names(overview.notReached().stream().map(peer -> peer.name() + " ("
-                    + (peer.lastSeen() == null ? "not seen since meshd started" : "seen " + Texts.ago(peer.lastSeen(), now)) + ")")
+                    + (peer.lastSeen() == null
+                            ? "not seen since meshd started"
+                            : "seen " + Texts.ago(peer.lastSeen(), now))
+                    + ")")
                     .toList(), paint, Colour.RED));
         }
         if (!overview.devices().isEmpty()) {

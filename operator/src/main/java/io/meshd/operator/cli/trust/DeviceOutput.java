@@ -91,8 +91,9 @@ final class DeviceOutput {
                 : last.isChosen() && !invocation.has(ALLOWED) ? last.allowedIps() : allowed(invocation);
         return new DeviceProfile(Math.min(mtu, last.mtu()),
                 !invocation.has(NO_DNS) && (last.hasDns() || invocation.has(DNS) || invocation.has(EXIT)),
-                !chosen.isEmpty(), chosen.isEmpty() ? Devices.destinations(node, device.tunnelKey(), ownLans(invocation, node)) : chosen,
- last.endpoint());
+                !chosen.isEmpty(),
+                chosen.isEmpty() ? Devices.destinations(node, device.tunnelKey(), ownLans(invocation, node)) : chosen,
+                last.endpoint());
     }
 
     private static Map<PublicKey, List<Prefix>> ownLans(Invocation invocation, ComparedSetup node)
@@ -136,7 +137,8 @@ final class DeviceOutput {
     }
 
     /** Chooses the endpoint: that of the option, of the configuration, the device's last DNS name, or what others see. */
-    static @Nullable NodeEndpoint endpoint(Invocation invocation, ComparedSetup node, DeviceProfile profile, String option)
+    static @Nullable NodeEndpoint endpoint(Invocation invocation, ComparedSetup node, DeviceProfile profile,
+            String option)
             throws CommandException {
         String given = invocation.value(option);
         HostPort last = profile.endpoint();
@@ -157,7 +159,8 @@ final class DeviceOutput {
                     .note(name + " has a public address or a mapped port: you can run `meshd peer add` there instead"));
         }
         if (endpoint.kind() == NodeEndpoint.Kind.OF_PROVIDER) {
-            invocation.warn("your provider may change the address in " + endpoint.hostPort() + ", and WireGuard apps do "
+            invocation.warn("your provider may change the address in " + endpoint.hostPort()
+                    + ", and WireGuard apps do "
                     + "not follow it: set node.public_endpoint to a dynamic DNS name. Otherwise the device then loses "
                     + "the mesh" + (profile.hasDns() ? ", and without --no-dns also all DNS names" : ""));
         }

@@ -53,7 +53,9 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
 
     /** Whether a device that the node has not contacted can reach it; the best is first. */
     private enum Reach {
-        OPEN, MAPPED, UNKNOWN,
+        OPEN,
+        MAPPED,
+        UNKNOWN,
         CLOSED,
         /** Mostly the NAT of a carrier, which forwards no port. */
         SYMMETRIC
@@ -111,7 +113,9 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
     /** The profile of a device whose configuration has this endpoint. */
     static DeviceProfile noted(DeviceProfile profile, @Nullable NodeEndpoint endpoint) {
         return profile
-                .at(endpoint == null || endpoint.kind == Kind.OTHER ? null : HostPort.parse(endpoint.hostPort).orNull());
+                .at(endpoint == null || endpoint.kind == Kind.OTHER
+                        ? null
+                        : HostPort.parse(endpoint.hostPort).orNull());
     }
 
     /** The name of a peer that strangers reach over IPv4, if there is one. */
@@ -195,7 +199,8 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
             return null;
         }
         if (seen.reach == Reach.SYMMETRIC) {
-            return "this host is behind a symmetric NAT, so the device reaches " + text(seen.address, port) + " only if "
+            return "this host is behind a symmetric NAT, so the device reaches " + text(seen.address, port)
+                    + " only if "
                     + "that NAT forwards UDP port " + port + " to this host. Carrier-grade NATs do not: then add the "
                     + "device on a host that it can reach";
         }

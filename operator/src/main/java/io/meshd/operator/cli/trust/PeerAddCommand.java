@@ -183,12 +183,14 @@ public final class PeerAddCommand implements Command {
                     prefixes, secret != null);
             DeviceProfile profile = DeviceOutput.profile(invocation, node, present == null ? entry : present,
                     given == null);
-            
+
             if (entry.forwarded()) {
                 DeviceReach.requireRoom(node, name, entry.prefixesHere());
             }
             DeviceFiles.check(invocation, files, entry, former);
-            NodeEndpoint endpoint = made == null ? null : DeviceOutput.endpoint(invocation, node, profile, NODE_ENDPOINT);
+            NodeEndpoint endpoint = made == null
+                    ? null
+                    : DeviceOutput.endpoint(invocation, node, profile, NODE_ENDPOINT);
             entry = made == null ? entry : entry.withComment(NodeEndpoint.noted(profile, endpoint).comment());
             boolean isDecided = mesh.enter(entry, former);
             DeviceFiles.write(invocation, files, entry, secret);
@@ -377,7 +379,8 @@ public final class PeerAddCommand implements Command {
     }
 
     private static void tell(Invocation invocation, TrustFiles files, AuthorizedKey.Stock entry,
-            @Nullable TunnelPrivateKey made, DeviceProfile profile, @Nullable NodeEndpoint endpoint, List<Prefix> announced)
+            @Nullable TunnelPrivateKey made, DeviceProfile profile, @Nullable NodeEndpoint endpoint,
+            List<Prefix> announced)
             throws CommandException, IOException, InterruptedException {
         Path file = files.file(entry.name());
         ComparedSetup node = files.side();
@@ -422,7 +425,8 @@ public final class PeerAddCommand implements Command {
         }
     }
 
-    private static String configuration(DeviceOutput output, DeviceProfile profile, @Nullable NodeEndpoint endpoint, TunnelPrivateKey made)
+    private static String configuration(DeviceOutput output, DeviceProfile profile, @Nullable NodeEndpoint endpoint,
+            TunnelPrivateKey made)
             throws CommandException, IOException {
         byte[] secret = made.copyOfSecret();
         try {

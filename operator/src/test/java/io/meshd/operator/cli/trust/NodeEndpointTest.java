@@ -66,7 +66,8 @@ final class NodeEndpointTest {
     void mappedPortIsTakenBeforeWhatOthersSaw() {
         for (boolean confirmed : new boolean[]{false, true}) {
             assertThat(endpoint("address_and_port_dependent", List.of(mapping(confirmed)), seen(OUTSIDE, "reflexive"),
-                    seen("11.22.33.1:51821", "port_mapped"))).isEqualTo(new NodeEndpoint("11.22.33.1:51821", NodeEndpoint.Kind.OF_PROVIDER, null));
+                    seen("11.22.33.1:51821", "port_mapped")))
+                    .isEqualTo(new NodeEndpoint("11.22.33.1:51821", NodeEndpoint.Kind.OF_PROVIDER, null));
         }
     }
 
