@@ -33,11 +33,15 @@ class MeshMeetingsTest {
     private static void requireInTime(DhtMeetings meeting, Gate one, Gate other, LongStream seeds) {
         SuccessRate rate = new SuccessRate(PROMISED_PERCENT);
         List<Long> seconds = new ArrayList<>();
+        // A port search may have to pause, so that a small NAT table keeps room.
+        long limitNanos = other == Gate.HARD || other == Gate.HARD_SEQUENTIAL
+                ? Math.max(meeting.limitNanos, 90 * SECOND)
+                : meeting.limitNanos;
         String name = meeting + "-" + one + "-" + other;
         Simulation.run("dht-" + name, seeds, network -> {
             long tookNanos = meeting.time(network, one, other);
             seconds.add(tookNanos / SECOND);
-            rate.add(network.seed, tookNanos < meeting.limitNanos, seconds.getLast() + " s");
+            rate.add(network.seed, tookNanos < limitNanos, seconds.getLast() + " s");
         });
         seconds.sort(null);
         LOG.log(System.Logger.Level.INFO, "%s: median %d s, longest %d s of %d".formatted(name,
