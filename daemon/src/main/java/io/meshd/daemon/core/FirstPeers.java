@@ -35,11 +35,15 @@ final class FirstPeers {
                 DhtHintFile.write(home, hint, List.of());
                 return List.of();
             }
+            // A host that follows no administrator fetches no log. One that has a part of it needs the rest.
+            if (!map.policy().isAwaited() && map.dht().seniority().isEmpty()) {
+                return List.of();
+            }
             Set<TunnelKey> taken = new HashSet<>(Set.of(self.tunnelKey()));
             others.forEach(grant -> taken.add(grant.tunnelKey()));
             Set<PublicKey> untrusted = Revocations.of(home).read().keySet();
             return named.stream()
-                    .filter(key -> map.policy().isAwaited() && !untrusted.contains(key) && taken.add(key.tunnelKey()))
+                    .filter(key -> !untrusted.contains(key) && taken.add(key.tunnelKey()))
                     .map(key -> new PeerGrant(Facts.unknown(key).name(), key, key.tunnelKey(), List.of(), false, null,
                             null, 0))
                     .toList();

@@ -60,6 +60,8 @@ public final class Rendezvous {
     private static final long STATIONARY_NANOS = 12 * 3_600 * SECOND;
     /** If no peer has answered within this time after a start, the clock may be wrong. */
     private static final long CLOCK_NANOS = 25 * SECOND;
+    /** After this time NTP has set the clock, unless NTP needs the exit node. */
+    private static final long NTP_NANOS = 600 * SECOND;
 
     private final PublicKey self;
     private final long epoch;
@@ -310,7 +312,7 @@ public final class Rendezvous {
                 .map(RendezvousContext.Member::key).toList();
         Set<PublicKey> lastSeen = absent.size() > 1 ? secrets.lastSeen() : Set.of();
         return absent.stream()
-                .sorted(Comparator.comparing((PublicKey key) -> !Objects.requireNonNull(members.get(key)).isExit())
+                .sorted(Comparator.comparing((PublicKey key) -> !isExit(key))
                         .thenComparing(key -> !lastSeen.contains(key))
                         .thenComparing(watchers.order()))
                 .toList();
@@ -393,11 +395,17 @@ public final class Rendezvous {
         boolean tells = isWatching && !absent.isEmpty()
                 && (context.isExit() || nowNanos - settledNanos >= STATIONARY_NANOS);
         clockSlots.write(nowNanos, clock.wallSeconds(nowNanos), tells ? secrets.own() : null);
-        boolean asks = nowNanos - settledNanos >= CLOCK_NANOS;
         hasMet |= members.values().stream().anyMatch(one -> one.isFar() || isAnswered(one.key()));
-        hasMoved |= clock.hasPassed(nowNanos, clockSlots.read(nowNanos, asks && !hasMet && isWatching
-                ? absent.stream().map(secrets::inbox).filter(Objects::nonNull)
-                : Stream.empty()));
+        long waitedNanos = nowNanos - settledNanos;
+        Stream<PublicKey> asked = hasMet || !isWatching || waitedNanos < CLOCK_NANOS
+                ? Stream.empty()
+                : absent.stream().filter(peer -> waitedNanos < NTP_NANOS || isExit(peer));
+        long toldSeconds = clockSlots.read(nowNanos, asked.map(secrets::inbox).filter(Objects::nonNull));
+        hasMoved |= !hasMet && clock.hasPassed(nowNanos, toldSeconds);
+    }
+
+    private boolean isExit(PublicKey peer) {
+        return Objects.requireNonNull(members.get(peer)).isExit();
     }
 
     private final class Calls implements CallSlots.Owner {
