@@ -207,12 +207,7 @@ public final class FrameCodec {
                 require(isPieceIndex(index, count) && piece.length() > 0, "no piece: " + index + " of " + count);
                 writer.i32(messageId).u8(index).u8(count).u16(requireU16(piece.length())).bytes(piece);
             }
-            case Frame.RelayOpen(var peer, var isFallback) -> {
-                writer.array(peer.bytes());
-                if (isFallback) {
-                    writer.u8(1);
-                }
-            }
+            case Frame.RelayOpen(var peer, var isFallback) -> writer.array(peer.bytes()).u8(isFallback ? 1 : 0);
             case Frame.RelayChannel(var channel, var peer) -> {
                 require(RelayHeader.isChannel(channel), "no channel: " + channel);
                 writer.i32(channel).array(peer.bytes());

@@ -108,7 +108,10 @@ class FrameCodecTest {
     void relayFramesAreThoseOfTheDescription() {
         PublicKey peer = Identity.ofSeed(new byte[32]).publicKey();
         String key = HexFormat.of().formatHex(peer.bytes());
-        assertBytes(new Frame.RelayOpen(peer), "10092000" + key);
+        assertBytes(new Frame.RelayOpen(peer), "10092100" + key + "00");
+        assertBytes(new Frame.RelayOpen(peer, true), "10092100" + key + "01");
+        assertThat(decode(HexFormat.of().parseHex("10092000" + key))).as("from a version without the flags")
+                .isEqualTo(new Decoded.Message<>(List.of(new Frame.RelayOpen(peer))));
         assertBytes(new Frame.RelayChannel(0x01020304, peer), "100a2400" + "04030201" + key);
         String keepalive = "04000000" + "11111111" + "2222222222222222" + "33".repeat(16);
         Bytes message = Bytes.copyOf(HexFormat.of().parseHex(keepalive));
@@ -242,7 +245,7 @@ class FrameCodecTest {
     /** The length of the last fields, which earlier versions do not write. */
     private static int optionalBytes(Frame frame) {
         return switch (frame) {
-            case Frame.Join _ -> 1;
+            case Frame.Join _,Frame.RelayOpen _ -> 1;
             case Frame.Hello hello -> hello.logs() == 0 ? Long.BYTES : 2 * Long.BYTES;
             case Frame.Welcome welcome when welcome.founders().length() > 0 -> 2 + welcome.founders().length();
             default -> 0;

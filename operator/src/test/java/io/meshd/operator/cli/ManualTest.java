@@ -27,7 +27,8 @@ final class ManualTest {
         for (CommandSpec spec : SPECS) {
             String first = spec.name().split(" ", -1)[0];
             assertThat(FILES.get("man1/meshd.1")).contains("\\fB" + spec.name().replace("-", "\\-"));
-            assertThat(FILES.get("man1/meshd-" + first + ".1")).as(spec.name()).contains("meshd " + spec.name());
+            assertThat(FILES.get("man1/meshd-" + first + ".1")).as(spec.name())
+                    .contains("meshd " + spec.name().replace("-", "\\-"));
             for (String alias : spec.aliases()) {
                 assertThat(FILES).containsKey("man1/meshd-" + alias.split(" ", -1)[0] + ".1");
             }

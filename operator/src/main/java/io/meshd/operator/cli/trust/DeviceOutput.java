@@ -105,10 +105,12 @@ final class DeviceOutput {
      * Returns the configuration.
      *
      * @param endpoint   that of this node; null if it is not known
+     * @param option     the option that names another one
      * @param privateKey in base64; null if only the device has it
      */
-    String text(DeviceProfile profile, @Nullable NodeEndpoint endpoint, @Nullable String privateKey)
+    String text(DeviceProfile profile, @Nullable NodeEndpoint endpoint, String option, @Nullable String privateKey)
             throws CommandException, IOException {
+        warn(endpoint, profile, option);
         DevicePlan plan = DevicePlan.of(node, device, profile, endpoint == null ? null : endpoint.hostPort());
         if (profile.hasDns() && plan.dns().isEmpty()) {
             invocation.note(device.name() + " gets no name server. That needs names.enabled, "
@@ -146,12 +148,15 @@ final class DeviceOutput {
                 ? invocation.parsed(option, given, HostPort::parse)
                 : Optional.ofNullable(node.config().node().publicEndpoint())
                         .orElse(last != null && last.address() == null ? last : null);
-        NodeEndpoint endpoint = chosen == null
+        return chosen == null
                 ? NodeEndpoint.find(invocation, node, option)
                 : NodeEndpoint.chosen(invocation, chosen);
+    }
+
+    private void warn(@Nullable NodeEndpoint endpoint, DeviceProfile profile, String option) throws CommandException {
         if (endpoint == null) {
             invocation.warn("this host knows no address where the device can reach it: give --" + option);
-            return null;
+            return;
         }
         if (endpoint.reachabilityWarning() != null) {
             invocation.warn(endpoint.reachabilityWarning());
@@ -164,7 +169,6 @@ final class DeviceOutput {
                     + "not follow it: set node.public_endpoint to a dynamic DNS name. Otherwise the device then loses "
                     + "the mesh" + (profile.hasDns() ? ", and without --no-dns also all DNS names" : ""));
         }
-        return endpoint;
     }
 
     /** Prints the configuration, or writes it to the file that the command line names. */

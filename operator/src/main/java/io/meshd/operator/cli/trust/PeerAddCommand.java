@@ -430,7 +430,7 @@ public final class PeerAddCommand implements Command {
             throws CommandException, IOException {
         byte[] secret = made.copyOfSecret();
         try {
-            return output.text(profile, endpoint, Base64.getEncoder().encodeToString(secret));
+            return output.text(profile, endpoint, NODE_ENDPOINT, Base64.getEncoder().encodeToString(secret));
         } finally {
             Arrays.fill(secret, (byte) 0);
         }

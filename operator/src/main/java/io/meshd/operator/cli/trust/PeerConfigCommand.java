@@ -70,7 +70,7 @@ public final class PeerConfigCommand implements Command {
         String privateKey = privateKey(invocation, device);
         NodeEndpoint endpoint = DeviceOutput.endpoint(invocation, files.side(), profile, ENDPOINT);
         profile = NodeEndpoint.noted(profile, endpoint);
-        String text = output.text(profile, endpoint, privateKey);
+        String text = output.text(profile, endpoint, ENDPOINT, privateKey);
         if (asJson) {
             Map<String, Object> document = new LinkedHashMap<>();
             document.put("name", device.name());
