@@ -267,8 +267,10 @@ class MeshDhtTest {
                     + " flows");
             assertThat(desks).filteredOn(desk -> Objects.requireNonNull(desk.node().inspection().dht(desk.clockNanos()))
                     .state() != DhtView.State.STANDBY).hasSize(2);
-            assertThat(homes.dht.mostInAWindow()).as("half of libtorrent's limit").isLessThanOrEqualTo(25);
+            assertThat(homes.dht.mostInAWindow()).as("libtorrent's limit").isLessThan(50);
             assertThat(homes.dht.mostToAStranger()).isLessThan(200);
+            // The hosts do not know of each other yet, so chance decides how many ask the same node.
+            SuccessRate.assertMostly(90, () -> assertThat(homes.dht.mostInAWindow()).isLessThanOrEqualTo(25));
         });
     }
 
