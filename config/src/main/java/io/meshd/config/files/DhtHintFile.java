@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +57,7 @@ public final class DhtHintFile {
     /** The members that the inviter has named. */
     public static List<PublicKey> firstPeers(Home home) throws IOException {
         String text = StateFileReader.text(home.state().resolve(NAME), FILE_BYTES_MAX);
-        return Stream.ofNullable(text).flatMap(String::lines)
+        return Objects.requireNonNullElse(text, "").lines()
                 .flatMap(line -> Stream.ofNullable(PublicKey.ofPeerId(line.strip())))
                 .filter(key -> KeyCheck.weakness(key) == null).limit(Frame.Welcome.FIRST_PEERS_MAX).toList();
     }

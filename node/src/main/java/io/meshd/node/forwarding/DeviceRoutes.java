@@ -48,4 +48,10 @@ public final class DeviceRoutes {
                 ? null
                 : (sender.isStock() ? gateways : devices).destinationOwner(packet, offset);
     }
+
+    /** Whether a packet of the sender takes such a route to this receiver. */
+    boolean lead(byte[] packet, int offset, Peer sender, Peer receiver) {
+        Neighbour next = nextHop(packet, offset, sender);
+        return next != null && next.tunnel == receiver;
+    }
 }

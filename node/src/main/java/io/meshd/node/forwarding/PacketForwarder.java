@@ -397,8 +397,7 @@ public final class PacketForwarder {
                 && IpPacket.sourceHigh(inner, quote) == IpPacket.destinationHigh(inner, at)
                 && (next == null
                         ? forwarding.isSentTo(inner, quote, sender)
-                        : forwarding.ofDevices().nextHop(inner, quote, next.tunnel) instanceof Neighbour back
-                                && back.tunnel == sender));
+                        : forwarding.ofDevices().lead(inner, quote, next.tunnel, sender)));
     }
 
     /** Refuses a packet by the rules. If it belongs to a connection, both ends get a reset. */

@@ -297,7 +297,8 @@ final class SimulatedDht {
             return 203;
         }
         long cas = arguments.get("cas") instanceof Long given ? given : 0;
-        if (present != null && (dialect == Dialect.ANACROLIX && place.writer == null
+        boolean comparesWithLastCas = dialect == Dialect.ANACROLIX && place.writer == null;
+        if (present != null && (comparesWithLastCas
                 ? items.get(place).cas != 0 && items.get(place).cas != cas
                 : arguments.containsKey("cas") && cas != present.sequence())) {
             return 301;
