@@ -30,7 +30,7 @@ import java.util.zip.CRC32C;
  * second gets through.
  *
  * <p>A router that changes port numbers makes these ports useless, but its host has told the outside port of its main
- * socket. After a meeting in the DHT, where no third peer can help, each node therefore waits at its main port too.
+ * socket. If the peer is known to run, each node therefore waits at its main port too.
  *
  * <p>Has no clock or socket of its own; belongs to {@link Signalling}. The peer's answer creates a candidate of
  * {@link PeerPaths}, as in a port search.
@@ -163,7 +163,9 @@ final class AgreedPorts {
         }
         int from = port(peer, self, Purpose.SEND, one);
         addresses.forEach(address -> sockets.openNat(one.sockets.getFirst(), new InetSocketAddress(address, from)));
-        List<InetSocketAddress> mainPorts = one.agreement == 0 ? List.of() : known;
+        List<InetSocketAddress> mainPorts = (one.agreement != 0 || (one.sent > 0 && context.isPresent(peer)))
+? known
+: List.of();
         mainPorts.forEach(at -> sockets.openNat(Endpoint.ONE_PORT, new InetSocketAddress(at.getAddress(), from)));
         if (isNew) {
             return OPENED_NANOS;

@@ -292,6 +292,9 @@ public final class PortSearch {
                 || !isInBudget(nowNanos, peer, outside)) {
             return null;
         }
+        if (budget.isLow() && peerPaths.chosen() instanceof Endpoint.Relayed by && context.isFallbackRelay(by.relay())) {
+            return null;
+        }
         RouterLoadMonitor routerLoad = routerLoad(nowNanos, peer);
         return routerLoad == null && (role == SearchRole.BOTH_HARD || isRelayed(peerPaths))
                 ? null

@@ -25,6 +25,8 @@ final class SearchBudget {
      * who makes this node believe again and again that it is in another network.
      */
     static final int SEARCHES_MAX = 8;
+    /** The last of these are kept for hosts that have no path, so that hopeless searches do not use them up. */
+    private static final int RESERVED = 3;
 
     /**
      * Most of these for one peer from one network of this node. A travelling peer does not change networks more often.
@@ -74,7 +76,8 @@ final class SearchBudget {
         found.values().removeIf(one -> nowNanos - one.atNanos >= FOUND_NANOS);
         Found last = found.get(peer);
         boolean wasThere = last != null && last.address.equals(target);
-        return spent.size() >= SEARCHES_MAX || (!wasThere && there.size() >= PER_TARGET_MAX) || here.stream()
+        boolean hasFailed = !wasThere && there.stream().anyMatch(past -> past.peer.equals(peer));
+        return spent.size() >= SEARCHES_MAX || (hasFailed && isLow()) || (!wasThere && there.size() >= PER_TARGET_MAX) || here.stream()
                 .filter(past -> past.peer.equals(peer)).count() >= (wasThere ? PER_FOUND_PEER_MAX : PER_PEER_MAX);
     }
 
@@ -100,6 +103,11 @@ final class SearchBudget {
     void refund(long nowNanos, PublicKey peer, InetAddress target) {
         found.put(peer, new Found(target, nowNanos));
         spent.removeIf(past -> past.peer.equals(peer) && (past.target == null || past.target.equals(target)));
+    }
+
+    /** Whether only the reserved searches are left. */
+    boolean isLow() {
+        return spent.size() >= SEARCHES_MAX - RESERVED;
     }
 
     /** Counts a search. */

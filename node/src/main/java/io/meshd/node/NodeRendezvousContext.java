@@ -42,6 +42,8 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
                         !one.grant().isEphemeral() && !one.grant().prefixes().isEmpty(),
                         record == null || one.hasCapability(Capability.DHT), record != null && isPublic(record),
                         isReached(one, AddressScope.PRIVATE), isReached(one, AddressScope.GLOBAL),
+ one.paths != null && one.paths.isAliveAt(NodeRendezvousContext::isPublicV4),
+
                         hasDefaultRoute(one.grant().prefixes())));
             }
         }
@@ -60,7 +62,11 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
 
     private static boolean isPublic(NodeRecord record) {
         return record.endpoints().stream()
-                .anyMatch(at -> at.getAddress() instanceof Inet4Address && AddressScope.of(at) == AddressScope.GLOBAL);
+                .anyMatch(NodeRendezvousContext::isPublicV4);
+    }
+
+    private static boolean isPublicV4(InetSocketAddress at) {
+        return at.getAddress() instanceof Inet4Address && AddressScope.of(at) == AddressScope.GLOBAL;
     }
 
     @Override

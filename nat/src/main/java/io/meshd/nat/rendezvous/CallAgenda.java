@@ -27,6 +27,8 @@ final class CallAgenda {
 
     /** Between the calls of two peers. One answer makes most of the others needless. */
     private static final long NEXT_PEER_NANOS = 2 * SECOND;
+    /** Liars may have misled the lookup of a call. When that call has ended, a new one begins at other nodes. */
+    private static final long AGAIN_NANOS = 90 * SECOND;
 
     /** A call that could not be made for this long has lost its reason. */
     private static final long STALE_NANOS = 300 * SECOND;
@@ -75,6 +77,7 @@ final class CallAgenda {
             fallBack(peer, true, -1, fromNanos + 50 * SECOND);
             fallBack(peer, false, -2, fromNanos + 60 * SECOND);
             fallBack(peer, false, 2, fromNanos + 60 * SECOND);
+fallBack(peer, false, 0, fromNanos + AGAIN_NANOS);
         });
     }
 
@@ -105,6 +108,7 @@ final class CallAgenda {
             if (!day.equals(uninformed.put(peer, day))) {
                 attempts.add(
                         new Attempt(peer, true, 0, Purpose.LIKELY, nowNanos + uninformed.size() * NEXT_PEER_NANOS));
+attempts.add(new Attempt(peer, true, 0, Purpose.VISIT, nowNanos + 2 * AGAIN_NANOS));
             }
         }
     }

@@ -327,6 +327,10 @@ public final class Rendezvous {
                 ? Deadlines.NEVER
                 : wasUnseen ? unseenSinceNanos : nowNanos;
         boolean isUnseen = unseenSinceNanos != Deadlines.NEVER && nowNanos - unseenSinceNanos >= UNSEEN_NANOS;
+        if (!wasUnseen && unseenSinceNanos != Deadlines.NEVER) {
+            // The NAT may have another address, which slow polls would show only after a minute.
+            slots.alert(nowNanos);
+        }
         isWatching = isUnseen || watchers.includesThisHost(members.values(), context.isPublic(), exchange::isBlocked);
         boolean isAlone = isAlone();
         if (isWatching) {
@@ -343,8 +347,8 @@ public final class Rendezvous {
             }
         }
         agenda.retain(nowNanos, attempt -> absent.contains(attempt.peer())
-                && (attempt.purpose() == CallAgenda.Purpose.LIKELY
-                        ? isWatching || lost.containsKey(attempt.peer())
+                && (attempt.purpose() != CallAgenda.Purpose.FALLBACK
+? isWatching || lost.containsKey(attempt.peer())
                         : (isAlone || lost.containsKey(attempt.peer())) && !isAnswered(attempt.peer())));
         agenda.keepInforming(isWatching ? absent : List.of());
         if (client.isReached()) {

@@ -25,10 +25,11 @@ public interface RendezvousContext {
      * @param isPublic  whether strangers can reach it over IPv4
      * @param isNear    whether it is in this host's local network
      * @param isFar     whether a direct path leads to a public address of it
+     * @param isFarV4   whether that is an IPv4 address, so that it sees where this host's NAT is
      * @param isExit    whether it is this host's exit node
      */
     record Member(PublicKey key, boolean isPresent, boolean hasLeft, boolean isLasting, boolean usesDht,
-            boolean isPublic, boolean isNear, boolean isFar, boolean isExit) {}
+            boolean isPublic, boolean isNear, boolean isFar, boolean isFarV4, boolean isExit) {}
 
     List<Member> members(long nowNanos);
 

@@ -39,8 +39,8 @@ final class Watchers {
      */
     static boolean lacksObserver(Collection<RendezvousContext.Member> members) {
         List<RendezvousContext.Member> present = members.stream().filter(RendezvousContext.Member::isPresent).toList();
-        return present.stream().noneMatch(RendezvousContext.Member::isFar)
-                && !present.stream().allMatch(RendezvousContext.Member::isNear);
+        return present.stream().noneMatch(RendezvousContext.Member::isFarV4)
+                && !present.stream().allMatch(one -> one.isNear() || one.isFar());
     }
 
     /** {@code isBlocked} tells the peers that the DHT does not answer. */
