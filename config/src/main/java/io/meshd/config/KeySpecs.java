@@ -214,9 +214,9 @@ public final class KeySpecs {
     static final KeySpec.One<Integer> MAX_PEERS = one("relay.max_peers", ValueType.number(0, RELAYED_MAX), 32,
             "Largest number of peers at a time.");
     static final KeySpec.One<Long> MAX_RATE = one("relay.max_bytes_per_second", ValueType.size(), 0L,
-            "Limit for all relayed packets together; 0: none.");
+            "Limit for all relayed packets together; 0: no limit.");
     static final KeySpec.One<Long> FALLBACK_RATE = one("relay.fallback_bytes_per_second", ValueType.size(), 1_000_000L,
-            "Limit for the packets that this host relays as a last resort, without being marked as a relay; 0: none.");
+            "Limit for the packets that this host relays as a last resort, without being marked as a relay; 0: no limit.");
 
     static final KeySpec.One<List<HostPort>> LISTEN_TCP = varying("relay.listen_tcp",
             optional("\"\" or ADDRESS[:PORT]", KeySpecs::listenTcp), "none", "\"\"",

@@ -164,8 +164,8 @@ final class AgreedPorts {
         int from = port(peer, self, Purpose.SEND, one);
         addresses.forEach(address -> sockets.openNat(one.sockets.getFirst(), new InetSocketAddress(address, from)));
         List<InetSocketAddress> mainPorts = (one.agreement != 0 || (one.sent > 0 && context.isPresent(peer)))
-? known
-: List.of();
+                ? known
+                : List.of();
         mainPorts.forEach(at -> sockets.openNat(Endpoint.ONE_PORT, new InetSocketAddress(at.getAddress(), from)));
         if (isNew) {
             return OPENED_NANOS;

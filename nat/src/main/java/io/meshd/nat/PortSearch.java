@@ -292,7 +292,8 @@ public final class PortSearch {
                 || !isInBudget(nowNanos, peer, outside)) {
             return null;
         }
-        if (budget.isLow() && peerPaths.chosen() instanceof Endpoint.Relayed by && context.isFallbackRelay(by.relay())) {
+        if (budget.isLow() && peerPaths.chosen() instanceof Endpoint.Relayed by
+                && context.isFallbackRelay(by.relay())) {
             return null;
         }
         RouterLoadMonitor routerLoad = routerLoad(nowNanos, peer);

@@ -77,8 +77,10 @@ final class SearchBudget {
         Found last = found.get(peer);
         boolean wasThere = last != null && last.address.equals(target);
         boolean hasFailed = !wasThere && there.stream().anyMatch(past -> past.peer.equals(peer));
-        return spent.size() >= SEARCHES_MAX || (hasFailed && isLow()) || (!wasThere && there.size() >= PER_TARGET_MAX) || here.stream()
-                .filter(past -> past.peer.equals(peer)).count() >= (wasThere ? PER_FOUND_PEER_MAX : PER_PEER_MAX);
+        return spent.size() >= SEARCHES_MAX || (hasFailed && isLow()) || (!wasThere && there.size() >= PER_TARGET_MAX)
+                || here.stream()
+                        .filter(past -> past.peer.equals(peer))
+                        .count() >= (wasThere ? PER_FOUND_PEER_MAX : PER_PEER_MAX);
     }
 
     /**

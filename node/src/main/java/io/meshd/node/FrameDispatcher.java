@@ -143,7 +143,10 @@ final class FrameDispatcher {
                 discovery.handle(nowNanos, key, message, outbox);
             }
             case Frame.Leave leave -> discovery.handle(nowNanos, key, leave, outbox);
-            case Frame.TrustEnded _ -> outbox.emit(new Event.TrustEnded(key));
+            case Frame.TrustEnded _ -> {
+                neighbour.hasEndedTrust = true;
+                outbox.emit(new Event.TrustEnded(key));
+            }
             case Frame.EchoRequest(int id, int sequence, Bytes payload) ->
                 outbox.send(key, new Frame.EchoReply(id, sequence, payload));
             case Frame.EchoReply reply -> environment.echoReplied(key, reply, via);

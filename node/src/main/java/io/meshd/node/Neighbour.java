@@ -125,6 +125,8 @@ public final class Neighbour {
     int stagedPackets;
     /** When the tunnel gave up a handshake since the last session, or {@link Deadlines#NEVER}. */
     public long gaveUpNanos = Deadlines.NEVER;
+    /** It has said in the last session that it no longer trusts this node. */
+    public boolean hasEndedTrust;
     /** It had a session on a direct path when {@link Relaying} last checked. */
     boolean isDirect;
     /** The last path in this session or an earlier one. */

@@ -42,7 +42,7 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
                         !one.grant().isEphemeral() && !one.grant().prefixes().isEmpty(),
                         record == null || one.hasCapability(Capability.DHT), record != null && isPublic(record),
                         isReached(one, AddressScope.PRIVATE), isReached(one, AddressScope.GLOBAL),
- one.paths != null && one.paths.isAliveAt(NodeRendezvousContext::isPublicV4),
+                        one.paths != null && one.paths.isAliveAt(NodeRendezvousContext::isPublicV4),
 
                         hasDefaultRoute(one.grant().prefixes())));
             }

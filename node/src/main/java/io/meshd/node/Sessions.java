@@ -269,6 +269,7 @@ final class Sessions {
         }
         neighbour.wantNoSession();
         neighbour.gaveUpNanos = Deadlines.NEVER;
+        neighbour.hasEndedTrust = false;
         countRelayed(neighbour, via, neighbour.stagedPackets);
         if (neighbour.paths != null && neighbour.stagedPackets > 0) {
             neighbour.paths.note(nowNanos, "the session opened, and waiting packets are sent",

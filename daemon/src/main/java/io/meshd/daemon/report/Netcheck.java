@@ -162,7 +162,7 @@ public final class Netcheck {
         boolean isGone = view.state() == MemberState.DEAD || view.state() == MemberState.LEFT;
         String reason = isGone || !view.hasSession()
                 ? isGone ? "it is not reached" : "it has no session with this host"
-                : !serves ? "relay.serve is false there" : !isDirect ? "it is itself reached by a relay" : null;
+                : !serves ? "relay.serve is false there" : !isDirect ? "this host has no direct path to it" : null;
         Double rtt = view.candidates().stream().filter(PathView::chosen).map(PathView::rttMillis)
                 .filter(Objects::nonNull).findFirst().orElse(null);
         return new NetcheckReport.Relay(view.grant().name(), reason == null, reason, rtt);

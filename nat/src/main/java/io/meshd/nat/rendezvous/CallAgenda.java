@@ -77,7 +77,7 @@ final class CallAgenda {
             fallBack(peer, true, -1, fromNanos + 50 * SECOND);
             fallBack(peer, false, -2, fromNanos + 60 * SECOND);
             fallBack(peer, false, 2, fromNanos + 60 * SECOND);
-fallBack(peer, false, 0, fromNanos + AGAIN_NANOS);
+            fallBack(peer, false, 0, fromNanos + AGAIN_NANOS);
         });
     }
 
@@ -108,7 +108,7 @@ fallBack(peer, false, 0, fromNanos + AGAIN_NANOS);
             if (!day.equals(uninformed.put(peer, day))) {
                 attempts.add(
                         new Attempt(peer, true, 0, Purpose.LIKELY, nowNanos + uninformed.size() * NEXT_PEER_NANOS));
-attempts.add(new Attempt(peer, true, 0, Purpose.VISIT, nowNanos + 2 * AGAIN_NANOS));
+                attempts.add(new Attempt(peer, true, 0, Purpose.VISIT, nowNanos + 2 * AGAIN_NANOS));
             }
         }
     }

@@ -348,7 +348,7 @@ public final class Rendezvous {
         }
         agenda.retain(nowNanos, attempt -> absent.contains(attempt.peer())
                 && (attempt.purpose() != CallAgenda.Purpose.FALLBACK
-? isWatching || lost.containsKey(attempt.peer())
+                        ? isWatching || lost.containsKey(attempt.peer())
                         : (isAlone || lost.containsKey(attempt.peer())) && !isAnswered(attempt.peer())));
         agenda.keepInforming(isWatching ? absent : List.of());
         if (client.isReached()) {

@@ -65,6 +65,10 @@ public final class PathDiagnosis {
 
     /** Explains how a neighbour is reached. {@code state} is its state in membership. */
     public Verdict about(long nowNanos, Neighbour peer, MemberState state) {
+        if (peer.hasEndedTrust) {
+            return new Verdict(Cause.UNTRUSTED_THERE, peer.name() + " is not reached now.",
+                    "It has said that it no longer trusts this host.", "To change that, " + trustThere());
+        }
         Verdict verdict = byPaths(nowNanos, peer, state);
         PublicKey key = peer.key();
         return key == null || peer.framesOnly ? verdict : dhtDiagnosis.amend(nowNanos, peer, key, verdict);
@@ -90,10 +94,26 @@ public final class PathDiagnosis {
             case SIGNALING_THEN_DIRECT -> direct(nowNanos, peer, paths, Cause.PUNCHED);
             case RELAY -> notDirect(nowNanos, peer, paths)
                     .after(peer.name() + " is reached by the relay " + relay(paths) + figures(nowNanos, paths)
-                            + lasting(nowNanos, paths) + ".");
-            case NONE -> notDirect(nowNanos, peer, paths)
+                            + lasting(nowNanos, paths) + "." + fallbackNote(paths));
+            case NONE -> withoutPath(nowNanos, peer, paths)
                     .after(peer.name() + " has a session, but no path to it works now.");
         };
+    }
+
+    private String fallbackNote(PeerPaths paths) {
+        Neighbour relay = paths.chosen() instanceof Endpoint.Relayed by ? neighbours.of(by.relay()) : null;
+        return relay == null || relay.grant().relayCapable()
+                ? ""
+                : " " + relay.name()
+                        + " is only a fallback relay, so relay.fallback_bytes_per_second there limits the rate.";
+    }
+
+    /** If the peer runs, a relay would help as well as a direct path. */
+    private Reason withoutPath(long nowNanos, Neighbour peer, PeerPaths paths) {
+        Reason direct = notDirect(nowNanos, peer, paths);
+        return peer.isPresent() && neighbours.all().stream().anyMatch(other -> other != peer && other.isPresent())
+                ? join(direct, relayDiagnosis.none(nowNanos, peer))
+                : direct;
     }
 
     private static Verdict stock(long nowNanos, Neighbour peer) {

@@ -54,7 +54,10 @@ final class RelayDiagnosis {
             return new Reason(Cause.NO_RELAY, "No other member is known to offer relaying.", COMMON_MEMBER);
         }
         if (marked.isEmpty()) {
-            return new Reason(Cause.NO_RELAY, "No other peer is trusted as a relay here.", trustCommonRelay());
+            return new Reason(Cause.NO_RELAY, "No other peer is trusted as a relay here.", trustCommonRelay()
+                    + (peer.hasCapability(Capability.LOG) && !peer.grant().isFallbackRelay()
+                            ? " If an administrator has turned fallback relays off, `meshd fallback-relays on` helps too."
+                            : ""));
         }
         List<Neighbour> serving = marked.stream().filter(other -> other.hasCapability(Capability.RELAY)).toList();
         if (serving.isEmpty()) {

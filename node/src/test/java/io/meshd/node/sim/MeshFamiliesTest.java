@@ -26,7 +26,7 @@ class MeshFamiliesTest {
     @Test
     @Tag("long")
     void pairsConnectInTimeOrAreToldWhyNot() {
-        requireInTime(TestSeeds.of(4, 22));
+        requireInTime(TestSeeds.of(2, 22, 5016, 5021, 5041));
     }
 
     @Test

@@ -205,6 +205,20 @@ class MeshVerdictTest {
     }
 
     @Test
+    void peerThatHasEndedItsTrustIsQuotedUntilItTrustsAgain() {
+        Simulation.run("verdict-removed", 1, network -> {
+            List<SimulatedHost> hosts = network.settledMesh(2);
+            hosts.getFirst().untrust(hosts.getLast());
+            network.run(SECOND);
+            assertThat(verdict(hosts.getLast(), hosts.getFirst()).text()).contains("no longer trusts this host");
+
+            hosts.getFirst().trust(hosts.getLast());
+            talk(network, hosts.getLast(), hosts.getFirst(), 40 * SECOND);
+            assertThat(verdict(hosts.getLast(), hosts.getFirst()).cause()).isEqualTo(Cause.DIRECT);
+        });
+    }
+
+    @Test
     void networkThatLetsNoUdpThroughIsSuspected() {
         Simulation.run("verdict-udp", SEEDS, network -> {
             RelayedMesh mesh = RelayedMesh.withDirectPath(network, 1);

@@ -33,7 +33,7 @@ final class VerdictCheck {
         String text = Objects.requireNonNull(host.node().inspection().verdict(host.clockNanos(), host.view(peer)))
                 .text();
         String cause = !peer.isAwake()
-                ? "offline|was stopped"
+                ? "offline|was stopped|no longer trusts"
                 : !peer.trusts(host) || Oracle.meet(host, peer) ? "trust|removed" : "NAT";
         Stream<String> missing = Stream.of(cause).filter(words -> !Pattern.compile(words).matcher(text).find());
         List<String> faults = Stream.concat(missing.map(words -> "lacks " + words), FACTS.keySet().stream()

@@ -94,17 +94,22 @@ final class ReachChecks {
                     Phrases.list(stranded) + " can only be reached by a relay, but policy.allow_relay is false",
                     "set policy.allow_relay = true on both hosts, then: meshd reload");
         } else if (usable.isEmpty()) {
+            List<NetcheckReport.Relay> others = look.relays().stream().filter(one -> !stranded.contains(one.relay()))
+                    .toList();
             findings.fail(Topic.RELAYS, Phrases.list(stranded) + " can only be reached by a relay, but "
-                    + (look.relays().isEmpty() ? "no peer is trusted as a relay" : reasons(look)),
-                    MeshChecks.trustRelay(snapshot.peers(), stranded));
+                    + (others.isEmpty() ? "no peer is trusted as a relay and offers that" : reasons(others)),
+                    "meshd why " + stranded.getFirst() + (others.isEmpty()
+                            ? ", and if no member is known as a relay: "
+                                    + MeshChecks.trustRelay(snapshot.peers(), stranded)
+                            : ""));
         } else {
             findings.pass(Topic.RELAYS, Phrases.list(usable) + " can relay; `meshd why " + stranded.getFirst()
                     + "` says why that does not help there");
         }
     }
 
-    private static String reasons(NetcheckReport look) {
-        return Phrases.list(look.relays().stream().map(relay -> relay.relay() + " cannot relay: " + relay.reason())
+    private static String reasons(List<NetcheckReport.Relay> relays) {
+        return Phrases.list(relays.stream().map(relay -> relay.relay() + " cannot relay: " + relay.reason())
                 .toList());
     }
 
