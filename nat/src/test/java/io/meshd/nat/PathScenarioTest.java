@@ -269,8 +269,12 @@ final class PathScenarioTest {
         Link fast = nodes.directLink("10.0.0.1", "10.0.0.2", MILLIS);
 
         runWithQueues(nodes, 100, 100);
+        Endpoint soon = nodes.a.chosen();
+        runWithQueues(nodes, 100, 400);
 
         assertThat(nodes.a.chosen()).as(nodes.a.story()).isEqualTo(fast.atB);
+        // Queues can spoil several comparisons in a row.
+        SuccessRate.assertMostly(99, () -> assertThat(soon).isEqualTo(fast.atB));
     }
 
     /** Each step lasts 0.3 s on average, and changes the queue of one node. */
