@@ -43,7 +43,10 @@ final class DhtJoining {
         boolean isOld = Instant.ofEpochSecond(hint.madeSeconds()).plus(FRESH)
                 .isBefore(invocation.environment().clock().instant());
         invocation.note("asking " + inviters(token) + " through BitTorrent's DHT"
-                + (isOld ? ". The invitation is older than an hour, so this can take some minutes" : ""));
+                + (isOld ? ". The invitation is older than an hour, so this can take some minutes" : "")
+                + (isOld || token.reuse() != null
+                        ? ". If no administrator host is online, this command waits for ten minutes"
+                        : ""));
         return isOld || token.reuse() != null ? LONG_PATIENCE : FRESH_PATIENCE;
     }
 
