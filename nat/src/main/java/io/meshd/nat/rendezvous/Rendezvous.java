@@ -450,10 +450,14 @@ public final class Rendezvous {
         return dialogue == null ? null : dialogue.view(slots.isCalling(peer), secrets.inbox(peer) != null);
     }
 
-    /** The present members that a newcomer most likely finds through the DHT, best first. */
+    /**
+     * The members that a newcomer most likely finds through the DHT, best first. Absent ones come last: they may return,
+     * or this host may have started a moment ago.
+     */
     public Stream<PublicKey> easiestToReach() {
-        return members.values().stream().filter(one -> one.isPresent() && one.isLasting() && one.usesDht())
-                .sorted(Comparator.comparing((RendezvousContext.Member one) -> !one.isPublic())
+        return members.values().stream().filter(one -> one.isLasting() && one.usesDht())
+                .sorted(Comparator.comparing((RendezvousContext.Member one) -> !one.isPresent())
+                        .thenComparing(one -> !one.isPublic())
                         .thenComparing(one -> !one.isFar())
                         .thenComparing(RendezvousContext.Member::key, watchers.order()))
                 .map(RendezvousContext.Member::key);

@@ -58,6 +58,23 @@ class MeshHomesTest {
         });
     }
 
+    @Test
+    void newcomerGetsInByAMemberThatWasOfflineAtItsAdmission() {
+        run("late-member", homes -> {
+            Family family = new Family(homes, homes.home("alpha", Gate.HARD));
+            SimulatedHost beta = joined(family, "beta", Gate.EASY);
+            beta.crash();
+            SimulatedHost gamma = homes.home("gamma", Gate.HARD);
+            long _ = family.join(gamma);
+            homes.network.run(10 * MINUTE);
+
+            beta.start();
+
+            requireMeeting(homes, beta, family.administrator);
+            requireMeeting(homes, gamma, family.administrator);
+        });
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {3, 200})
     void membersMeetThatWereNeverOnlineTogether(int minutesLater) {

@@ -12,6 +12,7 @@ import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.NetcheckReport;
 import io.meshd.operator.control.SessionsReport;
 import io.meshd.operator.control.StatusReport;
+import io.meshd.operator.control.WhyReport;
 import io.meshd.operator.plan.ComparedSetup;
 import io.meshd.operator.plan.DeviceProfile;
 import io.meshd.protocol.MappingBehaviour;
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +45,7 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
         OTHER
     }
 
+    private static final int EXAMINED_PEERS_MAX = 16;
     /** Addresses that are valid only inside one network: RFC 1918, RFC 6598, RFC 4193. */
     private static final List<Prefix> INSIDE = Stream
             .of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10",
@@ -120,13 +121,20 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
 
     /** The name of a peer that strangers reach over IPv4, if there is one. */
     static Optional<String> publicMember(Invocation invocation) throws CommandException {
-        Set<String> openKinds = Set.of("seed", "local", "port_mapped", "record");
         try {
-            return invocation.daemon().ask(ControlRequest.Simple.SESSIONS, SessionsReport.class).sessions().stream()
-                    .filter(session -> session.pathClass() == PathClass.DIRECT && session.candidates().stream()
-                            .anyMatch(path -> openKinds.contains(path.kind()) && isPublic(path.endpoint())
-                                    && !path.endpoint().startsWith("[")))
-                    .map(SessionsReport.Session::peer).findFirst();
+            List<String> direct = invocation.daemon().ask(ControlRequest.Simple.SESSIONS, SessionsReport.class)
+                    .sessions()
+                    .stream().filter(session -> session.pathClass() == PathClass.DIRECT)
+                    .map(SessionsReport.Session::peer).limit(EXAMINED_PEERS_MAX).toList();
+            for (String peer : direct) {
+                // A host's record has only endpoints that need no hole punching.
+                if (invocation.daemon().ask(new ControlRequest.Why(peer), WhyReport.class).candidates().stream()
+                        .anyMatch(path -> path.evidence().contains("record") && isPublic(path.endpoint())
+                                && !path.endpoint().startsWith("["))) {
+                    return Optional.of(peer);
+                }
+            }
+            return Optional.empty();
         } catch (IOException | ControlException _) {
             return Optional.empty();
         }
@@ -213,8 +221,11 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
         String source = seen.family.source() == null ? "this host" : seen.family.source();
         return why + (seen.isLocal
                 ? ": let it accept UDP port " + port + " to this host"
-                : ": let it forward UDP port " + port + " to " + source + ", and give --" + option + " "
-                        + text(seen.address, port))
+                : ": let it forward UDP port " + port + " to " + source
+                        + (seen.hostPort.equals(text(seen.address, port))
+                                ? ""
+                                : ", and give --" + option + " "
+                                        + text(seen.address, port)))
                 + ", or add the device on a host that it can reach"
                 + (seen.address.isV6() ? ". This endpoint works only while the device has IPv6" : "");
     }
