@@ -144,7 +144,7 @@ public final class Rendezvous {
         Set<PublicKey> before = members.keySet();
         look(nowNanos);
         Stream.of(dialogues, lost).forEach(map -> map.keySet().retainAll(members.keySet()));
-        boolean isNewInbox = secrets.trust(members.values());
+        boolean isNewInbox = secrets.trust(members.values(), firstPeers);
         if (isNewInbox) {
             slots.closeInbox();
             slots.leaveInboxes();
