@@ -89,7 +89,15 @@ final class FiledTrust implements AutoCloseable {
         host.turn(node -> disk.tell(node, host.clockNanos()));
     }
 
-    private void check(List<PeerGrant> now) {
+    /** A peer from the operator's file may be a member too, and the administrators decide whether members relay. */
+    private static PeerGrant withoutFallback(PeerGrant grant) {
+        return new PeerGrant(grant.name(), grant.key(), grant.tunnelKey(), grant.prefixes(), grant.traffic(),
+                grant.relayCapable(), grant.presharedKey(), grant.endpoint(), grant.keepaliveSeconds(),
+                grant.isEphemeral(), false);
+    }
+
+    private void check(List<PeerGrant> granted) {
+        List<PeerGrant> now = granted.stream().map(FiledTrust::withoutFallback).toList();
         Map<String, PeerGrant> byName = now.stream().collect(Collectors.toMap(PeerGrant::name, Function.identity()));
         for (PeerGrant grant : operators) {
             Invariants.require(grant.equals(byName.get(grant.name())), host + " no longer trusts " + grant.name()

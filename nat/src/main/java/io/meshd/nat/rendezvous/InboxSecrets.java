@@ -63,7 +63,8 @@ final class InboxSecrets {
     /** Takes the trusted peers. Returns whether this host has a new inbox. */
     boolean trust(Collection<RendezvousContext.Member> members, List<PublicKey> firstPeers) {
         Set<PublicKey> before = holders;
-        holders = members.stream().filter(one -> one.isLasting() || firstPeers.contains(one.key())).map(RendezvousContext.Member::key)
+        holders = members.stream().filter(one -> one.isLasting() || firstPeers.contains(one.key()))
+                .map(RendezvousContext.Member::key)
                 .collect(Collectors.toSet());
         peers.keySet().retainAll(members.stream().map(RendezvousContext.Member::key).collect(Collectors.toSet()));
         members.forEach(member -> peers.compute(member.key(),
