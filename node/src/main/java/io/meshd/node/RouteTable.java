@@ -151,6 +151,11 @@ final class RouteTable {
                 ofGateways.add(new Routes.Route<>(route.prefix(), owner));
             }
         }
+        // The longest prefix counts here too: what others own within such a LAN is not its gateway's.
+        List<Prefix> lans = ofGateways.stream().map(Routes.Route::prefix).toList();
+        Stream.concat(plan.stream().map(RouteView::prefix), own.settings().addresses().stream().map(Prefix::host))
+                .filter(inner -> !lans.contains(inner) && lans.stream().anyMatch(lan -> Parties.contains(lan, inner)))
+                .distinct().forEach(inner -> ofGateways.add(new Routes.Route<>(inner, null)));
         return new DeviceRoutes(ofDevices, ofGateways);
     }
 
