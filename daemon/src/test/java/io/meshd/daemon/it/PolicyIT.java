@@ -385,8 +385,9 @@ class PolicyIT {
         MeshdHost nas = office.member("nas");
         office.addAdministrator(nas, "nas");
         nas.host().impairment().cut(NetworkImpairment.Way.BOTH);
-        type(hq, "peer add ipad");
-        type(nas, "peer add ipad");
+        // One time in 15, both hosts would choose the same block of addresses, which is another conflict.
+        type(hq, "peer add ipad --prefix 10.99.0.17/32");
+        type(nas, "peer add ipad --prefix 10.99.0.33/32");
         nas.host().impairment().end();
         LabOffice.awaitSameLog(hq, nas);
 
