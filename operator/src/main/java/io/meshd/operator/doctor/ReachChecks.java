@@ -98,10 +98,8 @@ final class ReachChecks {
                     .toList();
             findings.fail(Topic.RELAYS, Phrases.list(stranded) + " can only be reached by a relay, but "
                     + (others.isEmpty() ? "no peer is trusted as a relay and offers that" : reasons(others)),
-                    "meshd why " + stranded.getFirst() + (others.isEmpty()
-                            ? ", and if no member is known as a relay: "
-                                    + MeshChecks.trustRelay(snapshot.peers(), stranded)
-                            : ""));
+                    "meshd why " + stranded.getFirst() + ", and if you need a new relay: "
+                            + MeshChecks.trustRelay(snapshot.peers(), stranded));
         } else {
             findings.pass(Topic.RELAYS, Phrases.list(usable) + " can relay; `meshd why " + stranded.getFirst()
                     + "` says why that does not help there");
