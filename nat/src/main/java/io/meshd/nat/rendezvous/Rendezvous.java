@@ -132,7 +132,9 @@ public final class Rendezvous {
         // The DHT may be turned off and on again within a run, and the numbers of calls must go on growing.
         this.calls = Math.clamp((clock.wallSeconds(nowNanos) * 1_000 - epoch) / 100, 0, Integer.MAX_VALUE / 2);
         client.remember(memory.nodes());
-        boolean _ = clock.hasPassed(nowNanos, secrets.lastSeenSeconds());
+        // The epoch is at least the time of an earlier start, but it never recovers from a clock that was ahead.
+        long seenSeconds = secrets.lastSeenSeconds();
+        boolean _ = clock.hasPassed(nowNanos, seenSeconds == 0 ? epoch / 1_000 : seenSeconds);
     }
 
     // Input.
@@ -323,7 +325,7 @@ public final class Rendezvous {
     private void watch(long nowNanos, List<PublicKey> absent) {
         boolean wasWatching = isWatching;
         boolean wasUnseen = unseenSinceNanos != Deadlines.NEVER;
-        unseenSinceNanos = context.isPublic() || !Watchers.lacksObserver(members.values())
+        unseenSinceNanos = context.isPublic() || !Watchers.lacksObserver(members.values(), context.mapping())
                 ? Deadlines.NEVER
                 : wasUnseen ? unseenSinceNanos : nowNanos;
         boolean isUnseen = unseenSinceNanos != Deadlines.NEVER && nowNanos - unseenSinceNanos >= UNSEEN_NANOS;

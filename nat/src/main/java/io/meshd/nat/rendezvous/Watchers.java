@@ -1,6 +1,7 @@
 package io.meshd.nat.rendezvous;
 
 import io.meshd.identity.PublicKey;
+import io.meshd.protocol.MappingBehaviour;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -37,9 +38,11 @@ final class Watchers {
      * Whether only the DHT can tell this host its outside endpoint, which it needs for a member that its neighbours have
      * found.
      */
-    static boolean lacksObserver(Collection<RendezvousContext.Member> members) {
+    static boolean lacksObserver(Collection<RendezvousContext.Member> members, MappingBehaviour mapping) {
         List<RendezvousContext.Member> present = members.stream().filter(RendezvousContext.Member::isPresent).toList();
-        return present.stream().noneMatch(RendezvousContext.Member::isFarV4)
+        // One observer does not show whether the NAT is hard, and then no port search begins.
+        boolean isNatKnown = mapping == MappingBehaviour.ENDPOINT_INDEPENDENT || mapping.isDependent();
+        return (!isNatKnown || present.stream().noneMatch(RendezvousContext.Member::isFarV4))
                 && !present.stream().allMatch(one -> one.isNear() || one.isFar());
     }
 
