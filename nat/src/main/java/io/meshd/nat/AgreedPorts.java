@@ -48,6 +48,9 @@ final class AgreedPorts {
     private static final long AGAIN_NANOS_MAX = 20 * SECONDS;
     /** After this time, hosts that have not met make a new agreement. */
     private static final long AGREEMENT_NANOS = 60 * SECONDS;
+    /** Calls end when the peer is reached through others, so it may never learn of the last agreement. */
+    private static final long ONE_SIDED_NANOS = 10 * SECONDS;
+
     /** Most peers at a time. Others have to wait. */
     static final int PEERS_MAX = 8;
     /** Linux gives these ports to no program that asks for any port. */
@@ -133,6 +136,8 @@ final class AgreedPorts {
             PeerPaths peerPaths = paths.find(peer);
             if (one == null || peerPaths == null || peerPaths.hasDirectPath() || !goesOn(nowNanos, peer, one)) {
                 remove(nowNanos, peer, out);
+            } else if (one.agreement != 0 && context.isPresent(peer) && nowNanos - one.agreedNanos > ONE_SIDED_NANOS) {
+                agree(nowNanos, peer, 0, out);
             } else {
                 due.set(peer, nowNanos + tryAgain(peer, one, peerPaths, out));
             }
