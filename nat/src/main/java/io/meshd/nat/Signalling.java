@@ -126,6 +126,10 @@ public final class Signalling {
             return;
         }
         SignallingState state = states.computeIfAbsent(peer, _ -> new SignallingState());
+        if (state.wasAbsent && context.isPresent(peer)) {
+            state.wasAbsent = false;
+            state.end();
+        }
         if (!state.isUnderWay()) {
             state.nextNanos = earliestRoundNanos(state, nowNanos + GRACE_NANOS);
         } else if (state.calledNanos != Deadlines.NEVER
@@ -320,7 +324,8 @@ public final class Signalling {
             return;
         }
         state.isSparing = peerPaths.isSparing(nowNanos);
-        if (state.isSparing && !context.isPresent(peer)) {
+        state.wasAbsent = !context.isPresent(peer);
+        if (state.isSparing && state.wasAbsent) {
             // If a third peer could reach it, membership would know.
             state.end();
             return;

@@ -15,6 +15,9 @@ final class SignallingState {
 
     /** Whether the last round was one of the slow ones in a crowd. */
     boolean isSparing;
+
+    /** Whether nobody reached the peer at the last round, so that no signal could arrive. */
+    boolean wasAbsent;
     /** When the first signal was sent that the peer has not answered, or {@link Deadlines#NEVER}. */
     long unansweredNanos = Deadlines.NEVER;
     /** When the last signal of the peer came, or {@link Deadlines#NEVER}. */

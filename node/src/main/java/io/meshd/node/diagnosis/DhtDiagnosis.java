@@ -71,7 +71,9 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
                 + ".";
         if (call.mapping().isDependent() && endpoints.mapping().isDependent()) {
             return new Reason(Cause.HARD_NATS,
-                    answered + " Both NATs use another port for each destination, so no direct path is possible.",
+                    answered + (nowNanos - call.heardNanos() < MEETING_NANOS
+                            ? " Both NATs use another port for each destination, so no direct path is possible."
+                            : " Both NATs then used another port for each destination, which allows no direct path."),
                     "Use IPv6 on both hosts, " + RELAY);
         }
         if (call.endpoints().stream().anyMatch(at -> endpoints.isOfOwnNat(nowNanos, at))) {

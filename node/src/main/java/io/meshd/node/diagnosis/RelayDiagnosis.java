@@ -29,7 +29,7 @@ final class RelayDiagnosis {
 
     /** Returns whether a relay has an open channel to the peer, so that datagrams reach it. */
     boolean hasOpen(PublicKey peer) {
-        return relaying.channels(peer).stream().anyMatch(ClientChannelView::isOpen);
+        return relaying.channels(peer).stream().anyMatch(one -> one.isOpen() && neighbours.isPresent(one.relay()));
     }
 
     /** Returns whether any relay does not trust the peer. */
