@@ -249,16 +249,23 @@ public final class PortSearch {
     private @Nullable Search beginAgreed(long nowNanos, PublicKey peer, InetAddress outside,
             @Nullable InetSocketAddress stableEndpoint, Outbox out) {
         Search current = search;
-        if (!allowed || (current != null && !current.peer.equals(peer)) || paths.find(peer) == null
+        if (!allowed || (current != null && !yieldsTo(nowNanos, current, peer)) || paths.find(peer) == null
                 || !isInBudget(nowNanos, peer, outside)) {
             return null;
         }
         if (current != null) {
-            end(nowNanos, current, "one of the hosts has moved", out);
+            end(nowNanos, current,
+                    current.peer.equals(peer) ? "one of the hosts has moved" : "another peer has its turn", out);
         }
         begin(new Search(nowNanos, peer, stableEndpoint == null ? SearchRole.EASY : SearchRole.HARD, outside,
                 stableEndpoint, false, null, sockets, random, sender, Search.Phase.READY));
         return search;
+    }
+
+    /** Some routers defeat every search. Peers behind these must not keep the others waiting. */
+    private boolean yieldsTo(long nowNanos, Search current, PublicKey peer) {
+        return current.peer.equals(peer)
+                || (current.hasProbablyFailed(nowNanos) && budget.count(peer) < budget.count(current.peer));
     }
 
     // Conditions for a search.
@@ -271,7 +278,19 @@ public final class PortSearch {
     /** Whether a search for this peer has to wait for up to an hour, because too many have failed. */
     public boolean isExhausted(long nowNanos, PublicKey peer) {
         InetAddress target = targets.get(peer);
-        return target != null && budget.isExhausted(nowNanos, peer, context.network(), target);
+        return target != null && (budget.isExhausted(nowNanos, peer, context.network(), target)
+                || isReservedForOthers(paths.of(peer), target));
+    }
+
+    /**
+     * The last searches are for peers without any path. A relayed peer gets one only if it will probably succeed, and so
+     * cost nothing, or if relaying for a third host needs it.
+     */
+    private boolean isReservedForOthers(PeerPaths peerPaths, InetAddress outside) {
+        return budget.isLow() && peerPaths.chosen() instanceof Endpoint.Relayed by
+                && context.isFallbackRelay(by.relay())
+                && !budget.wasFound(peerPaths.peer(), outside)
+                && !context.isNeededForRelaying(peerPaths.peer());
     }
 
     /**
@@ -292,8 +311,7 @@ public final class PortSearch {
                 || !isInBudget(nowNanos, peer, outside)) {
             return null;
         }
-        if (budget.isLow() && peerPaths.chosen() instanceof Endpoint.Relayed by
-                && context.isFallbackRelay(by.relay())) {
+        if (isReservedForOthers(peerPaths, outside)) {
             return null;
         }
         RouterLoadMonitor routerLoad = routerLoad(nowNanos, peer);
@@ -334,8 +352,10 @@ public final class PortSearch {
         return context.ownCandidates().stream().anyMatch(own -> own.address().getAddress().equals(outside));
     }
 
+    /** Whether a marked relay makes a direct path needless. */
     private boolean isRelayed(PeerPaths peerPaths) {
-        return peerPaths.chosen() instanceof Endpoint.Relayed relayed && !context.isFallbackRelay(relayed.relay());
+        return peerPaths.chosen() instanceof Endpoint.Relayed relayed && !context.isFallbackRelay(relayed.relay())
+                && !context.isNeededForRelaying(peerPaths.peer());
     }
 
     /** Returns a monitor that uses a third peer beyond the router, which also reports where it sees this node. */

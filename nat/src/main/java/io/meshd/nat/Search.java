@@ -159,6 +159,12 @@ final class Search {
         return routerLoad == null ? null : routerLoad.trouble();
     }
 
+    /** Whether this node has held its ports for half of a slow search. Most succeed with the peer's first tries. */
+    boolean hasProbablyFailed(long nowNanos) {
+        return routerLoad == null && role == SearchRole.HARD && phase == Phase.OPEN
+                && phaseUntilNanos - nowNanos < SLOW_HOLD_NANOS / 2;
+    }
+
     long nextDeadlineNanos() {
         return nextNanos;
     }

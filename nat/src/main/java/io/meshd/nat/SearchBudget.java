@@ -74,8 +74,7 @@ final class SearchBudget {
         List<Spent> here = spent.stream().filter(past -> past.network.equals(network)).toList();
         List<Spent> there = here.stream().filter(past -> target.equals(past.target)).toList();
         found.values().removeIf(one -> nowNanos - one.atNanos >= FOUND_NANOS);
-        Found last = found.get(peer);
-        boolean wasThere = last != null && last.address.equals(target);
+        boolean wasThere = wasFound(peer, target);
         boolean hasFailed = !wasThere && there.stream().anyMatch(past -> past.peer.equals(peer));
         return spent.size() >= SEARCHES_MAX || (hasFailed && isLow()) || (!wasThere && there.size() >= PER_TARGET_MAX)
                 || here.stream()
@@ -105,6 +104,17 @@ final class SearchBudget {
     void refund(long nowNanos, PublicKey peer, InetAddress target) {
         found.put(peer, new Found(target, nowNanos));
         spent.removeIf(past -> past.peer.equals(peer) && (past.target == null || past.target.equals(target)));
+    }
+
+    /** Whether the last search that has found a peer did so at this address. */
+    boolean wasFound(PublicKey peer, InetAddress target) {
+        Found last = found.get(peer);
+        return last != null && last.address.equals(target);
+    }
+
+    /** How many searches for a peer count now. */
+    long count(PublicKey peer) {
+        return spent.stream().filter(past -> past.peer.equals(peer)).count();
     }
 
     /** Whether only the reserved searches are left. */

@@ -40,4 +40,7 @@ public interface SignallingContext {
 
     /** Whether this relay is only a member that relays as a last resort, and so is no reason to do without a search. */
     boolean isFallbackRelay(PublicKey relay);
+
+    /** Whether a third host lacks a relay, which a direct path to this peer could give it. Relays use no other relays. */
+    boolean isNeededForRelaying(PublicKey peer);
 }

@@ -60,6 +60,11 @@ class PortSearchTest {
         }
 
         @Override
+        public boolean isNeededForRelaying(PublicKey peer) {
+            return false;
+        }
+
+        @Override
         public boolean isFallbackRelay(PublicKey relay) {
             return false;
         }

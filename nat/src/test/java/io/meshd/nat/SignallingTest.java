@@ -102,6 +102,11 @@ class SignallingTest {
         }
 
         @Override
+        public boolean isNeededForRelaying(PublicKey peer) {
+            return false;
+        }
+
+        @Override
         public boolean isFallbackRelay(PublicKey relay) {
             return false;
         }

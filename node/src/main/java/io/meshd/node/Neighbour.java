@@ -125,6 +125,9 @@ public final class Neighbour {
     int stagedPackets;
     /** When the tunnel gave up a handshake since the last session, or {@link Deadlines#NEVER}. */
     public long gaveUpNanos = Deadlines.NEVER;
+
+    /** When this node last could not relay to it, for lack of a direct path. */
+    long refusedChannelNanos = Deadlines.NEVER;
     /** It has said in the last session that it no longer trusts this node. */
     public boolean hasEndedTrust;
     /** It had a session on a direct path when {@link Relaying} last checked. */

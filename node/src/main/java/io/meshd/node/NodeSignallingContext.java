@@ -5,10 +5,13 @@ import io.meshd.nat.CandidateKind;
 import io.meshd.nat.SignallingContext;
 import io.meshd.nat.observed.OwnEndpoint;
 import io.meshd.nat.observed.OwnEndpoints;
+import io.meshd.protocol.Capability;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MeshSize;
+import io.meshd.protocol.PathClass;
 import io.meshd.protocol.SignalCandidate;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.Comparator;
@@ -24,6 +27,9 @@ final class NodeSignallingContext implements SignallingContext {
      * since.
      */
     private static final long SILENT_NANOS = 30_000_000_000L;
+
+    /** A host that still needs a relay asks again within this time. */
+    private static final long ASKED_NANOS = 20_000_000_000L;
 
     private static final int OBSERVERS_BELIEVED = 2;
 
@@ -122,5 +128,21 @@ final class NodeSignallingContext implements SignallingContext {
     public boolean isFallbackRelay(PublicKey relay) {
         Neighbour neighbour = neighbours.of(relay);
         return neighbour != null && !neighbour.grant().relayCapable();
+    }
+
+    @Override
+    public boolean isNeededForRelaying(PublicKey peer) {
+        long now = clock.getAsLong();
+        Neighbour neighbour = neighbours.of(peer);
+        if (neighbour == null) {
+            return false;
+        }
+        boolean isAskedFor = neighbour.refusedChannelNanos != Deadlines.NEVER
+                && now - neighbour.refusedChannelNanos < ASKED_NANOS;
+        boolean couldRelay = neighbour.grant().relayCapable()
+                ? neighbour.hasCapability(Capability.RELAY)
+                : neighbour.grant().isFallbackRelay() && neighbour.hasCapability(Capability.FALLBACK_RELAY);
+        return isAskedFor || (couldRelay && neighbours.all().stream().anyMatch(other -> other.paths != null
+                && other.paths.pathClass() == PathClass.NONE && other.isPresent() && other.isOutOfReach(now)));
     }
 }

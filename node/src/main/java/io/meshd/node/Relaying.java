@@ -101,6 +101,7 @@ public final class Relaying {
                 isStranger ? RelayReachability.STRANGER : isDirect ? RelayReachability.DIRECT : RelayReachability.AWAY,
                 outbox);
         if (far != null && !isStranger && !isDirect && own.settings().relay().serves()) {
+            far.refusedChannelNanos = nowNanos;
             sessions.ensureSession(nowNanos, far, outbox);
         }
     }
