@@ -87,8 +87,8 @@ class StunIT {
         assertThat(publicEndpoints(node)).containsExactly(lab.host("router").address() + ":51821");
         assertThat(node.json("counters").get("stun").get("heard").asInt()).isGreaterThanOrEqualTo(2);
         assertThat(node.meshd("peer", "add", "phone", "--wireguard", "new").orThrow().err())
-                .as("nothing is forwarded").contains("forward UDP port 51821 to 192.168.1.2, and give"
-                        + " --node-endpoint " + lab.host("router").address() + ":51821");
+                .as("nothing is forwarded").contains("forward UDP port 51821 to 192.168.1.2",
+                        "no answer from " + lab.host("router").address() + ":51821");
     }
 
     @Test
