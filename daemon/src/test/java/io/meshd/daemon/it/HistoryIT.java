@@ -1,6 +1,5 @@
 package io.meshd.daemon.it;
 
-import static io.meshd.daemon.lab.LabAssertions.assertRunning;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatObject;
@@ -25,7 +24,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -110,7 +108,7 @@ class HistoryIT {
                 .orThrow();
         try {
             Path filler = Files.write(state.resolve("filler"), new byte[19 << 20]);
-            start(alpha, clock);
+            alpha.startWithClock(clock);
             await(SOON, () -> assertThat(alpha.json("status").get("warnings").toString())
                     .contains("cannot save the history"));
             awaitHistory(alpha, "beta", report -> has(report, "idle_seconds"));
@@ -125,12 +123,12 @@ class HistoryIT {
             SystemCommands.run(List.of("sh", "-c", "cat /dev/zero > \"$0\"", filler.toString()));
             FileTime saved = Files.getLastModifiedTime(state.resolve("history"));
             LabHost.pause(Duration.ofSeconds(3));
-            start(alpha, clock);
+            alpha.startWithClock(clock);
             await(SOON,
                     () -> assertThat(state.resolve("history").toFile().lastModified()).isGreaterThan(saved.toMillis()));
             alpha.kill9();
             LabHost.pause(Duration.ofSeconds(3));
-            start(alpha, clock);
+            alpha.startWithClock(clock);
 
             awaitHistory(alpha, "beta",
                     report -> report.findValuesAsText("reason").equals(List.of("not_recorded", "stopped", "crashed")));
@@ -139,15 +137,5 @@ class HistoryIT {
         } finally {
             SystemCommands.run(List.of("umount", "--lazy", state.toString()));
         }
-    }
-
-    /** Starts the daemon with a wall clock that differs from that of the machine by the seconds in a file. */
-    private static void start(MeshdHost host, Path clock) {
-        List<String> command = new ArrayList<>(List.of("faketime", "-m", "--exclude-monotonic", "-f", "+0", "env", "-u",
-                "FAKETIME", "FAKETIME_TIMESTAMP_FILE=" + clock, "FAKETIME_CACHE_DURATION=1",
-                "FAKETIME_FORCE_MONOTONIC_FIX=0"));
-        command.addAll(host.command("up"));
-        host.host().start("daemon.log", command.toArray(String[]::new));
-        await(SOON, () -> host.host().log("daemon.log"), () -> assertRunning(host));
     }
 }

@@ -19,19 +19,21 @@ import java.util.Map;
 public final class Lab implements AutoCloseable {
     /** A range for benchmarks (RFC 2544), which nobody mistakes for public addresses. */
     private static final String NETWORK_V4 = "198.18.0.";
-    private static final String NETWORK_V6 = "fdaa:18::";
+    private static final String NETWORK_V6 = "fdaa:18:";
     /** The range of all addresses of the lab that are valid outside. */
     static final String RANGE_V4 = "198.18.0.0/15";
-    static final String RANGE_V6 = "fdaa:18::/32";
+
     private static final int GATEWAY_NUMBER = 254;
 
     private final Namespaces namespaces = new Namespaces();
     private final Map<String, LabHost> hosts = new LinkedHashMap<>();
     private final Switch outside;
+    private final String network6;
     private int routers;
 
-    private Lab(String network4) {
-        this.outside = new Switch(namespaces.ofSwitch(), "br0", network4, NETWORK_V6, GATEWAY_NUMBER, null);
+    private Lab(String network4, String network6) {
+        this.network6 = network6;
+        this.outside = new Switch(namespaces.ofSwitch(), "br0", network4, network6 + ":", GATEWAY_NUMBER, null);
     }
 
     /** Creates an empty lab with a switch. */
@@ -44,7 +46,17 @@ public final class Lab implements AutoCloseable {
      * dot.
      */
     public static Lab open(String network4) {
-        return new Lab(network4);
+        return new Lab(network4, NETWORK_V6);
+    }
+
+    /** Creates an empty lab whose outside addresses of both families count as public. */
+    public static Lab openPublic() {
+        return new Lab("203.0.113.", "2001:db8:");
+    }
+
+    /** Disconnects a host, and connects it to the outside network. */
+    public void moveOutside(LabHost host) {
+        host.plugInto(outside);
     }
 
     /**
@@ -87,7 +99,7 @@ public final class Lab implements AutoCloseable {
         // Addresses that are valid outside, or private ones.
         String prefix4 = (kind.isRouted() ? "198.19." : "192.168.") + number + ".";
         return new Router(this, machine(name), network, network.nextNumber(), prefix4,
-                "fdaa:18:" + Integer.toHexString(number) + "::", kind, hasV4, v6);
+                network6 + Integer.toHexString(number) + "::", kind, hasV4, v6);
     }
 
     /** Enables forwarding in a namespace. */

@@ -96,7 +96,7 @@ public final class LabHost {
                     from.gateway4());
         }
         if (from.hasV6()) {
-            Lab.ip("-n", namespace, "-6", "route", "add", from.isOutside() ? Lab.RANGE_V6 : "default", "via",
+            Lab.ip("-n", namespace, "-6", "route", "add", from.isOutside() ? from.v6(0) + "/32" : "default", "via",
                     from.gateway6());
         }
     }

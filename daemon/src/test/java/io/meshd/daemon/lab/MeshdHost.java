@@ -195,8 +195,19 @@ public final class MeshdHost {
 
     /** Starts the daemon and waits until it is ready. */
     public void up(String... options) {
+        start(foreground(options));
+    }
+
+    /** The same with a wall clock that differs from the true one by the seconds in a file, such as "-60". */
+    public void startWithClock(Path file) {
+        start(Stream.concat(Stream.of("faketime", "-m", "--exclude-monotonic", "-f", "+0", "env", "-u", "FAKETIME",
+                "FAKETIME_TIMESTAMP_FILE=" + file, "FAKETIME_CACHE_DURATION=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"),
+                Stream.of(foreground())).toArray(String[]::new));
+    }
+
+    private void start(String[] command) {
         makeStateDirectory();
-        Process daemon = host.startDetached(LOG, foreground(options));
+        Process daemon = host.startDetached(LOG, command);
         var _ = Waits.lastFailure(READY_MAX, () -> assertThat(isRunning() || !daemon.isAlive()).isTrue());
         if (!isRunning()) {
             throw new IllegalStateException("meshd up failed on " + name() + ": " + host.log(LOG));

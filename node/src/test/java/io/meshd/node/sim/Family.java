@@ -54,7 +54,8 @@ final class Family {
     }
 
     boolean hasMissedARemoval(SimulatedHost host) {
-        return known.get(host) > 0 && log.stream().skip(known.get(host)).anyMatch(Decision::isRemoval);
+        int admission = log.indexOf(new Decision(host, false));
+        return log.stream().skip(Math.max(admission, known.get(host))).anyMatch(Decision::isRemoval);
     }
 
     /** Invites a host, and runs until its daemon starts. Returns how long {@code meshd join} has taken so far. */
@@ -101,7 +102,7 @@ final class Family {
         for (SimulatedHost from : hosts()) {
             for (SimulatedHost to : hosts()) {
                 if (known.get(from) > known.get(to) && from.shouldKnow(to) && from.hasSession(to)) {
-                    if (hears(from, to) && hears(to, from)) {
+                    if (hears(from, to, SimulatedNetwork.SECOND) && hears(to, from, SimulatedNetwork.SECOND)) {
                         learn(to, known.get(from));
                     } else if (from.considersAlive(to)) {
                         from.ping(to);
@@ -112,8 +113,8 @@ final class Family {
         network.in(SimulatedNetwork.SECOND, this::exchangeLogs);
     }
 
-    private static boolean hears(SimulatedHost host, SimulatedHost other) {
+    static boolean hears(SimulatedHost host, SimulatedHost other, long withinNanos) {
         Long heardNanos = host.view(other).lastHeardNanos();
-        return heardNanos != null && host.clockNanos() - heardNanos <= SimulatedNetwork.SECOND;
+        return heardNanos != null && host.clockNanos() - heardNanos <= withinNanos;
     }
 }

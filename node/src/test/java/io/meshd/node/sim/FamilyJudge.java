@@ -1,7 +1,9 @@
 package io.meshd.node.sim;
 
+import io.meshd.node.sim.FamilyStep.Event;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +17,8 @@ final class FamilyJudge {
     private static final int UNDISTURBED_SECONDS = 3;
     /** Calls and port searches have ended after this time, so the diagnosis must be right. */
     private static final int DIAGNOSIS_SECONDS = 100;
+
+    private static final long HEARD_NANOS = 10 * SimulatedNetwork.SECOND;
 
     /** The pairs of many stories that an event concerned or disturbed. */
     static final class Tally {
@@ -57,6 +61,8 @@ final class FamilyJudge {
         }
     }
 
+    final List<FamilyStep> steps = new ArrayList<>();
+
     private final Family family;
     private final Tally tally;
     private final List<String> events = new ArrayList<>();
@@ -64,20 +70,23 @@ final class FamilyJudge {
     FamilyJudge(Family family, Tally tally) {
         this.family = family;
         this.tally = tally;
+        steps.add(FamilyStep.begin(family.network, Event.FOUNDS, family.administrator));
     }
 
     /** The newcomer must reach the administrator host also through a member that it does not know yet. */
     void afterJoin(SimulatedHost newcomer, long tookNanos) {
-        judge("joins", newcomer, (int) (tookNanos / SimulatedNetwork.SECOND));
+        judge(Event.JOINS, newcomer, (int) (tookNanos / SimulatedNetwork.SECOND));
     }
 
-    void after(String what, SimulatedHost host, Runnable event) {
+    void after(Event what, SimulatedHost host, Runnable event) {
         event.run();
         judge(what, host, 0);
     }
 
-    private void judge(String what, SimulatedHost host, int joinSeconds) {
-        events.add(host + " " + what + " at " + family.network.nowNanos() / SimulatedNetwork.SECOND);
+    private void judge(Event what, SimulatedHost host, int joinSeconds) {
+        FamilyStep step = FamilyStep.begin(family.network, what, host);
+        steps.add(step);
+        events.add(step + " at " + family.network.nowNanos() / SimulatedNetwork.SECOND);
         family.network.note("story", events.getLast());
         List<SimulatedHost> hosts = family.hosts();
         List<SimulatedHost> behind = hosts.stream().filter(family::hasMissedARemoval).toList();
@@ -94,6 +103,9 @@ final class FamilyJudge {
                 boolean isDue = must.test(pair);
                 if (pair.first.shouldKnow(pair.second) && pair.connects()) {
                     open.remove(pair);
+                    if (isDue) {
+                        step.connected().add(new FamilyStep.Link(pair.first.name, pair.second.name));
+                    }
                     if (isDue && (pair.seconds > UNDISTURBED_SECONDS || pair.first == host || pair.second == host)) {
                         count(pair);
                     }
@@ -106,9 +118,24 @@ final class FamilyJudge {
             family.network.run(SimulatedNetwork.SECOND);
         }
         for (Pair pair : open) {
-            tally.diagnoses += VerdictCheck.require(pair.first, pair.second, () -> describe(pair))
-                    + VerdictCheck.require(pair.second, pair.first, () -> describe(pair));
+            requireTrueVerdict(pair.first, pair.second, pair);
+            requireTrueVerdict(pair.second, pair.first, pair);
         }
+    }
+
+    private void requireTrueVerdict(SimulatedHost host, SimulatedHost peer, Pair pair) {
+        // A pair that need not connect may have done so by luck, too late for its packets.
+        if (!host.isAwake() || !host.trusts(peer) || Family.hears(host, peer, HEARD_NANOS)) {
+            return;
+        }
+        VerdictCheck check = VerdictCheck.of(host, peer);
+        String text = Objects.requireNonNull(host.node().inspection().verdict(host.clockNanos(), host.view(peer)))
+                .text();
+        if (!check.faults(text).isEmpty()) {
+            throw new AssertionError(check.faults(text) + " in what " + host + " says: " + text + " " + describe(pair));
+        }
+        tally.diagnoses++;
+        steps.getLast().apart().add(check);
     }
 
     private boolean isWayIn(SimulatedHost relay, SimulatedHost newcomer) {

@@ -5,6 +5,7 @@ import static io.meshd.node.sim.DhtHomes.MINUTE;
 import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 
 import io.meshd.node.RelaySettings;
+import io.meshd.node.sim.FamilyStep.Event;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -44,8 +45,12 @@ final class FamilyStory {
     }
 
     void run() {
-        int joins = random.nextInt(1, 8);
-        for (int events = EVENTS; joins + events > 0;) {
+        var _ = run(random.nextInt(1, 8), EVENTS);
+    }
+
+    List<FamilyStep> run(int allJoins, int allEvents) {
+        int joins = allJoins;
+        for (int events = allEvents; joins + events > 0;) {
             if (family.hosts().size() == 1 || random.nextInt(3 * joins + events) < 3 * joins) {
                 joins--;
                 join();
@@ -55,6 +60,7 @@ final class FamilyStory {
             }
             network.run(random.nextLong(2 * MINUTE));
         }
+        return judge.steps;
     }
 
     private <T> T any(List<T> choices) {
@@ -112,9 +118,12 @@ final class FamilyStory {
             return;
         }
         switch (random.nextInt(7)) {
-            case 0 -> judge.after("sleeps", host, host::suspend);
-            case 1 -> judge.after("stops", host, random.nextBoolean() ? host::crash : host::leave);
-            case 2 -> judge.after("travels", host, () -> travel(host));
+            case 0 -> judge.after(Event.SLEEPS, host, host::suspend);
+            case 1 -> {
+                boolean crashes = random.nextBoolean();
+                judge.after(crashes ? Event.CRASHES : Event.STOPS, host, crashes ? host::crash : host::leave);
+            }
+            case 2 -> judge.after(Event.TRAVELS, host, () -> travel(host));
             case 3 -> {
                 host.crash();
                 comeBack(host);
@@ -122,10 +131,10 @@ final class FamilyStory {
             case 4 -> {
                 if (host != family.administrator) {
                     needAdministrator();
-                    judge.after("is removed", host, () -> family.remove(host));
+                    judge.after(Event.IS_REMOVED, host, () -> family.remove(host));
                 }
             }
-            default -> judge.after("gets a new address", host, () -> renumber(host));
+            default -> judge.after(Event.GETS_A_NEW_ADDRESS, host, () -> renumber(host));
         }
     }
 
@@ -143,7 +152,7 @@ final class FamilyStory {
 
     private void comeBack(SimulatedHost host) {
         boolean hasOldClock = !host.isUp() && random.nextBoolean();
-        judge.after(host.isUp() ? "wakes" : hasOldClock ? "starts with an old clock" : "starts", host, () -> {
+        judge.after(host.isUp() ? Event.WAKES : Event.STARTS, host, () -> {
             any(List.<Consumer<SimulatedHost>>of(this::travel, this::renumber, _ -> {})).accept(host);
             if (host.isUp()) {
                 host.wake();

@@ -2,14 +2,17 @@ package io.meshd.node.sim;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.BiPredicate;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Compares what a host says about a peer that it cannot reach with the truth. */
-final class VerdictCheck {
+/**
+ * Compares what a host says about a peer that it cannot reach with the truth.
+ *
+ * @param cause  a pattern for the true cause
+ * @param untrue the statements that would be false
+ */
+public record VerdictCheck(String host, String peer, String cause, List<String> untrue) {
     /** What a verdict may state as a fact, and when that is true of a host and its peer. */
     private static final Map<String, BiPredicate<SimulatedHost, SimulatedHost>> FACTS = Map.of(
             "Both NATs use", (host, peer) -> Oracle.isHard(host) && Oracle.isHard(peer),
@@ -23,24 +26,19 @@ final class VerdictCheck {
             "is probably blocked", (_, _) -> false,
             "--seed", (_, _) -> false);
 
-    private VerdictCheck() {}
-
-    /** Returns how many verdicts it has checked: none if the host does not run or does not trust the peer. */
-    static int require(SimulatedHost host, SimulatedHost peer, Supplier<String> story) {
-        if (!host.isAwake() || !host.trusts(peer)) {
-            return 0;
-        }
-        String text = Objects.requireNonNull(host.node().inspection().verdict(host.clockNanos(), host.view(peer)))
-                .text();
+    static VerdictCheck of(SimulatedHost host, SimulatedHost peer) {
         String cause = !peer.isAwake()
                 ? "offline|was stopped|no longer trusts"
                 : !peer.trusts(host) || Oracle.meet(host, peer) ? "trust|removed" : "NAT";
-        Stream<String> missing = Stream.of(cause).filter(words -> !Pattern.compile(words).matcher(text).find());
-        List<String> faults = Stream.concat(missing.map(words -> "lacks " + words), FACTS.keySet().stream()
-                .filter(fact -> text.contains(fact) && !FACTS.get(fact).test(host, peer))).sorted().toList();
-        if (!faults.isEmpty()) {
-            throw new AssertionError(faults + " in what " + host + " says: " + text + " " + story.get());
-        }
-        return 1;
+        return new VerdictCheck(host.name, peer.name, cause,
+                FACTS.keySet().stream().filter(fact -> !FACTS.get(fact).test(host, peer)).sorted().toList());
+    }
+
+    /** What a verdict lacks, or states wrongly. */
+    public List<String> faults(String verdict) {
+        return Stream
+                .concat(Pattern.compile(cause).matcher(verdict).find() ? Stream.empty() : Stream.of("lacks " + cause),
+                        untrue.stream().filter(verdict::contains))
+                .toList();
     }
 }
