@@ -32,6 +32,9 @@ final class HistoryText {
     private static final int TICK_COLUMNS = 12;
     private static final long DAY = 86_400;
 
+    /** Each start has a shorter time without peers. */
+    private static final long UNKNOWN_SECONDS_LEAST = 60;
+
     private final HistoryReport report;
     private final Paint paint;
     private final String bars;
@@ -147,8 +150,18 @@ final class HistoryText {
         events.subList(Math.max(0, events.size() - LISTED_MAX), events.size())
                 .forEach(event -> text.append(time(event.at())).append("  ").append(event.text()).append('\n'));
         if (report.outages().isEmpty()) {
-            text.append("no outage was recorded\n");
+            text.append("no outage was recorded").append(report.peer() == null ? unknownTime() : "").append('\n');
         }
+    }
+
+    /** With a single other site, the history cannot tell an outage here from one there. */
+    private String unknownTime() {
+        long seconds = report.points().stream().mapToLong(one -> one.line() == null ? 0 : one.line().unknownSeconds())
+                .sum();
+        return seconds < UNKNOWN_SECONDS_LEAST
+                ? ""
+                : ", but for " + Texts.duration(seconds)
+                        + " no peer showed that the line worked: see `meshd history NAME`";
     }
 
     private static String cause(HistoryReport.Cause cause) {

@@ -55,6 +55,14 @@ final class HistoryCommandTest {
     }
 
     @Test
+    void timeWithoutAnyPeerIsNotPassedOverAsFreeOfOutages() throws IOException {
+        new RecordedHost(shell.home().state(), "2026-11-21T11:53:00Z")
+                .run(300, PeerState.UNREACHED, LineState.UNKNOWN, 10).stop();
+
+        assertThat(shell.run("history", "--since", "8m").done().out()).contains("but for 5 min 0 s no peer showed");
+    }
+
+    @Test
     void jsonHasEachMinute() throws IOException {
         JsonNode report = shell.run("history", "beta", "--since", "20m", "--until", "12m", "--json").done().json();
 
