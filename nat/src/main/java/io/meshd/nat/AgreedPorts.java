@@ -48,7 +48,9 @@ final class AgreedPorts {
     private static final long AGAIN_NANOS_MAX = 20 * SECONDS;
     /** After this time, hosts that have not met make a new agreement. */
     private static final long AGREEMENT_NANOS = 60 * SECONDS;
-    /** Calls end when the peer is reached through others, so it may never learn of the last agreement. */
+    private static final int TRIES_BEFORE_AGREEMENT = 2;
+
+    /** A peer that others reach may have missed an agreement, or be too old for it. So the usual ports return. */
     private static final long ONE_SIDED_NANOS = 10 * SECONDS;
 
     /** Most peers at a time. Others have to wait. */
@@ -114,6 +116,18 @@ final class AgreedPorts {
             agreed.agreement = agreement;
             agreed.agreedNanos = nowNanos;
             due.set(peer, nowNanos + OPENED_NANOS);
+        }
+    }
+
+    /**
+    * Takes a signal that this node has just sent to a peer, or got from it, as an agreement if the usual ports have
+    * failed. Both hosts send requests, so only those of the smaller key count.
+    */
+    void signalled(long nowNanos, PublicKey peer, Frame.Signal signal, Outbox out) {
+        Try one = tries.get(peer);
+        if (one != null && one.sent >= TRIES_BEFORE_AGREEMENT && context.isPresent(peer) && !signal.isAnswer()
+                && signal.from().compareTo(signal.to()) < 0) {
+            agree(nowNanos, peer, signal.epoch() + signal.sequence(), out);
         }
     }
 

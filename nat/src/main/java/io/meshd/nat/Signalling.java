@@ -191,6 +191,9 @@ public final class Signalling {
                 out.send(sender, sign(signal.from(), true, PortSearchMessage.NONE, context.portStep()));
             }
             search.handle(nowNanos, signal, out);
+            if (!signal.mapping().isDependent()) {
+                agreedPorts.signalled(nowNanos, signal.from(), signal, out);
+            }
             paths.askObservedEndpoint(nowNanos);
         } else {
             paths.tally().signalsRefused++;
@@ -330,7 +333,7 @@ public final class Signalling {
             state.end();
             return;
         }
-        send(nowNanos, peer, state.rounds, peerPaths, out);
+        send(nowNanos, peer, state, peerPaths, out);
         // A NAT may have moved this host to another port since somebody last saw it. If so, the answers start the next
         // round early.
         paths.askObservedEndpoint(nowNanos);
@@ -350,12 +353,21 @@ public final class Signalling {
                 && (peerPaths.hasDirectPath() || peerPaths.chosen() instanceof Endpoint.Relayed);
     }
 
-    private void send(long nowNanos, PublicKey peer, int round, PeerPaths peerPaths, Outbox out) {
+    private Frame.Signal request(long nowNanos, PublicKey peer, SignallingState state, Outbox out) {
+        Frame.Signal signal = sign(peer, false, PortSearchMessage.NONE, context.portStep());
+        if (!state.farMapping.isDependent()) {
+            agreedPorts.signalled(nowNanos, peer, signal, out);
+        }
+        return signal;
+    }
+
+    private void send(long nowNanos, PublicKey peer, SignallingState state, PeerPaths peerPaths, Outbox out) {
+        int round = state.rounds;
         if (canReceive(peer, peerPaths)) {
             PublicKey relay = peerPaths.chosen() instanceof Endpoint.Relayed(PublicKey by, PublicKey _) ? by : null;
             peerPaths.note(nowNanos, CALLED, "round " + (round + 1), relay);
             peerPaths.signaled(nowNanos, relay);
-            out.send(peer, sign(peer, false, PortSearchMessage.NONE, context.portStep()));
+            out.send(peer, request(nowNanos, peer, state, out));
             return;
         }
         List<PublicKey> messengers = context.messengers(peer);
@@ -363,7 +375,7 @@ public final class Signalling {
             peerPaths.note(nowNanos, "no hole punching: no directly connected peer can pass on a signal", "", null);
             return;
         }
-        Frame.Signal signal = sign(peer, false, PortSearchMessage.NONE, context.portStep());
+        Frame.Signal signal = request(nowNanos, peer, state, out);
         for (int i = 0; i < Math.min(MESSENGERS, messengers.size()); i++) {
             PublicKey messenger = messengers.get((round * MESSENGERS + i) % messengers.size());
             peerPaths.note(nowNanos, CALLED, "round " + (round + 1), messenger);

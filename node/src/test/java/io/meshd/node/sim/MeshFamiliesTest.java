@@ -33,6 +33,7 @@ class MeshFamiliesTest {
     @Tag("long")
     @Tag("nightly")
     void pairsOfManyFamiliesConnectInTime() {
-        requireInTime(TestSeeds.of(100, 6038, 910018, 910031, 910043, 910056, 910057, 920055, 920069, 920075, 920092));
+        requireInTime(TestSeeds.of(100, 6038, 910018, 910031, 910043, 910056, 910057, 920055, 920069, 920075, 920092,
+                920102));
     }
 }

@@ -29,7 +29,9 @@ public record VerdictCheck(String host, String peer, String cause, List<String> 
     static VerdictCheck of(SimulatedHost host, SimulatedHost peer) {
         String cause = !peer.isAwake()
                 ? "offline|was stopped|no longer trusts"
-                : !peer.trusts(host) || Oracle.meet(host, peer) ? "trust|removed" : "NAT";
+                : !peer.trusts(host) || Oracle.direct(host, peer).within(TraversalMethod.PUNCH)
+                        ? "trust|removed"
+                        : "NAT";
         return new VerdictCheck(host.name, peer.name, cause,
                 FACTS.keySet().stream().filter(fact -> !FACTS.get(fact).test(host, peer)).sorted().toList());
     }
