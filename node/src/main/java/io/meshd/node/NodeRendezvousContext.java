@@ -31,6 +31,9 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
     /** In a working session, both sides send something more often while they miss a member. */
     private static final long SILENT_NANOS = 5_000_000_000L;
 
+    /** A device sends a keepalive every 25 s. */
+    private static final long DEVICE_NANOS = 60_000_000_000L;
+
     @Override
     public List<Member> members(long nowNanos) {
         List<Member> members = new ArrayList<>();
@@ -72,6 +75,11 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
     @Override
     public boolean isExit() {
         return hasDefaultRoute(own.settings().prefixes());
+    }
+
+    @Override
+    public boolean missesDevice(long nowNanos) {
+        return neighbours.all().stream().anyMatch(one -> one.isStock() && one.isSilentFor(DEVICE_NANOS, nowNanos));
     }
 
     private static boolean hasDefaultRoute(List<Prefix> prefixes) {

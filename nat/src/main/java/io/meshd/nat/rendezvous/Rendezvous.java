@@ -325,7 +325,10 @@ public final class Rendezvous {
     private void watch(long nowNanos, List<PublicKey> absent) {
         boolean wasWatching = isWatching;
         boolean wasUnseen = unseenSinceNanos != Deadlines.NEVER;
-        unseenSinceNanos = context.isPublic() || !Watchers.lacksObserver(members.values(), context.mapping())
+        boolean needsObserver = Watchers.lacksObserver(members.values(), context.mapping())
+                || (members.values().stream().noneMatch(RendezvousContext.Member::isFarV4)
+                        && context.missesDevice(nowNanos));
+        unseenSinceNanos = context.isPublic() || !needsObserver
                 ? Deadlines.NEVER
                 : wasUnseen ? unseenSinceNanos : nowNanos;
         boolean isUnseen = unseenSinceNanos != Deadlines.NEVER && nowNanos - unseenSinceNanos >= UNSEEN_NANOS;

@@ -39,6 +39,9 @@ public interface RendezvousContext {
     /** Whether this host offers itself as an exit node. */
     boolean isExit();
 
+    /** Whether a WireGuard device of this host is silent, as it is after the outside address has changed. */
+    boolean missesDevice(long nowNanos);
+
     /** Where this host may be reached, best first. */
     List<SignalCandidate> ownCandidates();
 

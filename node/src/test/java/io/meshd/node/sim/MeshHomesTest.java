@@ -13,6 +13,8 @@ import io.meshd.node.sim.DhtHomes.Gate;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.SlotSecret;
 import io.meshd.testing.SuccessRate;
+import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -179,6 +181,23 @@ class MeshHomesTest {
             assertThat(homes.dht.visitors(target)).doesNotContain(DhtHomes.router(alpha).address());
             beta.start();
             requireMeeting(homes, beta, alpha);
+        });
+    }
+
+    @Test
+    void hostOfASilentDeviceNoticesItsNewAddressWhileAllMembersAreAtHome() {
+        run("device", homes -> {
+            List<SimulatedHost> hosts = homes.lan("host", 3, homes.router(Gate.EASY));
+            SimulatedHost host = hosts.getLast();
+            host.trustAsStock(homes.home("phone", Gate.HARD));
+            homes.settle(hosts.toArray(SimulatedHost[]::new));
+
+            renumber(host);
+
+            SuccessRate.assertInTime("the new address", homes.network.await(DhtHomes.PATIENCE_NANOS, "the new address",
+                    () -> host.node().inspection().ownEndpoints().isOfOwnNat(host.clockNanos(),
+                            new InetSocketAddress(Oracle.outerAddress(host), 1))),
+                    3 * MINUTE);
         });
     }
 }
