@@ -42,6 +42,11 @@ public final class AddressSurvey {
         }
     }
 
+    /** Whether the nodes disagree, and a survey would leave enough of the budget for calls. */
+    public boolean isWorthwhile(long nowNanos) {
+        return client.families().getFirst().outside(nowNanos) == null && !budget.isHalfSpent(nowNanos);
+    }
+
     private void ask(long nowNanos, DhtFamily family) {
         List<InetSocketAddress> nodes = family.remembered.starts(nowNanos, List.of(), random);
         for (InetSocketAddress node : nodes.subList(0, Math.min(ASKED, nodes.size()))) {

@@ -231,7 +231,8 @@ public final class Rendezvous {
         boolean isSure = doubtedNanos == Deadlines.NEVER || nowNanos - doubtedNanos > VOTE_NANOS
                 || client.families().getFirst().outside(nowNanos) != null;
         slots.update(nowNanos, members.keySet(), Set.copyOf(absent), isSure);
-        survey.update(nowNanos, slots.isCalling());
+        survey.update(nowNanos,
+                slots.isCalling() || (unseenSinceNanos != Deadlines.NEVER && survey.isWorthwhile(nowNanos)));
         refresh.update(nowNanos, isWatching && !slots.isCalling());
         tickNanos = nowNanos + (slots.isCalling() ? TICK_NANOS / 4 : TICK_NANOS);
     }

@@ -25,12 +25,13 @@ final class HistoryCommandTest {
     @TempDir
     private Path directory;
     private Shell shell;
+    private RecordedHost host;
 
     @BeforeEach
     void record() throws IOException {
         shell = new Shell(directory).with("LANG", "C.UTF-8").at("2026-11-21T12:00:00Z");
         shell.run("identity", "init").done();
-        new RecordedHost(Files.createDirectories(shell.home().state()), "2026-11-21T11:40:00Z").run(300, 10)
+        host = new RecordedHost(Files.createDirectories(shell.home().state()), "2026-11-21T11:40:00Z").run(300, 10)
                 .run(120, PeerState.UNREACHED, LineState.SILENT, 10).run(180, PeerState.RELAY, LineState.UP, 70).stop();
     }
 
@@ -56,8 +57,7 @@ final class HistoryCommandTest {
 
     @Test
     void timeWithoutAnyPeerIsNotPassedOverAsFreeOfOutages() throws IOException {
-        new RecordedHost(shell.home().state(), "2026-11-21T11:53:00Z")
-                .run(300, PeerState.UNREACHED, LineState.UNKNOWN, 10).stop();
+        host.pass(180).start().run(300, PeerState.UNREACHED, LineState.UNKNOWN, 10).stop();
 
         assertThat(shell.run("history", "--since", "8m").done().out()).contains("but for 5 min 0 s no peer showed");
     }
