@@ -57,6 +57,8 @@ public enum NatKind {
      */
     String rules(String wan, boolean hairpin, int timeoutSeconds, List<String> forwards) {
         List<String> inward = new ArrayList<>(forwards);
+        // Neighbours still send packets for a former address to this router.
+        inward.add("iifname wan ip daddr != " + wan + " accept");
         inward.add(fromOutside());
         List<String> outward = new ArrayList<>(List.of(translation(wan)));
         if (hairpin) {

@@ -135,7 +135,10 @@ final class FamilyJudge {
             throw new AssertionError(check.faults(text) + " in what " + host + " says: " + text + " " + describe(pair));
         }
         tally.diagnoses++;
-        steps.getLast().apart().add(check);
+        // A newcomer without the log does not know the names of its first peers.
+        if (!host.view(peer).grant().prefixes().isEmpty()) {
+            steps.getLast().apart().add(check);
+        }
     }
 
     private boolean isWayIn(SimulatedHost relay, SimulatedHost newcomer) {
