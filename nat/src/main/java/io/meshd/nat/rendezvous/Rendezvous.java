@@ -204,7 +204,7 @@ public final class Rendezvous {
     }
 
     public void handle(long nowNanos, PublicKey peer, Frame.DhtInbox frame) {
-        exchange.handle(nowNanos, clock.wallSeconds(nowNanos), peer, frame);
+        exchange.handle(nowNanos, seenSeconds(nowNanos), peer, frame);
     }
 
     /** Must be followed by that of the {@link DhtClient}. */
@@ -252,7 +252,7 @@ public final class Rendezvous {
             RendezvousContext.Member was = before.get(member.key());
             boolean wasPresent = was != null && was.isPresent();
             if (member.isPresent()) {
-                secrets.seen(member.key(), clock.wallSeconds(nowNanos));
+                secrets.seen(member.key(), seenSeconds(nowNanos));
                 lost.remove(member.key());
                 expected.remove(member.key());
                 if (!wasPresent && dialogues.containsKey(member.key())) {
@@ -272,6 +272,11 @@ public final class Rendezvous {
         }
         lost.values().removeIf(atNanos -> nowNanos - atNanos > LOST_NANOS);
         expected.values().removeIf(untilNanos -> Deadlines.isDue(untilNanos, nowNanos));
+    }
+
+    /** Until NTP has had its time, an old clock must not replace the date that a second power cut would need. */
+    private long seenSeconds(long nowNanos) {
+        return nowNanos - settledNanos < NTP_NANOS ? clock.all(nowNanos).getFirst() : clock.wallSeconds(nowNanos);
     }
 
     private void followVote(long nowNanos, DhtFamily family) {
