@@ -4,6 +4,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.PathClass;
 import io.meshd.protocol.PortSearchMessage;
 import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.time.Deadlines;
@@ -272,7 +273,9 @@ public final class PortSearch {
 
     private boolean isInBudget(long nowNanos, PublicKey peer, InetAddress outside) {
         targets.put(peer, outside);
-        return budget.allows(nowNanos, peer, context.network(), outside);
+        return isRelayed(paths.of(peer))
+                ? budget.allows(nowNanos, peer, context.network(), outside)
+                : budget.allowsUrgent(nowNanos, peer, context.network(), outside);
     }
 
     /** Whether a search for this peer has to wait for up to an hour, because too many have failed. */
@@ -354,7 +357,8 @@ public final class PortSearch {
 
     /** Whether a marked relay makes a direct path needless. */
     private boolean isRelayed(PeerPaths peerPaths) {
-        return peerPaths.chosen() instanceof Endpoint.Relayed relayed && !context.isFallbackRelay(relayed.relay())
+        return peerPaths.pathClass() == PathClass.RELAY && peerPaths.chosen() instanceof Endpoint.Relayed relayed
+                && !context.isFallbackRelay(relayed.relay())
                 && !context.isNeededForRelaying(peerPaths.peer());
     }
 
@@ -390,10 +394,6 @@ public final class PortSearch {
         if (!current.isSpent) {
             current.isSpent = true;
             budget.spend(nowNanos, current.peer, context.network(), current.outside);
-            if (isOnlyWay) {
-                // No relay carries the packets meanwhile, so the next search must not wait for an hour.
-                budget.cutShort(nowNanos, current.peer);
-            }
             paths.tally().searches++;
         }
         note(nowNanos, current, why);

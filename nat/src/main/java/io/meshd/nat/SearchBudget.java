@@ -66,6 +66,12 @@ final class SearchBudget {
                 && past.network.equals(network) && target.equals(past.target) && nowNanos - past.againNanos < 0);
     }
 
+    /** The same for a peer whose packets no marked relay carries meanwhile, so that it cannot wait for an hour. */
+    boolean allowsUrgent(long nowNanos, PublicKey peer, Set<InetAddress> network, InetAddress target) {
+        return allows(nowNanos, peer, network, target) || (!isExhausted(nowNanos, peer, network, target)
+                && spent.stream().noneMatch(past -> past.peer.equals(peer) && nowNanos - past.atNanos < PAUSE_NANOS));
+    }
+
     /** Whether one of the limits for an hour is reached. */
     boolean isExhausted(long nowNanos, PublicKey peer, Set<InetAddress> network, InetAddress target) {
         while (!spent.isEmpty() && nowNanos - spent.getFirst().atNanos >= PERIOD_NANOS) {
