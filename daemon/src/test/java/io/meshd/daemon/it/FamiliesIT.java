@@ -69,6 +69,8 @@ class FamiliesIT {
         MeshdHost host = family.host(check.host());
         await(MEETING, () -> what + why(check.host(), check.peer()), () -> {
             assertThat(host.echo(family.host(check.peer()))).isNull();
+            // The host may learn of the peer only now.
+            assertThat(host.stateOf(family.host(check.peer()))).isNotEqualTo("absent");
             assertThat(check.faults(host.json("why", check.peer()).get("verdict").toString())).isEmpty();
         });
     }
