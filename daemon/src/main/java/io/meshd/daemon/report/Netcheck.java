@@ -24,6 +24,7 @@ import io.meshd.operator.control.NetcheckReport;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MemberState;
+import io.meshd.protocol.PathClass;
 import io.meshd.protocol.time.Deadlines;
 import java.io.IOException;
 import java.net.Inet6Address;
@@ -87,7 +88,8 @@ public final class Netcheck {
                 node.inspection().stunServers().stream().map(server -> server(server, reportBuilder.nowNanos()))
                         .toList(),
                 neighbours.stream()
-                        .filter(view -> view.grant().relayCapable() || node.inspection().isFallbackRelay(view))
+                        .filter(view -> view.grant().relayCapable() || node.inspection().isFallbackRelay(view)
+                                || (view.grant().isFallbackRelay() && view.record() != null && !serves(view)))
                         .map(Netcheck::relay).toList(),
                 neighbours.stream().flatMap(view -> path(view, reportBuilder).stream()).toList(),
                 node.inspection().bindingLifetimeNanos() / SECOND_NANOS, dht);
@@ -156,13 +158,18 @@ public final class Netcheck {
                 isKnown ? (nowNanos - server.atNanos()) / SECOND_NANOS : null);
     }
 
+    private static boolean serves(NeighbourView view) {
+        return view.record() != null && (view.record().capabilities() & Capability.RELAY) != 0;
+    }
+
     private static NetcheckReport.Relay relay(NeighbourView view) {
-        boolean serves = view.record() != null && (view.record().capabilities() & Capability.RELAY) != 0;
         boolean isDirect = view.hasSession() && view.endpoint() instanceof Endpoint.Direct;
         boolean isGone = view.state() == MemberState.DEAD || view.state() == MemberState.LEFT;
         String reason = isGone || !view.hasSession()
                 ? isGone ? "it is not reached" : "it has no session with this host"
-                : !serves ? "relay.serve is false there" : !isDirect ? "this host has no direct path to it" : null;
+                : !serves(view)
+                        ? "relay.serve is false there"
+                        : !isDirect ? "this host has no direct path to it" : null;
         Double rtt = view.candidates().stream().filter(PathView::chosen).map(PathView::rttMillis)
                 .filter(Objects::nonNull).findFirst().orElse(null);
         return new NetcheckReport.Relay(view.grant().name(), reason == null, reason, rtt);
@@ -170,7 +177,7 @@ public final class Netcheck {
 
     private static List<NetcheckReport.Path> path(NeighbourView view, ReportBuilder reportBuilder) {
         String place = reportBuilder.place(view.endpoint());
-        return view.hasSession() && place != null && view.mtuBytes() != null
+        return view.hasSession() && place != null && view.pathClass() != PathClass.NONE && view.mtuBytes() != null
                 ? List.of(new NetcheckReport.Path(view.grant().name(), place, view.mtuBytes()))
                 : List.of();
     }

@@ -40,7 +40,8 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
         }
         return switch (own.state()) {
             case TRYING -> verdict.adding("The DHT has not answered yet.");
-            case UNREACHED -> verdict.adding("The DHT does not answer either: see `meshd netcheck`.");
+            case UNREACHED -> verdict.adding(
+                    "The DHT does not answer either, so this host may have no internet access: see `meshd netcheck`.");
             case STANDBY, REACHED -> peer.record() != null && !peer.hasCapability(Capability.DHT)
                     ? verdict.adding("It did not use the DHT when it was last seen.")
                     : silent(peer, own, call, verdict.cause()).after(unreached);

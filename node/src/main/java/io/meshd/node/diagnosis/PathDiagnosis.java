@@ -37,6 +37,9 @@ public final class PathDiagnosis {
     private static final long PATIENCE_NANOS = 5_000_000_000L;
     /** Time for two rounds of signals through two peers each. One of the four reaches a peer that can be reached. */
     private static final long CALLS_NANOS = 8_000_000_000L;
+    /** A wanted peer gets a signal each minute. */
+    private static final long ANSWER_NANOS = 70_000_000_000L;
+
     private static final int ADDRESSES_SHOWN_MAX = 3;
     private static final String BOTH_HARD = "Both NATs use another port for each destination, which usually prevents a "
             + "direct path.";
@@ -71,7 +74,9 @@ public final class PathDiagnosis {
         }
         Verdict verdict = byPaths(nowNanos, peer, state);
         PublicKey key = peer.key();
-        return key == null || peer.framesOnly ? verdict : dhtDiagnosis.amend(nowNanos, peer, key, verdict);
+        Verdict amended = key == null || peer.framesOnly ? verdict : dhtDiagnosis.amend(nowNanos, peer, key, verdict);
+        boolean needsRelay = amended.cause() == Cause.HARD_NATS || amended.cause() == Cause.HARD_NAT;
+        return needsRelay && !peer.isPresent() ? relayDiagnosis.withAbsentRelays(amended, peer) : amended;
     }
 
     private Verdict byPaths(long nowNanos, Neighbour peer, MemberState state) {
@@ -399,8 +404,14 @@ public final class PathDiagnosis {
         return join(direction, relayDiagnosis.none(nowNanos, peer));
     }
 
-    /** The peer runs and trusts this host, so the cause lies between them. */
+    /** A peer that still answers runs and trusts this host, so the cause lies between them. */
     private Reason answeredSignals(long nowNanos, List<PathView> direct, SignallingView call) {
+        if (nowNanos - call.heardNanos() > ANSWER_NANOS) {
+            return new Reason(Cause.NO_ANSWER, "It last answered through other peers "
+                    + duration(nowNanos - call.heardNanos())
+                    + " ago. It may be offline, no longer trust this host, or be behind a NAT that allows no path.",
+                    "See `meshd status` there.");
+        }
         if (endpoints.mapping().isDependent() && call.farMapping().isDependent()) {
             return new Reason(Cause.HARD_NATS, BOTH_HARD, "Map a port on one of the routers.");
         }

@@ -7,6 +7,7 @@ import io.meshd.node.Neighbours;
 import io.meshd.node.OwnRecord;
 import io.meshd.node.Relaying;
 import io.meshd.protocol.Capability;
+import io.meshd.protocol.PathClass;
 import io.meshd.protocol.RelayReason;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -16,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 final class RelayDiagnosis {
     private static final String COMMON_MEMBER = "Keep a member online that both hosts reach directly, with a current "
             + "version of meshd and relay.serve = true.";
+
+    private static final int NAMES_MAX = 5;
 
     private final OwnRecord own;
     private final Neighbours neighbours;
@@ -37,8 +40,35 @@ final class RelayDiagnosis {
         return relaying.channels(peer).stream().anyMatch(channel -> channel.reason() == RelayReason.UNKNOWN_PEER);
     }
 
+    /** Names the relays that would help if they were there. */
+    Verdict withAbsentRelays(Verdict verdict, Neighbour peer) {
+        List<Neighbour> absent = relays(peer).stream()
+                .filter(one -> one.hasCapability(Capability.RELAY) && !one.isPresent()).toList();
+        return absent.isEmpty()
+                ? verdict
+                : verdict.adding("Peers that could relay are not reached either (" + names(absent) + ").");
+    }
+
+    private List<Neighbour> relays(Neighbour peer) {
+        return neighbours.all().stream()
+                .filter(other -> other != peer && (other.grant().relayCapable() || relaying.isFallback(other)))
+                .toList();
+    }
+
     /** Explains why no relay is used for the peer. */
     Reason none(long nowNanos, Neighbour peer) {
+        Reason reason = ofRelays(nowNanos, peer);
+        List<Neighbour> unwilling = neighbours.all().stream()
+                .filter(other -> other != peer && other.grant().isFallbackRelay()
+                        && isReached(nowNanos, other) && !other.hasCapability(Capability.RELAY))
+                .toList();
+        return unwilling.isEmpty() || (reason.cause() != Cause.NO_RELAY && reason.cause() != Cause.RELAY_REFUSES)
+                ? reason
+                : new Reason(reason.cause(), reason.because() + " This host reaches " + names(unwilling)
+                        + ", but relay.serve is false there.", reason.remedy());
+    }
+
+    private Reason ofRelays(long nowNanos, Neighbour peer) {
         if (!own.settings().relay().allowed()) {
             return new Reason(Cause.RELAYS_OFF_HERE, "policy.allow_relay is false here, so no relay is used.",
                     "Set policy.allow_relay to true here.");
@@ -47,9 +77,7 @@ final class RelayDiagnosis {
             return new Reason(Cause.RELAYS_OFF_THERE, "policy.allow_relay is false on " + peer.name() + ".",
                     "Set policy.allow_relay to true on " + peer.name() + ".");
         }
-        List<Neighbour> marked = neighbours.all().stream()
-                .filter(other -> other != peer && (other.grant().relayCapable() || relaying.isFallback(other)))
-                .toList();
+        List<Neighbour> marked = relays(peer);
         if (marked.isEmpty() && hasOtherMembers(peer)) {
             return new Reason(Cause.NO_RELAY, "No other member is known to offer relaying.", COMMON_MEMBER);
         }
@@ -65,10 +93,11 @@ final class RelayDiagnosis {
                     "Check that meshd runs on " + names(marked) + ", with relay.serve = true.");
         }
         List<Neighbour> reached = serving.stream()
-                .filter(relay -> relay.isPresent() && Relaying.isDirect(nowNanos, relay)).toList();
+                .filter(relay -> isReached(nowNanos, relay)).toList();
         if (reached.isEmpty()) {
             return new Reason(Cause.NO_RELAY, "This host has no direct path to a trusted relay ("
-                    + names(serving) + ").", "See `meshd why " + serving.getFirst().name() + "`.");
+                    + names(serving) + ").",
+                    hasOtherMembers(peer) ? COMMON_MEMBER : "See `meshd why " + serving.getFirst().name() + "`.");
         }
         PublicKey key = peer.key();
         for (ClientChannelView channel : key == null ? List.<ClientChannelView>of() : relaying.channels(key)) {
@@ -106,6 +135,11 @@ final class RelayDiagnosis {
         };
     }
 
+    private static boolean isReached(long nowNanos, Neighbour relay) {
+        return relay.isPresent() && Relaying.isDirect(nowNanos, relay) && relay.paths != null
+                && relay.paths.pathClass() != PathClass.NONE;
+    }
+
     private boolean hasOtherMembers(Neighbour peer) {
         return neighbours.all().stream().anyMatch(other -> other != peer && other.grant().isFallbackRelay());
     }
@@ -115,6 +149,7 @@ final class RelayDiagnosis {
     }
 
     private static String names(List<Neighbour> some) {
-        return some.stream().map(Neighbour::name).collect(Collectors.joining(", "));
+        return some.stream().map(Neighbour::name).limit(NAMES_MAX).collect(Collectors.joining(", "))
+                + (some.size() > NAMES_MAX ? ", …" : "");
     }
 }

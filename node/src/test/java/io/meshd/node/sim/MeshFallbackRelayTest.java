@@ -62,6 +62,21 @@ class MeshFallbackRelayTest {
     }
 
     @Test
+    void verdictNamesTheMemberThatRefusesToRelay() {
+        run("unwilling", mesh -> {
+            mesh.start();
+            mesh.relays.getFirst().relaying(RelaySettings.GUEST);
+            mesh.network.cut(mesh.alpha, mesh.relays.getLast());
+
+            assertThat(talks(mesh, 60)).isFalse();
+            assertThat(
+                    mesh.alpha.node().inspection().verdict(mesh.alpha.clockNanos(), mesh.alpha.view(mesh.gamma)).text())
+                    .contains(mesh.relays.getFirst().name + ", but relay.serve is false there")
+                    .doesNotContain("meshd why");
+        });
+    }
+
+    @Test
     void slowerMarkedRelayComesFirst() {
         run("marked", mesh -> {
             SimulatedHost far = mesh.relays.getLast();

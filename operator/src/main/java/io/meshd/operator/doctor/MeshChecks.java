@@ -88,6 +88,11 @@ final class MeshChecks {
             findings.pass(Topic.SEEDS, "none is needed, because the DHT is reached");
             return;
         }
+        if (isCutOff()) {
+            findings.warn(Topic.SEEDS, "neither a peer nor the DHT answers",
+                    "check that this host has internet access; if its network blocks BitTorrent, it needs a seed with a public address");
+            return;
+        }
         List<StatusReport.Seed> seeds = status.seeds();
         for (StatusReport.Seed seed : seeds) {
             // A host that is switched off is normal, and one that is alive needs no seed.
@@ -115,6 +120,13 @@ final class MeshChecks {
     private static boolean findsPeersByDht(StatusReport status) {
         DhtReport dht = status.nat().dht();
         return dht != null && dht.state() == DhtReport.State.REACHED;
+    }
+
+    private boolean isCutOff() {
+        DhtReport dht = status.nat().dht();
+        return dht != null && dht.state() == DhtReport.State.UNREACHED && status.peers().alive() == 0
+                && !peers.isEmpty()
+                && status.seeds().stream().allMatch(seed -> seed.source().equals("disk"));
     }
 
     private boolean isAlive(StatusReport.Seed seed) {
@@ -149,7 +161,7 @@ final class MeshChecks {
                 .toList();
         if (status.peers().alive() == 0 && !away.isEmpty()) {
             findings.warn(Topic.TUNNELS, "no peer is alive: " + Phrases.list(away),
-                    "start meshd there, or if it runs: meshd why " + away.getFirst());
+                    isCutOff() ? "meshd netcheck" : "start meshd there, or if it runs: meshd why " + away.getFirst());
         } else if (without == 0) {
             findings.pass(Topic.TUNNELS, Phrases.count(status.peers().alive(), "peer") + " alive, all reachable"
                     + (away.isEmpty() ? "" : "; not alive: " + Phrases.list(away)));

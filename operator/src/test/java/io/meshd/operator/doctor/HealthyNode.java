@@ -10,6 +10,7 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.operator.control.CountersReport;
+import io.meshd.operator.control.DhtReport;
 import io.meshd.operator.control.NetcheckReport;
 import io.meshd.operator.control.Overview;
 import io.meshd.operator.control.PeersReport;
@@ -52,6 +53,8 @@ final class HealthyNode {
     int alive = 1;
     MappingBehaviour mapping = MappingBehaviour.ENDPOINT_INDEPENDENT;
     boolean mapped;
+    @Nullable
+    DhtReport dht;
     List<String> publicEndpoints = List.of("198.51.100.1:51821");
     List<StatusReport.Seed> seeds = new ArrayList<>();
     List<Warning> warnings = new ArrayList<>();
@@ -173,7 +176,7 @@ final class HealthyNode {
         StatusReport status = new StatusReport(new StatusReport.Program(version, StatusReport.Phase.RUNNING, 4711),
                 new StatusReport.Node("alpha", "home-net", peerId, device, List.of("10.42.0.1/24"), "mesh", false,
                         port, null, false),
-                publicEndpoints, new StatusReport.Nat(mapping, mapped, null), new StatusReport.Files(null, null), 60,
+                publicEndpoints, new StatusReport.Nat(mapping, mapped, dht), new StatusReport.Files(null, null), 60,
                 new StatusReport.PeerCounts(1, alive, 1, 0, 0, 0), new StatusReport.RouteCounts(1, 1), seeds,
                 ciphers, warnings.stream().map(Warning::text).toList(), warnings, null, List.of(),
                 new Overview(List.of(), List.of(), null, offers, List.of()));

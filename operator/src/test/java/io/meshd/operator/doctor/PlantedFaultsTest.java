@@ -311,6 +311,11 @@ final class PlantedFaultsTest {
                 fails(Topic.TUNNELS, "beta is alive but not reached: Both NATs are hard.", " why beta",
                         p -> p.up().peers.set(0, HealthyNode.peer(MemberState.ALIVE, PeersReport.Path.NONE,
                                 "Both NATs are hard."))),
+                warns(Topic.SEEDS, "neither a peer nor the DHT answers", "internet access", p -> {
+                    p.up().alive = 0;
+                    p.seeds.clear();
+                    p.dht = new DhtReport(DhtReport.State.UNREACHED, "not reached", List.of(), 0, 0, null);
+                }),
                 warns(Topic.TUNNELS, "no peer is alive: beta", " why beta", p -> {
                     p.up().alive = 0;
                     p.peers.set(0, HealthyNode.peer(MemberState.DEAD, PeersReport.Path.NONE, "It no longer answers."));
