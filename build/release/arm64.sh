@@ -32,7 +32,7 @@ for suite in "${suites[@]}"; do
         step "pi installs" on pi "MESHD_NO_CACHE=1 apt-get install -y ./meshd_*_all.deb && systemctl enable --now meshd"
         # Without the cache, an emulated daemon takes longer for its first answer than a command waits.
         soon "its daemon answers" 300 on pi "MESHD_NO_CACHE=1 meshd status"
-        step "and joins" on pi "MESHD_NO_CACHE=1 meshd join $token"
+        step "and joins" on pi "MESHD_NO_CACHE=1 meshd join $token || { journalctl -n 40 -u meshd; false; }"
     else
         step "pi installs and joins" on pi "$install MESHD_NO_CACHE=1 MESHD_JOIN=$token sh"
     fi
