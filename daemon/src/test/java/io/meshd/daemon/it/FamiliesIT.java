@@ -34,7 +34,7 @@ class FamiliesIT {
     private final LabFamily family = new LabFamily();
 
     static LongStream seeds() {
-        return TestSeeds.of(10);
+        return TestSeeds.of(100).filter(seed -> !FamilyStep.simulate(seed, JOINS, EVENTS).isEmpty()).limit(10);
     }
 
     @ParameterizedTest

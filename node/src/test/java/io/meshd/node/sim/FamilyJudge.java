@@ -63,6 +63,9 @@ final class FamilyJudge {
 
     final List<FamilyStep> steps = new ArrayList<>();
 
+    /** Whether a pair could connect by a port search that mostly fails. Then another run may go on differently. */
+    boolean dependsOnLuck;
+
     private final Family family;
     private final Tally tally;
     private final List<String> events = new ArrayList<>();
@@ -101,6 +104,8 @@ final class FamilyJudge {
                 || (!open.isEmpty() && second < DIAGNOSIS_SECONDS); second++) {
             for (Pair pair : List.copyOf(open)) {
                 boolean isDue = must.test(pair);
+                dependsOnLuck |= !isDue && pair.first.shouldKnow(pair.second) && !Oracle.meet(pair.first, pair.second)
+                        && Oracle.direct(pair.first, pair.second) == TraversalMethod.SEARCH;
                 if (pair.first.shouldKnow(pair.second) && pair.connects()) {
                     open.remove(pair);
                     if (isDue) {

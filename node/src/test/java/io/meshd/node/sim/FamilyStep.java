@@ -50,9 +50,11 @@ public record FamilyStep(Event event, String host, @Nullable Home home, boolean 
         }
     }
 
-    /** Simulates the story of a seed, with so many joins and other events. */
+    /** Simulates the story of a seed, with so many joins and other events. Empty if its course depends on luck. */
     public static List<FamilyStep> simulate(long seed, int joins, int events) {
-        return new FamilyStory(new SimulatedNetwork(seed, false), new FamilyJudge.Tally()).run(joins, events);
+        FamilyStory story = new FamilyStory(new SimulatedNetwork(seed, false), new FamilyJudge.Tally());
+        story.run(joins, events);
+        return story.judge.dependsOnLuck ? List.of() : story.judge.steps;
     }
 
     /** A step whose results are still to be added. */

@@ -32,7 +32,7 @@ final class FamilyStory {
     private final DhtHomes homes;
     private final NatBox carrier;
     private final Family family;
-    private final FamilyJudge judge;
+    final FamilyJudge judge;
 
     FamilyStory(SimulatedNetwork network, FamilyJudge.Tally tally) {
         this.network = network;
@@ -45,10 +45,10 @@ final class FamilyStory {
     }
 
     void run() {
-        var _ = run(random.nextInt(1, 8), EVENTS);
+        run(random.nextInt(1, 8), EVENTS);
     }
 
-    List<FamilyStep> run(int allJoins, int allEvents) {
+    void run(int allJoins, int allEvents) {
         int joins = allJoins;
         for (int events = allEvents; joins + events > 0;) {
             if (family.hosts().size() == 1 || random.nextInt(3 * joins + events) < 3 * joins) {
@@ -60,7 +60,7 @@ final class FamilyStory {
             }
             network.run(random.nextLong(2 * MINUTE));
         }
-        return judge.steps;
+
     }
 
     private <T> T any(List<T> choices) {
