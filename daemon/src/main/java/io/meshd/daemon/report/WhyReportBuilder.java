@@ -230,7 +230,8 @@ public final class WhyReportBuilder {
         Long detour = view.relayedSinceNanos();
         return switch (view.pathClass()) {
             case DIRECT, SIGNALING_THEN_DIRECT -> false;
-            case RELAY -> detour != null && reportBuilder.nowNanos() - detour >= DETOUR_NANOS;
+            case RELAY ->
+                view.state() != MemberState.LEFT && detour != null && reportBuilder.nowNanos() - detour >= DETOUR_NANOS;
             case NONE -> view.state() == MemberState.ALIVE && !view.grant().isStock();
         };
     }
@@ -240,9 +241,10 @@ public final class WhyReportBuilder {
         if (verdict == null || verdict.because() == null || verdict.cause() == Cause.TRYING) {
             return List.of();
         }
-        String how = view.endpoint() instanceof Endpoint.Relayed(PublicKey relay, PublicKey _)
-                ? " is reached only by the relay " + reportBuilder.name(relay)
-                : " is not reached";
+        String how = view.pathClass() == PathClass.RELAY
+                && view.endpoint() instanceof Endpoint.Relayed(PublicKey relay, PublicKey _)
+                        ? " is reached only by the relay " + reportBuilder.name(relay)
+                        : " is not reached";
         return List.of(view.grant().name() + how + ": " + verdict.because() + " More: `meshd why "
                 + view.grant().name() + "`");
     }

@@ -76,7 +76,12 @@ public final class PathDiagnosis {
         PublicKey key = peer.key();
         Verdict amended = key == null || peer.framesOnly ? verdict : dhtDiagnosis.amend(nowNanos, peer, key, verdict);
         boolean needsRelay = amended.cause() == Cause.HARD_NATS || amended.cause() == Cause.HARD_NAT;
-        return needsRelay && !peer.isPresent() ? relayDiagnosis.withAbsentRelays(amended, peer) : amended;
+        Verdict whole = needsRelay && !peer.isPresent() ? relayDiagnosis.withAbsentRelays(amended, peer) : amended;
+        boolean needsSearch = whole.cause() == Cause.HARD_NAT || whole.cause() == Cause.TRYING;
+        return needsSearch && key != null && signalling.search().isExhausted(nowNanos, key)
+                ? whole.adding(
+                        "Too many port searches have failed, so this host pauses them for up to an hour, or until meshd restarts.")
+                : whole;
     }
 
     private Verdict byPaths(long nowNanos, Neighbour peer, MemberState state) {

@@ -55,7 +55,7 @@ final class ReachChecks {
         } else if (status.peers().alive() > 0 && !status.nat().portMapped() && isHard(status.nat().mapping())) {
             findings.warn(Topic.NAT,
                     "this NAT uses another port for each destination, so peers behind a similar NAT are reached only "
-                            + "by a relay",
+                            + "by a relay, unless a port is forwarded",
                     forward);
         }
         findings.passUnlessFound(Topic.NAT, look.families().stream().filter(NetcheckReport.Family::usable)
