@@ -32,6 +32,9 @@ import java.util.zip.CRC32C;
  * <p>A router that changes port numbers makes these ports useless, but its host has told the outside port of its main
  * socket. If the peer is known to run, each node therefore waits at its main port too.
  *
+ * <p>A node does not know how many NATs it is behind. A datagram that opens two would leave a trace in the peer's router
+ * if there is only one. So the peer has a port for each case.
+ *
  * <p>Has no clock or socket of its own; belongs to {@link Signalling}. The peer's answer creates a candidate of
  * {@link PeerPaths}, as in a port search.
  */
@@ -69,7 +72,10 @@ final class AgreedPorts {
 
     /** What a port is for. */
     enum Purpose {
-        WAIT, SEND
+        WAIT,
+        SEND,
+        /** Sends to a peer that may be behind two NATs. */
+        SEND_THROUGH_TWO
     }
 
     private static final class Try {
@@ -180,20 +186,36 @@ final class AgreedPorts {
             one.sockets.add(sockets.open(peer, port(self, peer, Purpose.WAIT, one)));
             one.sockets.add(sockets.open(peer, port(self, peer, Purpose.SEND, one)));
         }
-        int from = port(peer, self, Purpose.SEND, one);
-        addresses.forEach(address -> sockets.openNat(one.sockets.getFirst(), new InetSocketAddress(address, from)));
-        List<InetSocketAddress> mainPorts = (one.agreement != 0 || (one.sent > 0 && context.isPresent(peer)))
-                ? known
-                : List.of();
-        mainPorts.forEach(at -> sockets.openNat(Endpoint.ONE_PORT, new InetSocketAddress(at.getAddress(), from)));
+        boolean isRunning = one.agreement != 0 || (one.sent > 0 && context.isPresent(peer));
+        if (isRunning && one.sockets.size() < Purpose.values().length) {
+            one.sockets.add(sockets.open(peer, port(self, peer, Purpose.SEND_THROUGH_TWO, one)));
+        }
+        addresses.forEach(address -> openNats(peer, one, address, isRunning));
         if (isNew) {
             return OPENED_NANOS;
         }
         int to = port(peer, self, Purpose.WAIT, one);
-        Stream.concat(addresses.stream().map(address -> new InetSocketAddress(address, to)), mainPorts.stream())
-                .forEach(at -> out.sendVia(peer, new Endpoint.Direct(at, one.sockets.getLast()),
-                        new Frame.PathProbe(random.nextLong())));
+        List<InetSocketAddress> targets = Stream
+                .concat(addresses.stream().map(address -> new InetSocketAddress(address, to)),
+                        isRunning ? known.stream() : Stream.empty())
+                .toList();
+        for (int socket : one.sockets.subList(1, isRunning ? 3 : 2)) {
+            targets.forEach(
+                    at -> out.sendVia(peer, new Endpoint.Direct(at, socket), new Frame.PathProbe(random.nextLong())));
+        }
         return PathTimings.doubled(AGAIN_NANOS, one.sent++, AGAIN_NANOS_MAX);
+    }
+
+    private void openNats(PublicKey peer, Try one, InetAddress address, boolean isRunning) {
+        InetSocketAddress throughOne = new InetSocketAddress(address, port(peer, self, Purpose.SEND, one));
+        sockets.openNat(one.sockets.getFirst(), throughOne, 1);
+        if (isRunning) {
+            InetSocketAddress throughTwo = new InetSocketAddress(address,
+                    port(peer, self, Purpose.SEND_THROUGH_TWO, one));
+            sockets.openNat(Endpoint.ONE_PORT, throughOne, 1);
+            sockets.openNat(Endpoint.ONE_PORT, throughTwo, 2);
+            sockets.openNat(one.sockets.getFirst(), throughTwo, 2);
+        }
     }
 
     /** Whether no NAT is between this host and the internet. Then the peer reaches it at its usual port. */

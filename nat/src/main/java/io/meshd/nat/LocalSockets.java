@@ -13,10 +13,9 @@ public interface LocalSockets {
     void open(int number, int port);
 
     /**
-     * Sends a datagram that makes this host's NAT let in answers from there. Routers near the other host drop it, so it
-     * leaves no trace in theirs.
+     * Sends a datagram that makes this host's NAT let in answers from there. It passes so many routers that run Linux. The next one drops it without a trace.
      */
-    void openNat(int number, InetSocketAddress towards);
+    void openNat(int number, InetSocketAddress towards, int routers);
 
     /** Closes the socket with this number. */
     void close(int number);

@@ -74,8 +74,8 @@ final class SearchSocketPool {
     }
 
     /** Makes the NAT let in what the other host sends from there to this socket. */
-    void openNat(int socket, InetSocketAddress towards) {
-        sockets.openNat(socket, towards);
+    void openNat(int socket, InetSocketAddress towards, int routers) {
+        sockets.openNat(socket, towards, routers);
     }
 
     void close(int socket) {

@@ -110,7 +110,7 @@ class PortSearchTest {
         }
 
         @Override
-        public void openNat(int number, InetSocketAddress towards) {
+        public void openNat(int number, InetSocketAddress towards, int routers) {
             throw new AssertionError("no port is agreed");
         }
 

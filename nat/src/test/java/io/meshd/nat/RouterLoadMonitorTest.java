@@ -54,7 +54,7 @@ class RouterLoadMonitorTest {
         }
 
         @Override
-        public void openNat(int number, InetSocketAddress towards) {
+        public void openNat(int number, InetSocketAddress towards, int routers) {
             throw new AssertionError("no port is agreed");
         }
 

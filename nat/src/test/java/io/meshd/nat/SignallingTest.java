@@ -155,7 +155,7 @@ class SignallingTest {
         }
 
         @Override
-        public void openNat(int number, InetSocketAddress towards) {
+        public void openNat(int number, InetSocketAddress towards, int routers) {
             throw new AssertionError("no port is agreed");
         }
 

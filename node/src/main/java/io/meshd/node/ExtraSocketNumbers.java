@@ -16,8 +16,8 @@ record ExtraSocketNumbers(NodeEnvironment environment) implements LocalSockets {
     }
 
     @Override
-    public void openNat(int number, InetSocketAddress towards) {
-        environment.openNat(number, towards);
+    public void openNat(int number, InetSocketAddress towards, int routers) {
+        environment.openNat(number, towards, routers);
     }
 
     @Override

@@ -44,10 +44,9 @@ public interface NodeEnvironment {
     default void openSocket(int number, int port) {}
 
     /**
-     * Sends a datagram by the main or an extra socket that makes this host's NAT let in answers from there, and
-     * that a router near the other host drops.
+     * Sends a datagram by the main or an extra socket that makes this host's NAT let in answers from there. It passes so many routers that run Linux.
      */
-    default void openNat(int number, InetSocketAddress towards) {}
+    default void openNat(int number, InetSocketAddress towards, int routers) {}
 
     /** Closes an extra socket, or a connection of {@link #openStream}. */
     void closeSocket(int number);

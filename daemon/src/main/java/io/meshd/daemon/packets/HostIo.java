@@ -164,10 +164,10 @@ public final class HostIo implements NodeEnvironment {
     }
 
     @Override
-    public void openNat(int number, InetSocketAddress towards) {
+    public void openNat(int number, InetSocketAddress towards, int routers) {
         UdpSocket socket = number == Endpoint.ONE_PORT ? sender.ipv4() : extras.socket(number);
         if (socket != null) {
-            natOpener.send(socket, towards);
+            natOpener.send(socket, towards, routers);
         }
     }
 

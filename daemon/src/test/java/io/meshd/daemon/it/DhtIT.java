@@ -105,6 +105,20 @@ class DhtIT {
 
     @Test
     @Tag("nightly")
+    void linuxRouterMeetsADoubleNatAgainAndAgain() throws IOException {
+        MeshdHost alpha = home("alpha", NatKind.UNFILTERED);
+        Router outer = lab.router("outer", NatKind.PORT_RESTRICTED);
+        MeshdHost beta = new MeshdHost(swarm.knownTo(outer.router("inner", NatKind.MASQUERADE).host("beta")), "");
+        join(alpha, beta, "");
+
+        for (int night = 0; night < 5; night++) {
+            outer.renumber();
+            awaitMeeting("a new address of a double NAT", alpha, beta);
+        }
+    }
+
+    @Test
+    @Tag("nightly")
     void laptopInUserSpaceReturnsFromAHotelWithABackupOlderThanItsAdministratorsKey() throws IOException {
         MeshdHost alpha = home("alpha", NatKind.PORT_RESTRICTED);
         MeshdHost laptop = home("laptop", NatKind.PORT_RESTRICTED);

@@ -200,4 +200,36 @@ class MeshHomesTest {
                     3 * MINUTE);
         });
     }
+
+    @Test
+    void linuxRouterMeetsADoubleNatAtANewAddress() {
+        run("double", homes -> {
+            NatBox outer = homes.router(Gate.EASY);
+            SimulatedHost alpha = homes.home("alpha", Gate.LINUX);
+            SimulatedHost beta = homes.network.host("beta",
+                    homes.network.nat("inner", NatBoxBehaviour.PORT_RESTRICTED, outer.inside()).inside());
+            homes.settle(alpha, beta);
+
+            outer.renumber();
+
+            requireMeeting(homes, alpha, beta);
+        });
+    }
+
+    @Test
+    void hostThatHasNoSearchesLeftSaysSo() {
+        run("paused", homes -> {
+            SimulatedHost home = homes.home("home", Gate.EASY);
+            SimulatedHost laptop = homes.home("laptop", Gate.EASY);
+            homes.settle(home, laptop);
+            homes.network.cut(home, laptop);
+            laptop.roam(homes.router(Gate.HARD).inside());
+            laptop.reportAddresses();
+
+            homes.network.run(6 * MINUTE);
+
+            String verdict = laptop.node().inspection().verdict(laptop.clockNanos(), laptop.view(home)).text();
+            SuccessRate.assertMostly(90, () -> assertThat(verdict).contains("pauses them"));
+        });
+    }
 }

@@ -185,7 +185,8 @@ final class NatBox implements Station {
     /** Translates a datagram from inside; null when it does not pass. */
     @Nullable
     Datagram leaving(Datagram datagram) {
-        if (refuses(datagram.to().getAddress()) || datagram.packetBytes() > mtu || isSuffering()) {
+        if (refuses(datagram.to().getAddress()) || datagram.packetBytes() > mtu || isSuffering()
+                || datagram.trafficClass() == Datagram.OPENER) {
             return null;
         }
         long now = network.nowNanos();
@@ -198,7 +199,7 @@ final class NatBox implements Station {
             return passes ? datagram : null;
         }
         int port = table.outward(now, datagram.from(), datagram.to());
-        return port == 0 ? null : datagram.withFrom(new InetSocketAddress(address, port));
+        return port == 0 ? null : datagram.withFrom(new InetSocketAddress(address, port)).afterRouter();
     }
 
     /** Translates a datagram from outside; null when it does not pass. */
@@ -222,7 +223,7 @@ final class NatBox implements Station {
             return passes ? datagram : null;
         }
         InetSocketAddress inner = table.inward(now, datagram.to().getPort(), datagram.from());
-        return inner == null ? null : datagram.withTo(inner);
+        return inner == null ? null : datagram.withTo(inner).afterRouter();
     }
 
     /**

@@ -749,7 +749,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
 
     @Override
     public void arrive(Datagram datagram) {
-        if (isUdpBlocked || datagram.trafficClass() == Datagram.OPENER) {
+        if (isUdpBlocked || datagram.trafficClass() >= Datagram.OPENER) {
             return;
         }
         Integer socket = addresses.contains(datagram.to())
@@ -790,12 +790,12 @@ final class SimulatedHost implements NodeEnvironment, Station {
     }
 
     @Override
-    public void openNat(int number, InetSocketAddress towards) {
+    public void openNat(int number, InetSocketAddress towards, int routers) {
         addresses.stream().filter(own -> own.getAddress() instanceof Inet4Address).findFirst()
                 .filter(_ -> (number == Endpoint.ONE_PORT || extras.containsKey(number)) && !isUdpBlocked)
                 .map(own -> new InetSocketAddress(own.getAddress(), extras.getOrDefault(number, own.getPort())))
                 .ifPresent(from -> network.carry(this, segment,
-                        new Datagram(from, towards, Bytes.copyOf(new byte[1]), Datagram.OPENER)));
+                        new Datagram(from, towards, Bytes.copyOf(new byte[1]), Datagram.OPENER + routers)));
     }
 
     @Override
