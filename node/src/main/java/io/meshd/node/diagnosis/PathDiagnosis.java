@@ -40,6 +40,9 @@ public final class PathDiagnosis {
     /** A wanted peer gets a signal each minute. */
     private static final long ANSWER_NANOS = 70_000_000_000L;
 
+    /** Behind a Linux router, hole punching can need several agreements on ports. */
+    private static final long PUNCHING_NANOS = 60_000_000_000L;
+
     private static final int ADDRESSES_SHOWN_MAX = 3;
     private static final String BOTH_HARD = "Both NATs use another port for each destination, which usually prevents a "
             + "direct path.";
@@ -321,8 +324,11 @@ public final class PathDiagnosis {
                             + "port for each destination. meshd cannot tell yet which.",
                     "To find out, add a server to nat.stun_servers on both hosts.");
         }
+        long relayedNanos = peer.paths == null ? Deadlines.NEVER : peer.paths.relayedSinceNanos();
+        boolean isEarly = relayedNanos != Deadlines.NEVER && nowNanos - relayedNanos < PUNCHING_NANOS;
         return new Reason(Cause.NO_ANSWER, noAnswer(direct) + ", although no NAT prevents a direct path. UDP between "
-                + "this network and " + peer.name() + "'s is probably blocked.", dropped());
+                + "this network and " + peer.name() + "'s is probably blocked"
+                + (isEarly ? ", unless hole punching succeeds within a minute." : "."), dropped());
     }
 
     private static String dropped() {
