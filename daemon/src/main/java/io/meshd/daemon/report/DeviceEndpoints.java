@@ -67,6 +67,12 @@ public final class DeviceEndpoints {
                                         : "")));
     }
 
+    /** Whether this is a silent device with an outdated endpoint. Its session lasts for two more minutes. */
+    boolean isCutOff(NeighbourView view) {
+        HostPort printed = ofSilentDevice(view);
+        return printed != null && problem(printed) != null;
+    }
+
     /** The endpoint in the configuration of a device that is not heard; null for all other peers. */
     private @Nullable HostPort ofSilentDevice(NeighbourView view) {
         TrustedPeer device = view.grant().isStock() ? now.trust().peer(view.grant().tunnelKey()) : null;

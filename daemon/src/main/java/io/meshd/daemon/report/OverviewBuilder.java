@@ -21,8 +21,10 @@ import org.jspecify.annotations.Nullable;
 public final class OverviewBuilder {
     private final ReportBuilder reportBuilder;
     private final WhyReportBuilder why;
+    private final DeviceEndpoints deviceEndpoints;
 
-    public OverviewBuilder(ReportBuilder reportBuilder, WhyReportBuilder why) {
+    public OverviewBuilder(ReportBuilder reportBuilder, WhyReportBuilder why, DeviceEndpoints deviceEndpoints) {
+        this.deviceEndpoints = deviceEndpoints;
         this.reportBuilder = reportBuilder;
         this.why = why;
     }
@@ -70,7 +72,7 @@ public final class OverviewBuilder {
 
     /** A living peer without a path counts as reached if nothing is wrong: a path is found when it is needed. */
     public boolean isReached(NeighbourView view) {
-        return switch (view.state()) {
+        return !deviceEndpoints.isCutOff(view) && switch (view.state()) {
             case ALIVE -> view.pathClass() != PathClass.NONE || why.whyNot(view) == null;
             case SUSPECT -> view.pathClass() != PathClass.NONE;
             case DEAD, LEFT, UNKNOWN -> false;

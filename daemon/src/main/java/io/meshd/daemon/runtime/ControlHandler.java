@@ -227,7 +227,8 @@ final class ControlHandler implements NodeControl {
                 count(neighbours, PathClass.DIRECT), count(neighbours, PathClass.SIGNALING_THEN_DIRECT),
                 count(neighbours, PathClass.RELAY),
                 (int) neighbours.stream().filter(reportBuilder::isByKernel).count());
-        Overview overview = new OverviewBuilder(reportBuilder, why).build(neighbours, node.routes(),
+        Overview overview = new OverviewBuilder(reportBuilder, why, deviceEndpoints(node, reportBuilder)).build(
+                neighbours, node.routes(),
                 daemon.snapshot().exits(), log.removed().list(), devices,
                 log.present().stream().flatMap(one -> StatusWarnings.ownNetworks(one).stream()).toList(),
                 daemon.snapshot().map().withdrawn(),
@@ -328,7 +329,8 @@ final class ControlHandler implements NodeControl {
     void sample(MeshNode node, long nowNanos) {
         ReportBuilder reportBuilder = reports(nowNanos);
         daemon.history().sample(nowNanos, node.neighbours(nowNanos),
-                new OverviewBuilder(reportBuilder, new WhyReportBuilder(node, reportBuilder))::isReached);
+                new OverviewBuilder(reportBuilder, new WhyReportBuilder(node, reportBuilder),
+                        deviceEndpoints(node, reportBuilder))::isReached);
     }
 
     private HistoryReport history(HistoryRequest request) throws ControlException, InterruptedException {

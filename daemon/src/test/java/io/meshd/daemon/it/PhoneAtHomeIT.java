@@ -10,6 +10,8 @@ import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Router;
+import io.meshd.operator.control.StatusReport;
+import io.meshd.operator.demo.SystemCommands;
 import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
@@ -68,15 +70,22 @@ class PhoneAtHomeIT {
     }
 
     @Test
-    void hostTellsThatThePhoneHasAFormerAddressUntilItHasAName() {
+    void hostTellsThatThePhoneHasAFormerAddressUntilItHasAName() throws IOException {
         String former = router.address();
-        assertThat(alpha.meshd("peer", "add", "phone").orThrow().err()).contains("node.public_endpoint", "--no-dns",
+        SystemCommands.Result added = alpha.meshd("peer", "add", "phone").orThrow();
+        assertThat(added.err()).contains("node.public_endpoint", "--no-dns",
                 "server has a public address");
+        DeviceIT.startWireGuard(phone,
+                alpha.meshd("peer", "add", "phone", "--new-key", "--node-endpoint", former + ":51821").orThrow().out());
+        await(SOON, () -> assertSucceeds(phone.ping(alpha.overlay(false))));
 
+        // A phone's own NAT would not let the new address in.
+        phone.nft("table ip nat_of_phone { chain c { type filter hook input priority 0; meta l4proto udp drop; }\n}\n");
         router.renumber();
 
         await(Duration.ofMinutes(4), () -> assertThat(alpha.json("status").get("warnings").toString())
                 .contains("phone has the endpoint " + former, "is now " + router.address()));
+        assertThat(alpha.look("status", StatusReport.class).overview().reached()).doesNotContain("phone");
         assertThat(alpha.json("why", "phone").get("verdict").toString()).contains(former, "meshd peer config phone");
         alpha.configure("public_endpoint = \"home.example:51821\"\n");
         assertThat(alpha.meshd("peer", "config", "phone").orThrow().out()).contains("Endpoint = home.example:51821");
