@@ -126,9 +126,9 @@ final class AgreedPorts {
     }
 
     /**
-    * Takes a signal that this node has just sent to a peer, or got from it, as an agreement if the usual ports have
-    * failed. Both hosts send requests, so only those of the smaller key count.
-    */
+     * Takes a signal that this node has just sent to a peer, or got from it, as an agreement if the usual ports have
+     * failed. Both hosts send requests, so only those of the smaller key count.
+     */
     void signalled(long nowNanos, PublicKey peer, Frame.Signal signal, Outbox out) {
         Try one = tries.get(peer);
         if (one != null && one.sent >= TRIES_BEFORE_AGREEMENT && context.isPresent(peer) && !signal.isAnswer()

@@ -13,7 +13,8 @@ public interface LocalSockets {
     void open(int number, int port);
 
     /**
-     * Sends a datagram that makes this host's NAT let in answers from there. It passes so many routers that run Linux. The next one drops it without a trace.
+     * Sends a datagram that makes this host's NAT let in answers from there. It passes so many routers that run Linux.
+     * The next one drops it without a trace.
      */
     void openNat(int number, InetSocketAddress towards, int routers);
 

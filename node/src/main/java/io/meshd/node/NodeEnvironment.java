@@ -44,7 +44,8 @@ public interface NodeEnvironment {
     default void openSocket(int number, int port) {}
 
     /**
-     * Sends a datagram by the main or an extra socket that makes this host's NAT let in answers from there. It passes so many routers that run Linux.
+     * Sends a datagram by the main or an extra socket that makes this host's NAT let in answers from there. It passes
+     * so many routers that run Linux.
      */
     default void openNat(int number, InetSocketAddress towards, int routers) {}
 

@@ -83,7 +83,8 @@ public final class PathDiagnosis {
         boolean needsSearch = whole.cause() == Cause.HARD_NAT || whole.cause() == Cause.TRYING;
         return needsSearch && key != null && signalling.search().isExhausted(nowNanos, key)
                 ? whole.adding(
-                        "Too many port searches have failed, so this host pauses them for up to an hour, or until meshd restarts.")
+                        "Too many port searches have failed, so this host pauses them for up to an hour, "
+                                + "or until meshd restarts.")
                 : whole;
     }
 
@@ -417,7 +418,8 @@ public final class PathDiagnosis {
 
     /** A peer that still answers runs and trusts this host, so the cause lies between them. */
     private Reason answeredSignals(long nowNanos, List<PathView> direct, SignallingView call) {
-        if (nowNanos - call.heardNanos() > ANSWER_NANOS) {
+        if (nowNanos - call.heardNanos() > ANSWER_NANOS && call.calledNanos() != Deadlines.NEVER
+                && call.calledNanos() - call.heardNanos() > 0) {
             return new Reason(Cause.NO_ANSWER, "It last answered through other peers "
                     + duration(nowNanos - call.heardNanos())
                     + " ago. It may be offline, no longer trust this host, or be behind a NAT that allows no path.",

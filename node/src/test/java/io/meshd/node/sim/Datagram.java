@@ -8,7 +8,10 @@ import java.util.zip.CRC32;
 
 /** A UDP datagram in transit. */
 record Datagram(InetSocketAddress from, InetSocketAddress to, Bytes payload, int trafficClass) {
-    /** The traffic class of datagrams that only open a port of the sender's NAT, plus the number of routers that they still pass. Hosts drop them. */
+    /**
+     * The traffic class of datagrams that only open a port of the sender's NAT, plus the number of routers that they
+     * still pass. Hosts drop them.
+     */
     static final int OPENER = 0x10000;
 
     private static final int V4_HEADERS_BYTES = 20 + 8;

@@ -90,7 +90,8 @@ final class MeshChecks {
         }
         if (isCutOff()) {
             findings.warn(Topic.SEEDS, "neither a peer nor the DHT answers",
-                    "check that this host has internet access; if its network blocks BitTorrent, it needs a seed with a public address");
+                    "check that this host has internet access; "
+                            + "if its network blocks BitTorrent, it needs a seed with a public address");
             return;
         }
         List<StatusReport.Seed> seeds = status.seeds();
