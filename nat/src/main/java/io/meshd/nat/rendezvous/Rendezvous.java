@@ -349,7 +349,9 @@ public final class Rendezvous {
         } else if (wasWatching) {
             slots.closeInbox();
         }
-        if (hasMoved && (!isWatching || absent.isEmpty() || client.isReached())) {
+        // The DHT shows a new address before membership has given up the peers that it cuts off.
+boolean isLosingPeers = absent.isEmpty() && unseenSinceNanos != Deadlines.NEVER;
+if (hasMoved && !isLosingPeers && (!isWatching || absent.isEmpty() || client.isReached())) {
             hasMoved = false;
             if (isWatching && !absent.isEmpty()) {
                 agenda.callAll(nowNanos, absent,
