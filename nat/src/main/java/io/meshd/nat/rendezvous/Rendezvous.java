@@ -350,8 +350,8 @@ public final class Rendezvous {
             slots.closeInbox();
         }
         // The DHT shows a new address before membership has given up the peers that it cuts off.
-boolean isLosingPeers = absent.isEmpty() && unseenSinceNanos != Deadlines.NEVER;
-if (hasMoved && !isLosingPeers && (!isWatching || absent.isEmpty() || client.isReached())) {
+        boolean isLosingPeers = absent.isEmpty() && unseenSinceNanos != Deadlines.NEVER;
+        if (hasMoved && !isLosingPeers && (!isWatching || absent.isEmpty() || client.isReached())) {
             hasMoved = false;
             if (isWatching && !absent.isEmpty()) {
                 agenda.callAll(nowNanos, absent,
