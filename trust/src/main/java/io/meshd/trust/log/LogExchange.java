@@ -197,6 +197,8 @@ public final class LogExchange {
     /** Handles the hash in a peer's hello, with which a session begins. */
     public void handleHello(long nowNanos, PublicKey from, long digest, Outbox outbox) {
         Partner partner = partner(from);
+        // This host may be about to follow a log that the peer has offered, and must then hear of it again.
+        boolean hasOffered = !partner.heard.isEmpty();
         partner.heard.clear();
         partner.compared.clear();
         partner.isUnsettled = false;
@@ -210,7 +212,7 @@ public final class LogExchange {
                     node.logChanged();
                 }
             }
-        } else if (sharedWith(from).findAny().isPresent()) {
+        } else if (hasOffered || sharedWith(from).findAny().isPresent()) {
             tell(nowNanos, from, outbox);
         }
     }

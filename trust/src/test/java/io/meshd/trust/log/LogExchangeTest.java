@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.testing.TestSeeds;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -49,5 +50,25 @@ final class LogExchangeTest {
 
         assertThat(mesh.informed()).isEqualTo(1);
         assertThat(mesh.hosts).allMatch(host -> host.exchange.nextDeadlineNanos() == Deadlines.NEVER);
+    }
+
+    /** The founder of a log renews its record at once, and so says hello while the others still save their choice. */
+    @Test
+    void helloBetweenTheOfferOfALogAndItsAdoptionDoesNotStopTheFetch() {
+        LogCost mesh = new LogCost(2);
+        LogCost.Host founder = mesh.hosts.getFirst();
+        LogCost.Host late = mesh.hosts.getLast();
+        late.exchange.share(0, List.of(), late);
+        mesh.administrator.decide(new Change.Withdraw());
+        founder.share();
+        mesh.run(SECOND);
+
+        late.act(() -> late.exchange.handleHello(SECOND, founder.key, founder.exchange.digest(late.key), late));
+        // An empty log has no readers.
+        late.act(() -> late.exchange.share(SECOND, List.of(new LogExchange.Shared(late.log, Set.of(), false, true)),
+                late));
+        mesh.run(5 * SECOND);
+
+        assertThat(mesh.informed()).isEqualTo(1);
     }
 }
