@@ -1,10 +1,10 @@
 package io.meshd.discovery;
 
-import io.meshd.protocol.MeshSize;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.MeshSize;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.time.Deadlines;
 import java.net.InetAddress;
@@ -461,9 +461,18 @@ public final class Seeds {
             if (source == SeedSource.TXT) {
                 domains.forEach((name, domain) -> lines.add(status(name, domain)));
             }
-            entries.getOrDefault(source, List.of()).forEach(entry -> lines.add(status(entry)));
+            entries.getOrDefault(source, List.of()).stream().filter(entry -> !isOutdated(entry))
+                    .forEach(entry -> lines.add(status(entry)));
         }
         return lines;
+    }
+
+    /** Whether this is a remembered address of a peer that has answered elsewhere. */
+    private boolean isOutdated(SeedEntry entry) {
+        PublicKey peer = entry.peer();
+        Endpoint via = peer == null ? null : sessions.get(peer);
+        return entry.seed.source() == SeedSource.DISK && via != null
+                && !(via instanceof Endpoint.Direct direct && entry.addresses().contains(direct.address()));
     }
 
     private SeedStatus status(SeedEntry entry) {

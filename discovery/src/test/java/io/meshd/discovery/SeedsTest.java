@@ -120,6 +120,16 @@ class SeedsTest {
     }
 
     @Test
+    void rememberedAddressIsNotShownAsConnectedIfThePeerAnswersElsewhere() {
+        Seeds seeds = new Seeds(now, trusted(), List.of(new KnownPeer(keys.getFirst(),
+                List.of(endpoint("192.0.2.5").address(), endpoint("192.0.2.6").address()), null)));
+
+        seeds.sessionUp(now, keys.getFirst(), endpoint("192.0.2.6"));
+
+        assertThat(seeds.status()).extracting(SeedStatus::address).containsExactly("192.0.2.6:51821");
+    }
+
+    @Test
     void triesSourcesInTheirOrder() {
         KnownPeer known = new KnownPeer(keys.get(4), List.of(endpoint("192.0.2.5").address()), null);
         Seeds seeds = new Seeds(now, trusted(), List.of(known));

@@ -410,7 +410,7 @@ final class ControlHandler implements NodeControl {
         List<String> names = ask((node, reportBuilder) -> node.neighbours(reportBuilder.nowNanos()).stream()
                 .map(view -> view.grant().name()).toList());
         return new ControlException(ControlException.Code.NOT_FOUND, "no peer has the name, key or address " + target
-                + Suggestion.hint(target, names) + ": see `meshd peers`");
+                + ": see `meshd peers`" + Suggestion.hint(target, names));
     }
 
     private PingReport ping(PingRequest request) throws ControlException, InterruptedException {

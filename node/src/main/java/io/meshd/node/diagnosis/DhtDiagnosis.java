@@ -35,7 +35,11 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
                     : answered(nowNanos, call).after(unreached)
                             .adding("Since then, it may have gone offline, or this host may have been removed.");
         }
-        if (verdict.cause() == Cause.LEFT || (peer.chosen() != null && !peer.isSilentFor(SILENT_NANOS, nowNanos))) {
+        if (verdict.cause() == Cause.LEFT) {
+            return new Verdict(Cause.LEFT, unreached, verdict.because(), verdict.remedy()
+                    + " If it runs again, this host may have been removed, or the NATs may allow no path.");
+        }
+        if (peer.chosen() != null && !peer.isSilentFor(SILENT_NANOS, nowNanos)) {
             return verdict;
         }
         return switch (own.state()) {

@@ -73,7 +73,8 @@ public final class PathDiagnosis {
     public Verdict about(long nowNanos, Neighbour peer, MemberState state) {
         if (peer.hasEndedTrust) {
             return new Verdict(Cause.UNTRUSTED_THERE, peer.name() + " is not reached now.",
-                    "It has said that it no longer trusts this host.", "To change that, " + trustThere());
+                    "It has said that it no longer trusts this host.",
+                    "A host that was removed from the mesh needs a new invitation. Otherwise, " + trustThere());
         }
         Verdict verdict = byPaths(nowNanos, peer, state);
         PublicKey key = peer.key();
@@ -213,16 +214,17 @@ public final class PathDiagnosis {
             return new Reason(Cause.UDP_BLOCKED, "UDP is blocked here, so packets go over TCP to the relay.");
         }
         List<PathView> direct = paths.candidates(nowNanos).stream().filter(PathView::isDirect).toList();
+        SignallingView call = signalling.view(paths.peer());
+        boolean isHardHere = endpoints.mapping().isDependent();
+        boolean isHardThere = call != null && call.farMapping().isDependent();
         Reason decided = decided(direct);
-        if (decided != null) {
+        // A path that died when a host moved does not explain why no new one is found.
+        if (decided != null && !(decided.cause() == Cause.PATH_DIED && isHardHere && isHardThere)) {
             return decided;
         }
         if (!direct.isEmpty() && direct.stream().noneMatch(path -> endpoints.has(isV6(path)))) {
             return noCommonFamily(peer, direct);
         }
-        SignallingView call = signalling.view(paths.peer());
-        boolean isHardHere = endpoints.mapping().isDependent();
-        boolean isHardThere = call != null && call.farMapping().isDependent();
         if (isHardHere && isHardThere) {
             return new Reason(Cause.HARD_NATS, BOTH_HARD,
                     "Enable UPnP, NAT-PMP or PCP on one of the routers, forward the UDP port there, or use IPv6 on "
@@ -269,7 +271,8 @@ public final class PathDiagnosis {
         return direct.stream().filter(path -> path.state() == PathState.DEAD).findFirst()
                 .map(path -> new Reason(Cause.PATH_DIED, "The direct path at " + path.endpoint()
                         + " worked in this session, but no longer answers. meshd keeps trying it.",
-                        "Look for a firewall, a restarted router or a changed network between the two hosts."))
+                        "Look for a firewall, a restarted router or a changed network between the two hosts. "
+                                + "Behind another NAT, there may be no direct path."))
                 .orElse(null);
     }
 

@@ -15,6 +15,7 @@ import io.meshd.protocol.PathClass;
 import io.meshd.protocol.Warning;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the mesh, based on what the running daemon reports about itself and its peers. */
@@ -28,8 +29,8 @@ final class MeshChecks {
     /** The beginning of the daemon's text if packets for a prefix take another route of the host. */
     private static final String OWN_ROUTE = "this host has its own route";
     private static final String TRUST_THERE = "run there: meshd trust ";
-    /** The daemon's text if others reach a peer that does not answer this host. No relay would change that. */
-    static final String UNTRUSTED = "To change that, " + TRUST_THERE;
+    /** The daemon's texts if a peer runs, and does not trust this host. No relay would change that. */
+    static final Pattern UNTRUSTED = Pattern.compile("(To change that|Otherwise), " + TRUST_THERE);
     /** The daemon's text for the routes of a peer with another {@code node.network_id}. */
     private static final String OTHER_NETWORK = "its owner is of another network";
     /** A host that wants to connect tries more often than this. */
@@ -123,6 +124,10 @@ final class MeshChecks {
         return dht != null && dht.state() == DhtReport.State.REACHED;
     }
 
+    private boolean isDistrusted() {
+        return !status.warnings(Warning.Kind.DISTRUSTED).isEmpty();
+    }
+
     private boolean isCutOff() {
         DhtReport dht = status.nat().dht();
         return dht != null && dht.state() == DhtReport.State.UNREACHED && status.peers().alive() == 0
@@ -161,8 +166,9 @@ final class MeshChecks {
         List<String> away = snapshot.peers().peers().stream().filter(MeshChecks::isAway).map(PeersReport.Peer::name)
                 .toList();
         if (status.peers().alive() == 0 && !away.isEmpty()) {
+            String first = isDistrusted() ? "" : "start meshd there, or if it runs: ";
             findings.warn(Topic.TUNNELS, "no peer is alive: " + Phrases.list(away),
-                    isCutOff() ? "meshd netcheck" : "start meshd there, or if it runs: meshd why " + away.getFirst());
+                    isCutOff() ? "meshd netcheck" : first + "meshd why " + away.getFirst());
         } else if (without == 0) {
             findings.pass(Topic.TUNNELS, Phrases.count(status.peers().alive(), "peer") + " alive, all reachable"
                     + (away.isEmpty() ? "" : "; not alive: " + Phrases.list(away)));
@@ -218,7 +224,8 @@ final class MeshChecks {
             boolean isSuspected = peer.why() != null && peer.why().contains(TRUST_THERE);
             if (peer.path().pathClass() == PathClass.NONE && (isSuspected
                     || (peer.lastHandshake() == null && expected.contains(peer.name())))) {
-                findings.warn(Topic.ONE_SIDED_TRUST, peer.name() + " does not answer", oneSided());
+                findings.warn(Topic.ONE_SIDED_TRUST, peer.name() + " does not answer",
+                        isDistrusted() ? "meshd why " + peer.name() : oneSided());
             }
         }
         findings.passUnlessFound(Topic.ONE_SIDED_TRUST, "no peer seems to distrust this host");

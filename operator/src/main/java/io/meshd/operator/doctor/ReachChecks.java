@@ -78,7 +78,7 @@ final class ReachChecks {
     private void relays(NetcheckReport look) {
         List<String> stranded = snapshot.peers().peers().stream()
                 .filter(peer -> peer.state() == MemberState.ALIVE && peer.path().pathClass() == PathClass.NONE
-                        && peer.why() != null && !peer.why().contains(MeshChecks.UNTRUSTED))
+                        && peer.why() != null && !MeshChecks.UNTRUSTED.matcher(peer.why()).find())
                 .map(PeersReport.Peer::name).toList();
         List<String> usable = look.relays().stream().filter(NetcheckReport.Relay::usable)
                 .map(NetcheckReport.Relay::relay).toList();

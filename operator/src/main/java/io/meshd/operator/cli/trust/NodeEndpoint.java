@@ -227,7 +227,12 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
                                 : ", and give --" + option + " "
                                         + text(seen.address, port)))
                 + ", or add the device on a host that it can reach"
-                + (seen.address.isV6() ? ". This endpoint works only while the device has IPv6" : "");
+                + (seen.address.isV6()
+                        ? ". This endpoint works only while the device has IPv6"
+                        : seen.isLocal
+                                ? ""
+                                : ". If the router shows another public address than " + seen.address
+                                        + ", it is behind a carrier-grade NAT, and a forwarded port does not help");
     }
 
     private static String text(IpAddress address, int port) {
