@@ -114,7 +114,7 @@ final class FamilyJudge {
                     if (isDue && (pair.seconds > UNDISTURBED_SECONDS || pair.first == host || pair.second == host)) {
                         count(pair);
                     }
-                } else if (isDue && ++pair.seconds > LIMIT_SECONDS && isExcused(pair, behind)) {
+                } else if (isDue && ++pair.seconds > LIMIT_SECONDS && isExcused(pair, isJoin.test(pair), behind)) {
                     open.remove(pair);
                 } else if (pair.seconds > APART_SECONDS) {
                     throw new AssertionError("apart: " + describe(pair));
@@ -160,10 +160,10 @@ final class FamilyJudge {
     }
 
     /** The slow cases of docs/protocol.md. Each must concern the pair itself, or all its relays. */
-    private boolean isExcused(Pair pair, List<SimulatedHost> behind) {
-        if (isEveryWay(pair, (a, b) -> behind.contains(a) != behind.contains(b))) {
+    private boolean isExcused(Pair pair, boolean isJoin, List<SimulatedHost> behind) {
+        if (isEveryWay(pair, isJoin, (a, b) -> behind.contains(a) != behind.contains(b))) {
             tally.slowCases++;
-        } else if (isEveryWay(pair, (a, b) -> mayNotSearch(a, b) || mayNotSearch(b, a))) {
+        } else if (isEveryWay(pair, isJoin, (a, b) -> mayNotSearch(a, b) || mayNotSearch(b, a))) {
             tally.withoutSearches++;
         } else {
             return false;
@@ -171,11 +171,11 @@ final class FamilyJudge {
         return true;
     }
 
-    private boolean isEveryWay(Pair pair, BiPredicate<SimulatedHost, SimulatedHost> isSlow) {
+    private boolean isEveryWay(Pair pair, boolean isJoin, BiPredicate<SimulatedHost, SimulatedHost> isSlow) {
         BiPredicate<SimulatedHost, SimulatedHost> isQuick = (a, b) -> a != b && Oracle.meet(a, b) && !isSlow.test(a, b);
         return !isQuick.test(pair.first, pair.second) && family.hosts().stream()
                 .filter(relay -> relay.settings().relay().serves() && relay.shouldKnow(pair.second)
-                        && relay.trusts(pair.first))
+                        && (isJoin ? relay.trusts(pair.first) : relay.shouldKnow(pair.first)))
                 .noneMatch(relay -> isQuick.test(pair.first, relay) && isQuick.test(relay, pair.second));
     }
 

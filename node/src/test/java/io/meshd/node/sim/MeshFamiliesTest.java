@@ -34,6 +34,6 @@ class MeshFamiliesTest {
     @Tag("nightly")
     void pairsOfManyFamiliesConnectInTime() {
         requireInTime(TestSeeds.of(100, 6038, 910018, 910031, 910043, 910056, 910057, 920055, 920069, 920075, 920092,
-                920102, 930011, 930037, 930109));
+                920102, 930011, 930037, 930109, 960035, 960086, 960102));
     }
 }

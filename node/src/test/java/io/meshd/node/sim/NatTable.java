@@ -94,7 +94,8 @@ final class NatTable {
         }
         Binding binding = binding(nowNanos, inside, remote);
         if (binding != null && isOwn(nowNanos, remote, binding.port)) {
-            binding = new Binding(inside, FIRST_PORT + random.nextInt(PORTS_END - FIRST_PORT), false);
+            int port = FIRST_PORT + random.nextInt(PORTS_END - FIRST_PORT);
+            binding = new Binding(inside, isFree(nowNanos, port) ? port : freePort(nowNanos, port), false);
             byPort.put(binding.port, binding);
         }
         if (binding == null) {
