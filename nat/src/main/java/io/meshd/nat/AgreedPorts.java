@@ -156,10 +156,11 @@ final class AgreedPorts {
             PeerPaths peerPaths = paths.find(peer);
             if (one == null || peerPaths == null || peerPaths.hasDirectPath() || !goesOn(nowNanos, peer, one)) {
                 remove(nowNanos, peer, out);
-            } else if (one.agreement != 0 && context.isPresent(peer) && nowNanos - one.agreedNanos > ONE_SIDED_NANOS) {
+            } else if (one.agreement != 0
+                    && nowNanos - one.agreedNanos > (context.isPresent(peer) ? ONE_SIDED_NANOS : 2 * AGREEMENT_NANOS)) {
                 agree(nowNanos, peer, 0, out);
             } else {
-                due.set(peer, nowNanos + tryAgain(peer, one, peerPaths, out));
+                due.set(peer, nowNanos + tryAgain(nowNanos, peer, one, peerPaths, out));
             }
         }
     }
@@ -174,7 +175,7 @@ final class AgreedPorts {
     }
 
     /** Returns the time until the next step. */
-    private long tryAgain(PublicKey peer, Try one, PeerPaths peerPaths, Outbox out) {
+    private long tryAgain(long nowNanos, PublicKey peer, Try one, PeerPaths peerPaths, Outbox out) {
         List<InetSocketAddress> known = peerPaths.unansweredAddresses().stream().filter(PortSearch::isPublicV4)
                 .toList();
         List<InetAddress> addresses = known.stream().map(InetSocketAddress::getAddress).distinct().toList();
@@ -190,7 +191,7 @@ final class AgreedPorts {
         if (isRunning && one.sockets.size() < Purpose.values().length) {
             one.sockets.add(sockets.open(peer, port(self, peer, Purpose.SEND_THROUGH_TWO, one)));
         }
-        addresses.forEach(address -> openNats(peer, one, address, isRunning));
+        addresses.forEach(address -> openNats(nowNanos, peer, one, address, isRunning));
         if (isNew) {
             return OPENED_NANOS;
         }
@@ -201,20 +202,20 @@ final class AgreedPorts {
                 .toList();
         for (int socket : one.sockets.subList(1, isRunning ? 3 : 2)) {
             targets.forEach(
-                    at -> out.sendVia(peer, new Endpoint.Direct(at, socket), new Frame.PathProbe(random.nextLong())));
+                    at -> sockets.probe(nowNanos, peer, new Endpoint.Direct(at, socket), random, out));
         }
         return PathTimings.doubled(AGAIN_NANOS, one.sent++, AGAIN_NANOS_MAX);
     }
 
-    private void openNats(PublicKey peer, Try one, InetAddress address, boolean isRunning) {
+    private void openNats(long nowNanos, PublicKey peer, Try one, InetAddress address, boolean isRunning) {
         InetSocketAddress throughOne = new InetSocketAddress(address, port(peer, self, Purpose.SEND, one));
-        sockets.openNat(one.sockets.getFirst(), throughOne, 1);
+        sockets.openNat(nowNanos, one.sockets.getFirst(), throughOne, 1);
         if (isRunning) {
             InetSocketAddress throughTwo = new InetSocketAddress(address,
                     port(peer, self, Purpose.SEND_THROUGH_TWO, one));
-            sockets.openNat(Endpoint.ONE_PORT, throughOne, 1);
-            sockets.openNat(Endpoint.ONE_PORT, throughTwo, 2);
-            sockets.openNat(one.sockets.getFirst(), throughTwo, 2);
+            sockets.openNat(nowNanos, Endpoint.ONE_PORT, throughOne, 1);
+            sockets.openNat(nowNanos, Endpoint.ONE_PORT, throughTwo, 2);
+            sockets.openNat(nowNanos, one.sockets.getFirst(), throughTwo, 2);
         }
     }
 

@@ -2,7 +2,6 @@ package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Endpoint;
-import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -36,11 +35,11 @@ final class HolePunchSockets {
         repeated = Integer.MAX_VALUE;
     }
 
-    /** Sends at most {@code most} datagrams and returns how many of them began new flows. */
-    int send(long nowNanos, int most, RandomGenerator random, Outbox out) {
+    /** Sends at most {@code most} datagrams and returns how many of them began new flows, at most {@code room}. */
+    int send(long nowNanos, int most, int room, RandomGenerator random, Outbox out) {
         int flows = 0;
         int left = most;
-        for (; left > 0 && open.size() < wanted; left--) {
+        for (; left > 0 && flows < room && open.size() < wanted; left--) {
             int socket = sockets.open(peer);
             open.add(socket);
             probe(nowNanos, socket, random, out);
@@ -58,8 +57,7 @@ final class HolePunchSockets {
     }
 
     private void probe(long nowNanos, int socket, RandomGenerator random, Outbox out) {
-        sockets.flows.add(nowNanos, new Endpoint.Direct(target, socket));
-        out.sendVia(peer, new Endpoint.Direct(target, socket), new Frame.PathProbe(random.nextLong()));
+        sockets.probe(nowNanos, peer, new Endpoint.Direct(target, socket), random, out);
     }
 
     /** Returns the numbers of the open sockets. */

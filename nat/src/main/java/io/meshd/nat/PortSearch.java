@@ -68,6 +68,8 @@ public final class PortSearch {
 
     /** Whether no marked relay carried the packets when the search began. */
     private boolean isOnlyWay;
+    /** Whether the last search would have noticed a full NAT, so that {@link RecentFlows} did not limit it. */
+    private boolean wasTableWatched;
     private boolean allowed = true;
 
     /** The last signal of a peer. */
@@ -167,6 +169,10 @@ public final class PortSearch {
             sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.STOP), 0, out);
             return;
         }
+        if (!hasRoom(nowNanos, planned)) {
+            sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.BUSY), 0, out);
+            return;
+        }
         begin(planned);
         sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.READY), 0, out);
         agree(nowNanos, planned, out);
@@ -195,7 +201,7 @@ public final class PortSearch {
             case BUSY -> {
                 if (current.phase() == Search.Phase.ASKING) {
                     end(nowNanos, current, null, out);
-                    wanted.put(current.peer, nowNanos + BUSY_PAUSE_NANOS + random.nextLong(BUSY_PAUSE_NANOS));
+                    wantAfterPause(nowNanos, current.peer);
                 }
             }
         }
@@ -237,11 +243,14 @@ public final class PortSearch {
         return begun != null;
     }
 
-    /** Tries random ports of a peer that holds some open. Returns false if that is not allowed now. */
-    public boolean tryPorts(long nowNanos, PublicKey peer, InetAddress there, Outbox out) {
-        Search begun = beginAgreed(nowNanos, peer, there, null, out);
+    /** Tries random ports of a peer that holds some open since {@code heldNanos}. Returns false if that is not allowed now. */
+    public boolean tryPorts(long nowNanos, PublicKey peer, InetAddress there, long heldNanos, Outbox out) {
+        Search begun = nowNanos - heldNanos < Search.SLOW_HOLD_NANOS
+                ? beginAgreed(nowNanos, peer, there, null, out)
+                : null;
         if (begun != null) {
             opened(nowNanos, begun);
+            begun.heldSince(heldNanos);
         }
         return begun != null;
     }
@@ -250,7 +259,7 @@ public final class PortSearch {
     private @Nullable Search beginAgreed(long nowNanos, PublicKey peer, InetAddress outside,
             @Nullable InetSocketAddress stableEndpoint, Outbox out) {
         Search current = search;
-        if (!allowed || (current != null && !yieldsTo(nowNanos, current, peer)) || paths.find(peer) == null
+        if (!allowed || (current != null && !yieldsTo(nowNanos, current, peer, outside)) || paths.find(peer) == null
                 || !isInBudget(nowNanos, peer, outside)) {
             return null;
         }
@@ -264,12 +273,17 @@ public final class PortSearch {
     }
 
     /** Some routers defeat every search. Peers behind these must not keep the others waiting. */
-    private boolean yieldsTo(long nowNanos, Search current, PublicKey peer) {
-        return current.peer.equals(peer)
-                || (current.hasProbablyFailed(nowNanos) && budget.count(peer) < budget.count(current.peer));
+    private boolean yieldsTo(long nowNanos, Search current, PublicKey peer, InetAddress outside) {
+        return current.peer.equals(peer) || (current.hasProbablyFailed(nowNanos) && !current.outside.equals(outside)
+                && budget.count(peer) < budget.count(current.peer));
     }
 
     // Conditions for a search.
+
+    /** A search without room in the NAT would fail, and still count on both sides. */
+    private boolean hasRoom(long nowNanos, Search planned) {
+        return (wasTableWatched && planned.third() != null) || sockets.flows.hasRoomFor(nowNanos, planned.role);
+    }
 
     private boolean isInBudget(long nowNanos, PublicKey peer, InetAddress outside) {
         targets.put(peer, outside);
@@ -399,6 +413,10 @@ public final class PortSearch {
         note(nowNanos, current, why);
     }
 
+    private void wantAfterPause(long nowNanos, PublicKey peer) {
+        wanted.put(peer, nowNanos + BUSY_PAUSE_NANOS + random.nextLong(BUSY_PAUSE_NANOS));
+    }
+
     private void holdOff(long nowNanos, PublicKey peer) {
         heldOff.put(peer, nowNanos + (isOnlyWay ? URGENT_PAUSE_NANOS : REFUSED_PAUSE_NANOS));
         if (isOnlyWay) {
@@ -436,6 +454,7 @@ public final class PortSearch {
             // Without a session, the search sends copies of a pending handshake.
             out.connect(current.peer, null);
         }
+        current.isUrgent = peerPaths.pathClass() != PathClass.RELAY;
         switch (current.tick(nowNanos, out)) {
             case GOING -> {}
             case NOTHING ->
@@ -477,7 +496,9 @@ public final class PortSearch {
             }
             wanted.remove(peer);
             Search planned = context.isWanted(peer) ? plan(nowNanos, peer, Search.Phase.ASKING) : null;
-            if (planned != null) {
+            if (planned != null && !hasRoom(nowNanos, planned)) {
+                wantAfterPause(nowNanos, peer);
+            } else if (planned != null) {
                 begin(planned);
                 return;
             }
@@ -492,6 +513,7 @@ public final class PortSearch {
     private void end(long nowNanos, Search current, @Nullable String why, Outbox out) {
         search = null;
         paths.tally().searchFlows += current.flows();
+        wasTableWatched = current.isSpent ? current.isTableWatched() : wasTableWatched;
         if (why != null) {
             note(nowNanos, current, why);
         }

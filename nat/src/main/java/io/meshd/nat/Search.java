@@ -49,7 +49,7 @@ final class Search {
     private static final int SLOW_FLOWS_A_TICK = 5;
     private static final long SLOW_REPEAT_NANOS = 15 * SECONDS;
     /** How long the hard side of a slow search holds its ports: time for a message through the DHT, and for the tries. */
-    private static final long SLOW_HOLD_NANOS = 50 * SECONDS;
+    static final long SLOW_HOLD_NANOS = 50 * SECONDS;
     /** How long the easy side tries. It has to pause until its first tries have left the NAT; see {@link RecentFlows}. */
     private static final long SLOW_TRY_NANOS = 42 * SECONDS;
     /** How long to wait for the other side between two steps. */
@@ -92,6 +92,8 @@ final class Search {
     private final boolean leads;
     /** Whether new flows began, so that the search counts in the budget. {@link PortSearch} sets it. */
     boolean isSpent;
+    /** Whether the peer has no path at all now. {@link PortSearch} sets it. */
+    boolean isUrgent;
     private final @Nullable RouterLoadMonitor routerLoad;
     private final SearchSocketPool sockets;
     private final RandomGenerator random;
@@ -151,6 +153,11 @@ final class Search {
     @Nullable
     PublicKey third() {
         return routerLoad == null ? null : routerLoad.third();
+    }
+
+    /** Whether the third peer would show that the router takes no further flows. */
+    boolean isTableWatched() {
+        return routerLoad != null && routerLoad.watchesTable();
     }
 
     /** Null unless the router is overloaded. */
@@ -225,6 +232,11 @@ final class Search {
             enter(nowNanos, Phase.OPEN, routerLoad == null ? SLOW_TRY_NANOS : OPEN_NANOS);
         }
         return isNews;
+    }
+
+    /** Ends the tries when the peer closes the ports that it holds since this time. Later ones would only fill the NAT. */
+    void heldSince(long heldNanos) {
+        phaseUntilNanos = Deadlines.earlier(phaseUntilNanos, heldNanos + SLOW_HOLD_NANOS);
     }
 
     /** Processes a third peer's answer to a probe, and says whether it belongs to this search. */
@@ -344,11 +356,12 @@ final class Search {
     private void send(long nowNanos, Outbox out) {
         int most = routerLoad == null ? SLOW_FLOWS_A_TICK : FLOWS_A_TICK;
         if (punches != null) {
-            flows += punches.send(nowNanos, most, random, out);
+            flows += punches.send(nowNanos, most, isTableWatched() ? most : sockets.flows.roomForHoles(nowNanos),
+                    random, out);
         }
         if (role == SearchRole.EASY) {
-            boolean isTableWatched = routerLoad != null && routerLoad.watchesTable();
-            tryPorts(nowNanos, isTableWatched ? most : Math.min(most, sockets.flows.roomForSearch(nowNanos)), out);
+            tryPorts(nowNanos, isTableWatched() ? most : Math.min(most, sockets.flows.roomForTries(nowNanos, isUrgent)),
+                    out);
         }
     }
 
@@ -359,9 +372,8 @@ final class Search {
                 return;
             }
             Endpoint.Direct to = new Endpoint.Direct(new InetSocketAddress(outside, port));
-            sockets.flows.add(nowNanos, to);
             flows++;
-            out.sendVia(peer, to, new Frame.PathProbe(random.nextLong()));
+            sockets.probe(nowNanos, peer, to, random, out);
         }
     }
 

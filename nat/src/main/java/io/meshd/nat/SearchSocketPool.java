@@ -1,6 +1,8 @@
 package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.time.Deadlines;
 import java.net.InetSocketAddress;
@@ -9,6 +11,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.random.RandomGenerator;
 
 /** Numbers the extra sockets of port searches, and keeps those that a path uses open. */
 final class SearchSocketPool {
@@ -74,8 +77,15 @@ final class SearchSocketPool {
     }
 
     /** Makes the NAT let in what the other host sends from there to this socket. */
-    void openNat(int socket, InetSocketAddress towards, int routers) {
+    void openNat(long nowNanos, int socket, InetSocketAddress towards, int routers) {
+        flows.addProbe(nowNanos, new Endpoint.Direct(towards, socket));
         sockets.openNat(socket, towards, routers);
+    }
+
+    /** Sends a probe that may begin a new flow in the NAT. */
+    void probe(long nowNanos, PublicKey peer, Endpoint.Direct to, RandomGenerator random, Outbox out) {
+        flows.addProbe(nowNanos, to);
+        out.sendVia(peer, to, new Frame.PathProbe(random.nextLong()));
     }
 
     void close(int socket) {

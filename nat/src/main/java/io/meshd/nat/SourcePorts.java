@@ -2,7 +2,6 @@ package io.meshd.nat;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Endpoint;
-import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.time.DeadlineMap;
 import io.meshd.protocol.time.Deadlines;
@@ -115,7 +114,8 @@ final class SourcePorts {
         if (addresses.isEmpty() || context.mapping().isDependent()) {
             return ALONE_NANOS;
         }
-        if (!datagrams.take(nowNanos)) {
+        if ((tries.getOrDefault(peer, 0) > 0 && !sockets.flows.allowsRepetition(nowNanos))
+                || !datagrams.take(nowNanos)) {
             return SECONDS;
         }
         int socket = portFor(nowNanos, peer, out);
@@ -129,7 +129,7 @@ final class SourcePorts {
                     "addresses: " + addresses.size(), null);
         }
         for (int i = 0; i < addresses.size() && (i == 0 || datagrams.take(nowNanos)); i++) {
-            out.sendVia(peer, new Endpoint.Direct(addresses.get(i), socket), new Frame.PathProbe(random.nextLong()));
+            sockets.probe(nowNanos, peer, new Endpoint.Direct(addresses.get(i), socket), random, out);
         }
         return isAlone() ? ALONE_NANOS : PathTimings.doubled(ALONE_NANOS, before, IN_COMPANY_NANOS_MAX);
     }

@@ -163,6 +163,7 @@ final class FrameDispatcher {
             case Frame.DhtInbox inbox -> dht.handle(nowNanos, key, inbox);
             case Frame.ForHost _ when !neighbour.hostLimit.take(nowNanos) -> counters.dropped(DropReason.RATE_LIMITED);
             case Frame.ForHost forHost -> environment.received(key, forHost);
+            case Frame.FlowCount count -> traversal.handle(nowNanos, count, neighbour);
             case Frame.Knock knock -> traversal.handle(nowNanos, knock, neighbour);
             case Frame.Fragment _ -> throw new AssertionError("FrameTransport puts fragments together");
             case Frame.RelayedMessage data ->

@@ -38,6 +38,7 @@ final class NatTraversal {
     private final MappedPorts mappedPorts;
     private final LocalNetwork localNetwork;
     private final StreamPaths streams;
+    private final FlowCounts flowCounts;
     private List<HostPort> configuredServers = List.of();
     private List<HostPort> meetingServers = List.of();
     private long meetingEndsNanos = Deadlines.NEVER;
@@ -58,6 +59,7 @@ final class NatTraversal {
         this.mappedPorts = new MappedPorts(neighbours, environment, random);
         this.localNetwork = new LocalNetwork(identity, neighbours, sessions, environment, random);
         this.streams = new StreamPaths(neighbours, sessions, environment);
+        this.flowCounts = new FlowCounts(signalling.search().flows(), neighbours);
     }
 
     // Input from the operator and the host.
@@ -185,6 +187,10 @@ final class NatTraversal {
         mappedPorts.knock(nowNanos, from, knock);
     }
 
+    void handle(long nowNanos, Frame.FlowCount count, Neighbour from) {
+        flowCounts.handle(nowNanos, from, count);
+    }
+
     StreamPaths streams() {
         return streams;
     }
@@ -210,6 +216,7 @@ final class NatTraversal {
         mappedPorts.handleTimeout(nowNanos, outbox);
         localNetwork.handleTimeout(nowNanos, outbox);
         streams.handleTimeout(nowNanos);
+        flowCounts.handleTimeout(nowNanos, outbox);
         if (Deadlines.isDue(meetingEndsNanos, nowNanos)) {
             meetingEndsNanos = Deadlines.NEVER;
             meetingServers = List.of();
@@ -221,7 +228,7 @@ final class NatTraversal {
     long nextDeadlineNanos() {
         return Deadlines.earliest(paths.nextDeadlineNanos(), signalling.nextDeadlineNanos(),
                 reachability.nextDeadlineNanos(), mappedPorts.nextDeadlineNanos(), localNetwork.nextDeadlineNanos(),
-                streams.nextDeadlineNanos(), meetingEndsNanos);
+                streams.nextDeadlineNanos(), flowCounts.nextDeadlineNanos(), meetingEndsNanos);
     }
 
     /** Wipes the secrets of local discovery. */

@@ -15,6 +15,7 @@ import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.PathClass;
 import io.meshd.protocol.SignalCandidate;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -82,6 +83,13 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
         return neighbours.all().stream().anyMatch(one -> one.isStock() && one.isSilentFor(DEVICE_NANOS, nowNanos));
     }
 
+    @Override
+    public boolean needsOwnEndpoint(long nowNanos) {
+        return neighbours.all().stream().anyMatch(one -> one.isPresent() && one.paths != null
+                && one.paths.pathClass() == PathClass.NONE && traversal.signallingContext().isWanted(one.paths.peer()))
+                && !traversal.reachability().endpoints().isSeenByPeers(nowNanos, false);
+    }
+
     private static boolean hasDefaultRoute(List<Prefix> prefixes) {
         return prefixes.stream().anyMatch(Prefix::isDefaultRoute);
     }
@@ -142,8 +150,8 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
     }
 
     @Override
-    public boolean searchPorts(long nowNanos, PublicKey peer, InetAddress there) {
-        return traversal.signalling().search().tryPorts(nowNanos, peer, there, outbox);
+    public boolean searchPorts(long nowNanos, PublicKey peer, InetAddress there, long heldNanos) {
+        return traversal.signalling().search().tryPorts(nowNanos, peer, there, heldNanos, outbox);
     }
 
     @Override

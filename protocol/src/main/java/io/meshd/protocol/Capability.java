@@ -44,5 +44,8 @@ public final class Capability {
     /** The node relays for all members of its mesh if they have no other path, although it is not marked as a relay. */
     public static final long FALLBACK_RELAY = 1 << 14;
 
+    /** The node wants the {@link Frame.FlowCount} of peers in its local network. */
+    public static final long COUNTS_FLOWS = 1 << 15;
+
     private Capability() {}
 }

@@ -520,6 +520,9 @@ public sealed interface Frame {
         }
     }
 
+    /** Tells a peer in the local network how many flows the sender's NAT traversal and DHT queries hold in the NAT. */
+    record FlowCount(int flows) implements Probe {}
+
     /** A frame of a type that this version does not know, or that is reserved. It is ignored and counted. */
     record Unknown(int type) implements Frame {}
 

@@ -83,6 +83,7 @@ public final class FrameCodec {
     private static final int CERTIFICATE_TOLD = 49;
     private static final int WAKE_ASKED = 50;
     private static final int WAKE_TOLD = 51;
+    private static final int FLOW_COUNT = 52;
     private static final int HAS_FORMER = 0x80;
 
     private static final int PADDING = 0;
@@ -156,6 +157,7 @@ public final class FrameCodec {
             case Frame.DelayProbe _ -> DELAY_PROBE;
             case Frame.DelayReport _ -> DELAY_REPORT;
             case Frame.DhtInbox _ -> DHT_INBOX;
+            case Frame.FlowCount _ -> FLOW_COUNT;
             case Frame.GuestsExpected _ -> GUESTS_EXPECTED;
             case Frame.GuestsKnown _ -> GUESTS_KNOWN;
             case Frame.ForwardedJoin _ -> FORWARDED_JOIN;
@@ -285,6 +287,7 @@ public final class FrameCodec {
             case Frame.OfTickets tickets -> LogFrameCodec.write(tickets, writer);
             case Frame.KeyRenewed(var renewal) -> renewal.write(writer);
             case Frame.KeyRenewalKnown(var former) -> writer.array(former.bytes());
+            case Frame.FlowCount(var flows) -> writer.u16(requireU16(flows));
             case Frame.DelayProbe(var id) -> writer.i32(id);
             case Frame.DelayReport(var id, var arrived, var held, var received) ->
                 writer.i32(id).i64(arrived).i32(held).i64(received);
@@ -393,6 +396,7 @@ public final class FrameCodec {
             case LOSS_REPORT -> readLossReport(body);
             case DELAY_PROBE -> new Frame.DelayProbe(body.i32());
             case DELAY_REPORT -> new Frame.DelayReport(body.i32(), body.i64(), body.i32(), body.i64());
+            case FLOW_COUNT -> new Frame.FlowCount(body.u16());
             case DHT_INBOX -> SignalCodec.readInbox(body);
             case CERTIFICATE_ASKED -> HostFrameCodec.readCertificateAsked(body);
             case CERTIFICATE_TOLD -> HostFrameCodec.readCertificateTold(body);

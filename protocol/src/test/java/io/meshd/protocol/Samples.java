@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 
 /** Random messages for tests. */
 public final class Samples {
-    private static final int KINDS = 47;
+    private static final int KINDS = 48;
 
     private Samples() {}
 
@@ -157,6 +157,7 @@ public final class Samples {
             case 45 -> new Frame.WakeAsked(key(random), new IpAddress(false, 0, random.nextLong(1L << 32)),
                     new IpAddress(true, random.nextLong(), random.nextLong()), random.nextInt(65_536));
             case 46 -> new Frame.WakeTold(key(random), Frame.WakeTold.Outcome.values()[random.nextInt(4)]);
+            case 47 -> new Frame.FlowCount(random.nextInt(65_536));
             case 39 -> new Frame.DelayProbe(random.nextInt());
             case 40 -> new Frame.DelayReport(random.nextInt(), random.nextLong(), random.nextInt(), random.nextLong());
             case 41 -> new Frame.DhtInbox(random.nextBoolean(), random.nextBoolean(),

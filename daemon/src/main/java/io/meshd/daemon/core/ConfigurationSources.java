@@ -307,7 +307,7 @@ public final class ConfigurationSources implements AutoCloseable {
         return (config.relay().serve() ? Capability.RELAY : 0)
                 | (config.policy().allowRelay() ? 0 : Capability.NO_RELAYED)
                 | (config.policy().allowSignalingUpgrade() ? 0 : Capability.NO_SIGNALS)
-                | Capability.SERVICES | (config.tunnel().shapes() ? Capability.SHAPES : 0)
+                | Capability.SERVICES | Capability.COUNTS_FLOWS | (config.tunnel().shapes() ? Capability.SHAPES : 0)
                 | (config.tunnel().repeats() ? Capability.REPEATS : 0) | Capability.DECISIONS | Capability.LOG
                 | Capability.POLICY | Capability.COMPLETES_CHECKSUMS | Capability.PARTIAL_ENCRYPTION
                 // An open node takes every unknown key for a newcomer.

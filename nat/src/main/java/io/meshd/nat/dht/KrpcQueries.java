@@ -98,7 +98,7 @@ final class KrpcQueries {
         pending.put(transaction, new Pending(to, nowNanos + TIMEOUT_NANOS, budget, handler));
         byte[] datagram = query.encode(self, transaction);
         count(nowNanos, datagram, to, budget);
-        flows.add(nowNanos, new Endpoint.Direct(to));
+        flows.addQuery(nowNanos, new Endpoint.Direct(to));
         sender.send(to, datagram);
     }
 

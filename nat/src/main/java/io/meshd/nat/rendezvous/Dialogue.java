@@ -38,7 +38,7 @@ final class Dialogue {
     /** After this time, a call of a run with a lower number counts again: the peer may have lost its state. */
     private static final long EPOCH_NANOS = 600 * SECOND;
 
-    /** How often a meeting is tried again although the peer has answered. */
+    /** How often a meeting is tried again although the peer has answered from the same endpoint. */
     private static final int RETRIES_MAX = 2;
 
     private final PublicKey peer;
@@ -62,6 +62,8 @@ final class Dialogue {
 
     /** When this host began its part of a port search for the present nonces, or {@link Deadlines#NEVER}. */
     private long searchNanos = Deadlines.NEVER;
+    /** When the peer has first said that it holds its present ports. */
+    private long heldNanos;
     private int retries;
 
     Dialogue(PublicKey peer, DhtMemory.Pair pair, long epoch, IntSupplier sequence, RendezvousContext context,
@@ -151,6 +153,13 @@ final class Dialogue {
                 || !Objects.equals(call.held(), last.held())) {
             searchNanos = Deadlines.NEVER;
         }
+        if (last == null || call.nonce() != last.nonce() || call.echo() != last.echo()
+                || !Objects.equals(call.held(), last.held())) {
+            heldNanos = nowNanos;
+        }
+        if (last != null && !Objects.equals(call.outside(), last.outside())) {
+            retries = 0;
+        }
         heard = call;
         heardNanos = nowNanos;
         freshNanos = call.echo() == nonce && isWithin(nonceNanos, 2 * NONCE_NANOS, nowNanos)
@@ -193,7 +202,7 @@ final class Dialogue {
         return context.mapping().isDependent()
                 ? !call.mapping().isDependent() && context.holdPorts(nowNanos, peer, there)
                 : ownEndpoints().stream().anyMatch(at -> at.equals(call.held()))
-                        && context.searchPorts(nowNanos, peer, there.getAddress());
+                        && context.searchPorts(nowNanos, peer, there.getAddress(), heldNanos);
     }
 
     /** A private address means something only behind the same NAT. */

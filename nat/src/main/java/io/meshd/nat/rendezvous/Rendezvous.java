@@ -232,6 +232,7 @@ public final class Rendezvous {
                 || client.families().getFirst().outside(nowNanos) != null;
         slots.update(nowNanos, members.keySet(), Set.copyOf(absent), isSure);
         survey.update(nowNanos,
+
                 slots.isCalling() || (unseenSinceNanos != Deadlines.NEVER && survey.isWorthwhile(nowNanos)));
         refresh.update(nowNanos, isWatching && !slots.isCalling());
         tickNanos = nowNanos + (slots.isCalling() ? TICK_NANOS / 4 : TICK_NANOS);
@@ -332,12 +333,14 @@ public final class Rendezvous {
         boolean wasWatching = isWatching;
         boolean wasUnseen = unseenSinceNanos != Deadlines.NEVER;
         boolean needsObserver = Watchers.lacksObserver(members.values(), context.mapping())
+                || context.needsOwnEndpoint(nowNanos)
                 || (members.values().stream().noneMatch(RendezvousContext.Member::isFarV4)
                         && context.missesDevice(nowNanos));
         unseenSinceNanos = context.isPublic() || !needsObserver
                 ? Deadlines.NEVER
                 : wasUnseen ? unseenSinceNanos : nowNanos;
-        boolean isUnseen = unseenSinceNanos != Deadlines.NEVER && nowNanos - unseenSinceNanos >= UNSEEN_NANOS;
+        boolean isUnseen = unseenSinceNanos != Deadlines.NEVER
+                && nowNanos - unseenSinceNanos >= UNSEEN_NANOS + watchers.turnNanos(members.values());
         if (!wasUnseen && unseenSinceNanos != Deadlines.NEVER) {
             // The NAT may have another address, which slow polls would show only after a minute.
             slots.alert(nowNanos);

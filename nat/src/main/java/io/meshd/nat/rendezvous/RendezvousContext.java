@@ -50,6 +50,12 @@ public interface RendezvousContext {
     /** The count of flows that the DHT shares with port searches. */
     RecentFlows flows();
 
+    /**
+     * Whether packets wait for a member that has no path, and no peer sees the main port from outside. The paths that
+     * searches find use other ports.
+     */
+    boolean needsOwnEndpoint(long nowNanos);
+
     /** Takes this host's outside endpoint. {@code isNew} is false if it is only confirmed. */
     void voted(long nowNanos, AddressVote.Majority outside, boolean isNew);
 
@@ -67,7 +73,7 @@ public interface RendezvousContext {
     boolean holdPorts(long nowNanos, PublicKey peer, InetSocketAddress there);
 
     /** Searches for one of the ports that a peer holds open. Returns false if that is not possible now. */
-    boolean searchPorts(long nowNanos, PublicKey peer, InetAddress there);
+    boolean searchPorts(long nowNanos, PublicKey peer, InetAddress there, long heldNanos);
 
     /** The statement by which this host gave up a key; null if it is not known. */
     @Nullable

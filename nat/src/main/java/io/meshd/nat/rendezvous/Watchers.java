@@ -17,6 +17,9 @@ import java.util.function.Predicate;
  * hard NAT may stand between the returning host and some of them.
  */
 final class Watchers {
+    private static final long TURN_NANOS = 2_000_000_000L;
+    /** In a larger local network, several hosts share a turn, so that none waits for more than a minute. */
+    private static final int TURNS = 30;
 
     private static final int OF_LOCAL_NETWORK = 2;
 
@@ -63,5 +66,15 @@ final class Watchers {
         return lasting.stream().anyMatch(one -> one.isPresent() && one.isPublic())
                 ? seniors.isEmpty()
                 : seniors.stream().filter(RendezvousContext.Member::isNear).count() < OF_LOCAL_NETWORK;
+    }
+
+    /**
+     * How long this host waits before it asks the DHT for its own endpoint. All hosts of an office need that at the same
+     * moment, and would ask the same nodes from one address.
+     */
+    long turnNanos(Collection<RendezvousContext.Member> members) {
+        long before = members.stream()
+                .filter(one -> one.isPresent() && one.isNear() && order().compare(one.key(), self) < 0).count();
+        return Math.max(0, before % TURNS - 2) * TURN_NANOS;
     }
 }

@@ -116,6 +116,7 @@ final class HostileFrames {
         makers.put(Frame.DhtInbox.class, () -> new Frame.DhtInbox(any.between(0, 1) == 0, any.between(0, 1) == 0,
                 SlotSecret.of(new byte[any.between(0, 1) * SlotSecret.BYTES]),
                 List.of(SimulatedNetwork.address("10.0.0.1"))));
+        makers.put(Frame.FlowCount.class, () -> new Frame.FlowCount(any.between(0, 65_535)));
         makers.put(Frame.DelayProbe.class, () -> new Frame.DelayProbe(any.word()));
         makers.put(Frame.DelayReport.class,
                 () -> new Frame.DelayReport(any.word(), any.number(), any.word(), any.number()));

@@ -251,7 +251,8 @@ class MeshDhtTest {
     @Tag("long")
     @Tag("nightly")
     void twentyHostsBehindOneNatAreGoodGuests() {
-        run("office", homes -> {
+        Simulation.run("dht-office", TestSeeds.of(1, 490026433), network -> {
+            DhtHomes homes = new DhtHomes(network);
             NatBox office = homes.router(Gate.EASY);
             SimulatedHost laptop = homes.home("laptop", Gate.EASY);
             List<SimulatedHost> desks = homes.lan("desk", 20, office);

@@ -14,6 +14,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.SlotSecret;
 import io.meshd.testing.SuccessRate;
 import java.net.InetSocketAddress;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -142,8 +143,36 @@ class MeshHomesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"PUBKY", "ANACROLIX ANACROLIX ANACROLIX PLAIN", "LIBTORRENT LIBTORRENT LIBTORRENT PLAIN"})
-    void hostOfAnIgnoredNetworkMeetsItsPeerAgainAndAgain(String dialects) {
+    @CsvSource({"EASY, 2, HARD", "EASY, 3, HARD", "HARD, 3, EASY"})
+    void membersOfOneHomeShareATableOfAThousandFlows(Gate atHome, int members, Gate away) {
+        run("shared-table", homes -> {
+            NatBox router = homes.router(atHome);
+            router.behaviour(router.behaviour().withTimeouts(30 * SECOND, 30 * SECOND));
+            List<SimulatedHost> inside = homes.lan("member", members, router);
+            List<SimulatedHost> others = List.of(homes.home("first", away), homes.home("second", away));
+            Family family = new Family(homes, inside.getFirst());
+            Stream.concat(inside.stream().skip(1), others.stream()).forEach(family::join);
+            homes.network.run(3 * MINUTE);
+            IntSummaryStatistics flows = new IntSummaryStatistics();
+            for (int second = 0; second < 180; second++) {
+                homes.network.in(second * SECOND, () -> flows.accept(router.flows()));
+            }
+            FamilyJudge.Tally tally = new FamilyJudge.Tally();
+
+            new FamilyJudge(family, tally).after(FamilyStep.Event.GETS_A_NEW_ADDRESS, inside.getFirst(),
+                    router::renumber);
+            homes.network.run(3 * MINUTE);
+
+            assertThat(flows.getMax()).isLessThan(1_000);
+            SuccessRate.assertMostly(90,
+                    () -> assertThat(tally.late.size() + tally.withoutSearches).as("%s", tally).isZero());
+        });
+    }
+
+    /** Among libtorrent's nodes, the manual promises 9 of 10 meetings in time. That is 73 % for three in a row. */
+    @ParameterizedTest
+    @CsvSource({"PUBKY, 90", "ANACROLIX ANACROLIX ANACROLIX PLAIN, 90", "LIBTORRENT LIBTORRENT LIBTORRENT PLAIN, 73"})
+    void hostOfAnIgnoredNetworkMeetsItsPeerAgainAndAgain(String dialects, int promisedPercent) {
         run("dialects", homes -> {
             SimulatedHost cloud = homes.home("cloud", Gate.EASY);
             SimulatedHost home = homes.home("home", Gate.EASY);
@@ -157,7 +186,7 @@ class MeshHomesTest {
                 homes.network.run(15 * MINUTE);
             }
             long seconds = longestNanos / SECOND;
-            SuccessRate.assertMostly(90, () -> assertThat(seconds).isLessThan(120));
+            SuccessRate.assertMostly(promisedPercent, () -> assertThat(seconds).isLessThan(120));
         });
     }
 

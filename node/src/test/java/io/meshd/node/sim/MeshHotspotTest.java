@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.node.sim.DhtHomes.Gate;
 import io.meshd.testing.SuccessRate;
+import io.meshd.testing.TestSeeds;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,12 +79,14 @@ class MeshHotspotTest {
         }
     }
 
-    private static void requireTwoMinutes(int seeds, int servers, int laptops, Consumer<Trip> story) {
+    /** Nobody relays here. Several servers share the flows of their NAT for all searches: a slow case of the manual. */
+    private static void requireInTime(LongStream seeds, int servers, int laptops, Consumer<Trip> story) {
         SuccessRate rate = new SuccessRate(PROMISED_PERCENT);
         Simulation.run("dht-hotspot", seeds, network -> {
             Trip trip = new Trip(network, servers, laptops);
             story.accept(trip);
-            rate.add(network.seed, trip.longestNanos < 2 * MINUTE, trip.longestNanos / SECOND + " s");
+            rate.add(network.seed, trip.longestNanos < (servers > 1 ? 3 : 2) * MINUTE,
+                    trip.longestNanos / SECOND + " s");
         });
         rate.require();
     }
@@ -90,21 +94,21 @@ class MeshHotspotTest {
     @ParameterizedTest
     @CsvSource({"1, 3", "3, 1", "2, 2"})
     void allLaptopsBehindOneHardNatReachAllHostsAtHome(int servers, int laptops) {
-        requireTwoMinutes(1, servers, laptops, Trip::napAndConnectRepeatedly);
+        requireInTime(TestSeeds.of(1), servers, laptops, Trip::napAndConnectRepeatedly);
     }
 
     @ParameterizedTest
     @CsvSource({"1, 3", "3, 1", "2, 2"})
     @Tag("nightly")
     void theyConnectInTimeAfterEachOfAHundredNaps(int servers, int laptops) {
-        requireTwoMinutes(Math.ceilDiv(100, NAPS), servers, laptops, Trip::napAndConnectRepeatedly);
+        requireInTime(TestSeeds.of(Math.ceilDiv(100, NAPS), 18291086), servers, laptops, Trip::napAndConnectRepeatedly);
     }
 
     @ParameterizedTest
     @CsvSource({"1, 3", "3, 1", "2, 2"})
     @Tag("nightly")
     void pairsConnectLongAfterTheFirstHasMet(int servers, int laptops) {
-        requireTwoMinutes(1, servers, laptops, trip -> {
+        requireInTime(TestSeeds.of(1), servers, laptops, trip -> {
             SimulatedNetwork network = trip.homes.network;
             for (boolean isFromLaptops : List.of(true, false)) {
                 trip.nap(3 * MINUTE);
@@ -117,7 +121,7 @@ class MeshHotspotTest {
     @ParameterizedTest
     @CsvSource({"1, 1", "2, 2"})
     void threeFailedSearchesDoNotKeepHostsApart(int servers, int laptops) {
-        requireTwoMinutes(1, servers, laptops, trip -> {
+        requireInTime(TestSeeds.of(1), servers, laptops, trip -> {
             trip.connectAll(true);
             SimulatedHost laptop = trip.laptops.getFirst();
             LongSupplier searches = () -> laptop.node().inspection().pathCounters().searches();

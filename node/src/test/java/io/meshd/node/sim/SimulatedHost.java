@@ -165,7 +165,8 @@ final class SimulatedHost implements NodeEnvironment, Station {
         this.wallSkewNanos = random.nextLong(-60, 60) * SimulatedNetwork.SECOND;
         List<IpAddress> overlay = OverlayAddresses.DEFAULT.of(key);
         this.settings = new NodeSettings(name, "home-net", overlay, overlay.stream().map(Prefix::host).toList(), 1420,
-                Capability.REPEATS | Capability.SHAPES | Capability.PARTIAL_ENCRYPTION, RelaySettings.GUEST);
+                Capability.REPEATS | Capability.SHAPES | Capability.PARTIAL_ENCRYPTION | Capability.COUNTS_FLOWS,
+                RelaySettings.GUEST);
     }
 
     // Configuration, which survives all faults.
@@ -258,6 +259,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
                         | (signals ? 0 : Capability.NO_SIGNALS) | (exchangesDecisions ? Capability.DECISIONS : 0)
                         | Capability.SHAPES | (repeats ? Capability.REPEATS : 0)
                         | (opensPartial ? Capability.PARTIAL_ENCRYPTION : 0) | (dht == null ? 0 : Capability.DHT)
+                        | Capability.COUNTS_FLOWS
                         | (offersFallback && relaying.serves() ? Capability.FALLBACK_RELAY : 0),
                 relaying));
     }
