@@ -262,10 +262,9 @@ public final class Rendezvous {
             } else if (wasPresent && !member.hasLeft() && member.usesDht()) {
                 lost.put(member.key(), nowNanos);
                 agenda.call(nowNanos, member.key());
-                if (secrets.pairs(member.key()).size() > 1) {
-                    // It may return from a backup that has only a former key of this host.
-                    agenda.callInPairSlot(nowNanos, member.key());
-                }
+                // It may have removed its only relay and taken a new inbox, or return from a backup that has only a
+                // former key of this host.
+                agenda.callInPairSlot(nowNanos, member.key());
                 client.forgetOutside();
                 doubtedNanos = nowNanos;
                 slots.alert(nowNanos);

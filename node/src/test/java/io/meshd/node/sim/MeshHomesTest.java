@@ -191,6 +191,22 @@ class MeshHomesTest {
     }
 
     @Test
+    void administratorThatRemovesItsOnlyRelayFindsTheOthers() {
+        run("removed-relay", homes -> {
+            Family family = new Family(homes, homes.home("administrator", Gate.EASY));
+            SimulatedHost relay = joined(family, "relay", Gate.EASY);
+            SimulatedHost member = joined(family, "member", Gate.EASY);
+            homes.network.run(5 * MINUTE);
+
+            // The new address ends the direct path, so only the relay could have told the member.
+            renumber(family.administrator);
+            family.remove(relay);
+
+            requireMeeting(homes, family.administrator, member);
+        });
+    }
+
+    @Test
     void memberAvoidsTheInboxOfAPeerThatHasNotAppliedARemovalYet() {
         run("exposed", homes -> {
             SimulatedHost alpha = homes.home("alpha", Gate.EASY);
