@@ -243,7 +243,7 @@ public final class PortSearch {
         return begun != null;
     }
 
-    /** Tries random ports of a peer that holds some open since {@code heldNanos}. Returns false if that is not allowed now. */
+    /** Tries random ports of a peer that holds some since {@code heldNanos}. Returns false if that is not allowed now. */
     public boolean tryPorts(long nowNanos, PublicKey peer, InetAddress there, long heldNanos, Outbox out) {
         Search begun = nowNanos - heldNanos < Search.SLOW_HOLD_NANOS
                 ? beginAgreed(nowNanos, peer, there, null, out)

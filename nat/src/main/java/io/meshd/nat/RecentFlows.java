@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.SequencedMap;
 
 /**
- * Counts the flows that NAT traversal and the DHT have lately begun in this host's NAT, so that they leave room for the other
- * machines behind it. Carriers allow a household as few as 1,000 flows. A full table stays full until flows expire, so it
- * would be too late to stop only then.
+ * Counts the flows that NAT traversal and the DHT have lately begun in this host's NAT, so that they leave room for the
+ * other machines behind it. Carriers allow a household as few as 1,000 flows. A full table stays full until flows expire,
+ * so it would be too late to stop only then.
  *
  * <p>The limits are for all members behind the NAT together. The purpose with the higher limit gets the room that becomes
  * free.

@@ -79,7 +79,7 @@ public final class DhtFamily {
         });
     }
 
-    boolean hasRepliedSince(long sinceNanos) {
+    public boolean hasRepliedSince(long sinceNanos) {
         return repliedNanos != Deadlines.NEVER && repliedNanos - sinceNanos >= 0;
     }
 

@@ -45,6 +45,8 @@ public final class NodeDht {
 
     /** Requests that wait for the host's answer. A newcomer without room asks again. */
     private static final int REQUESTS_MAX = 64;
+    /** Two polls of the inbox fall within this time. */
+    private static final long ANSWERED_NANOS = 20 * SECOND;
     /** Three answers of this size fit into a slot. */
     private static final int WELCOME_BYTES_MAX = 210;
 
@@ -298,7 +300,10 @@ public final class NodeDht {
             return null;
         }
         boolean isUsed = on.rendezvous.isWatching() || on.slots.nextDeadlineNanos() != Deadlines.NEVER;
-        DhtView.State state = on.client.isReached()
+        // A lookup that liars have misled also ends in many silences.
+        boolean hasAnswered = on.client.families().stream()
+                .anyMatch(family -> family.isUsable() && family.hasRepliedSince(nowNanos - ANSWERED_NANOS));
+        DhtView.State state = on.client.isReached() || hasAnswered
                 ? DhtView.State.REACHED
                 : on.client.isSilent() || on.client.isWithoutNodes() ? DhtView.State.UNREACHED : DhtView.State.TRYING;
         return new DhtView(isUsed ? state : DhtView.State.STANDBY,

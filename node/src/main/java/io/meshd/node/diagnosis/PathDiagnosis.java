@@ -83,7 +83,7 @@ public final class PathDiagnosis {
         Verdict whole = needsRelay && !peer.isPresent() ? relayDiagnosis.withAbsentRelays(amended, peer) : amended;
         boolean needsSearch = whole.cause() == Cause.HARD_NAT || whole.cause() == Cause.TRYING;
         return needsSearch && key != null && signalling.search().isExhausted(nowNanos, key)
-                ? whole.adding(
+                ? whole.beginningWith(
                         "Too many port searches have failed, so this host pauses them for up to an hour, "
                                 + "or until meshd restarts.")
                 : whole;
@@ -380,7 +380,8 @@ public final class PathDiagnosis {
         }
         if (!hasGivenUp && peer.waitedNanos(nowNanos) < PATIENCE_NANOS) {
             return new Reason(Cause.TRYING, "meshd has been trying to connect for "
-                    + duration(peer.waitedNanos(nowNanos)) + ".");
+                    + duration(peer.waitedNanos(nowNanos)) + "."
+                    + (isAnyNatHard(paths.peer()) ? " With a hard NAT, that may need a port search or a relay." : ""));
         }
         return unanswered(nowNanos, peer, paths, state, direct);
     }
@@ -440,6 +441,11 @@ public final class PathDiagnosis {
                         "Map a port on one of the routers.")
                 : new Reason(Cause.NO_ANSWER,
                         noAnswer(direct) + ", although others reach it. A NAT or firewall is in the way.", dropped());
+    }
+
+    private boolean isAnyNatHard(PublicKey peer) {
+        SignallingView call = signalling.view(peer);
+        return endpoints.mapping().isDependent() || (call != null && call.farMapping().isDependent());
     }
 
     private boolean isBehindSameNat(long nowNanos, List<PathView> direct) {

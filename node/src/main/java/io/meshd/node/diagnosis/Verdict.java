@@ -22,4 +22,9 @@ public record Verdict(Cause cause, String reached, @Nullable String because, @Nu
     Verdict adding(String sentence) {
         return new Verdict(cause, reached, because == null ? sentence : because + " " + sentence, remedy);
     }
+
+    /** Returns the same with a sentence that explains more than all others. */
+    Verdict beginningWith(String sentence) {
+        return new Verdict(cause, reached, because == null ? sentence : sentence + " " + because, remedy);
+    }
 }
