@@ -36,6 +36,7 @@ public final class InvitationSlots {
     /** Most invitations are used within this time, so they are polled quickly. */
     public static final long FRESH_SECONDS = 3_600;
     private static final int FRESH_MAX = 4;
+    private static final long REFRESH_SECONDS_MIN = 30;
 
     /** The fresh invitations take turns at one pace, and all others at another. So their cost has a limit. */
     private static final long FRESH_POLL_NANOS = 3 * SECOND;
@@ -220,8 +221,8 @@ public final class InvitationSlots {
                 keep(nowNanos, wallSeconds, one, new DhtSlot.Pace(FRESH_POLL_NANOS, HOUR / 2, true, one.old), true);
             } else if (isBusy || fresh.contains(one)) {
                 keep(nowNanos, wallSeconds, one,
-                        new DhtSlot.Pace(isBusy ? BUSY_POLL_NANOS : fresh.size() * FRESH_POLL_NANOS, HOUR / 2, true,
-                                one.fresh),
+                        new DhtSlot.Pace(isBusy ? BUSY_POLL_NANOS : fresh.size() * FRESH_POLL_NANOS,
+                                refreshNanos(wallSeconds, one), true, one.fresh),
                         true);
             } else if (!isNew || !isLooking) {
                 isLooking |= isNew;
@@ -230,6 +231,15 @@ public final class InvitationSlots {
                         false);
             }
         }
+    }
+
+    /**
+     * If none of the nearest nodes stores items, two lookups may end at different ones. A newcomer repeats its own, and
+     * this host does so each time that the age of the invitation has tripled.
+     */
+    private static long refreshNanos(long wallSeconds, Served one) {
+        return SECOND * Math.clamp(Math.abs(wallSeconds - one.offered.madeSeconds) / 3 * 2, REFRESH_SECONDS_MIN,
+                FRESH_SECONDS / 2);
     }
 
     private static void keep(long nowNanos, long wallSeconds, Served one, DhtSlot.Pace pace, boolean showsChallenge) {
