@@ -116,7 +116,10 @@ final class RelayDiagnosis {
             case UNKNOWN_PEER -> the + " does not trust " + peer.name() + ".";
             case UNREACHABLE -> the + " has no direct path to " + peer.name() + ".";
             case QUOTA -> the + " already serves as many peers as relay.max_peers allows.";
-            case REFUSED -> peer.name() + " does not trust " + relay + " as a relay, or does not trust this host.";
+            case REFUSED -> peer.name() + " does not trust " + relay + " as a relay, or does not trust this host."
+                    + (hasOtherMembers(peer) && !peer.hasCapability(Capability.FALLBACK_RELAY)
+                            ? " Its version of meshd may be too old for fallback relays."
+                            : "");
         }, remedy(peer, relay, relayKey, reason));
     }
 
