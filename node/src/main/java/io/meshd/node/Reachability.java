@@ -79,6 +79,7 @@ final class Reachability {
 
     /** Asks STUN servers again, because the known endpoints may be outdated. */
     void networkChanged(long nowNanos) {
+        endpoints.networkChanged();
         client.networkChanged(nowNanos);
     }
 

@@ -4,8 +4,10 @@ import io.meshd.identity.Bytes;
 import io.meshd.nat.AddressScope;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,6 +33,8 @@ public final class AddressVote {
 
     /** Two observers show how a NAT maps. */
     private static final int WITNESSES = 2;
+    /** If so many of the newest flows have the same port, the next one will have it too. */
+    private static final int NEWEST_FLOWS = 6;
 
     /** A node says that it sees this host at an endpoint. */
     public record Sighting(InetSocketAddress node, InetSocketAddress self, long atNanos) {}
@@ -52,10 +56,19 @@ public final class AddressVote {
 
     /** The latest of each subnet, the oldest first. */
     private final SequencedMap<Bytes, Sighting> sightings = new LinkedHashMap<>();
+    /** The last reports that did not repeat an earlier one, the oldest first. */
+    private final Deque<Sighting> ofNewFlows = new ArrayDeque<>();
 
     void add(long nowNanos, InetSocketAddress node, InetSocketAddress self) {
         if (AddressScope.of(self) == AddressScope.GLOBAL) {
-            sightings.putLast(DhtNode.subnet(node), new Sighting(node, self, nowNanos));
+            Sighting sighting = new Sighting(node, self, nowNanos);
+            Sighting before = sightings.putLast(DhtNode.subnet(node), sighting);
+            if (before == null || !before.self.equals(self)) {
+                ofNewFlows.addLast(sighting);
+            }
+        }
+        if (ofNewFlows.size() > NEWEST_FLOWS) {
+            ofNewFlows.removeFirst();
         }
         if (sightings.size() > COUNTED_MAX) {
             sightings.pollFirstEntry();
@@ -64,9 +77,10 @@ public final class AddressVote {
 
     void clear() {
         sightings.clear();
+        ofNewFlows.clear();
     }
 
-    /** Null unless two thirds agree on the address, and either two thirds or at most one third on a port. */
+    /** Null unless two thirds agree on the address, and the newest flows, two thirds or at most one third on a port. */
     @Nullable
     Majority majority(long nowNanos) {
         List<Sighting> counted = new ArrayList<>();
@@ -81,7 +95,12 @@ public final class AddressVote {
         }
         InetAddress address = ofAddress.getFirst().self.getAddress();
         List<Sighting> ofPort = largestGroup(ofAddress, one -> one.self.getPort());
-        if (3 * ofPort.size() >= 2 * ofAddress.size()) {
+        boolean isAgreed = 3 * ofPort.size() >= 2 * ofAddress.size();
+        Majority newest = ofNewestFlows(nowNanos, address);
+        if (newest != null && (!isAgreed || newest.port != ofPort.getFirst().self.getPort())) {
+            return newest;
+        }
+        if (isAgreed) {
             return new Majority(address, ofPort.getFirst().self.getPort(), ofPort.stream().limit(WITNESSES).toList(),
                     ofPort.getLast().atNanos);
         }
@@ -91,6 +110,22 @@ public final class AddressVote {
                 : new Majority(address, 0,
                         ofAddress.stream().filter(one -> ports.add(one.self.getPort())).limit(WITNESSES).toList(),
                         ofAddress.getLast().atNanos);
+    }
+
+    /**
+     * After a collision with a flow of another host, a Linux router gives all further flows another port. The polled nodes
+     * still see the former one, at which no peer finds this host.
+     */
+    private @Nullable Majority ofNewestFlows(long nowNanos, InetAddress address) {
+        if (ofNewFlows.size() < NEWEST_FLOWS) {
+            return null;
+        }
+        Sighting first = ofNewFlows.getFirst();
+        return nowNanos - first.atNanos <= VALID_NANOS && first.self.getAddress().equals(address)
+                && ofNewFlows.stream().allMatch(one -> one.self.equals(first.self))
+                        ? new Majority(address, first.self.getPort(), ofNewFlows.stream().limit(WITNESSES).toList(),
+                                first.atNanos)
+                        : null;
     }
 
     /** Whether there is a majority, and either no node contradicts its address or more than those of one slot have voted. */

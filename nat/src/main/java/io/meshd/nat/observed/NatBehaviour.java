@@ -41,7 +41,7 @@ final class NatBehaviour {
         return nowNanos - observation.lastNanos() <= COMPARABLE_NANOS && isOfThisMapping(observation);
     }
 
-    private boolean isOfThisMapping(Observation observation) {
+    boolean isOfThisMapping(Observation observation) {
         return !isSince || observation.lastNanos() - sinceNanos >= 0;
     }
 

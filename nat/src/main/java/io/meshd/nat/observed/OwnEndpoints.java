@@ -55,6 +55,8 @@ public final class OwnEndpoints {
      */
     private Set<InetSocketAddress> former = Set.of();
     private long formerUntilNanos;
+    /** Whether no observer has seen this host from outside since {@link #networkChanged}. */
+    private boolean mayHaveMoved;
     /** When the first observation or port mapping may expire; it may have been renewed since. */
     private long nextNanos = Deadlines.NEVER;
 
@@ -90,6 +92,11 @@ public final class OwnEndpoints {
         return true;
     }
 
+    /** Many networks give a host the same private address. Then only another outside address shows another NAT. */
+    public void networkChanged() {
+        mayHaveMoved = true;
+    }
+
     private static Set<InetSocketAddress> ofFamily(Set<InetSocketAddress> endpoints, boolean v6) {
         Set<InetSocketAddress> some = new HashSet<>(endpoints);
         some.removeIf(endpoint -> isV6(endpoint) != v6);
@@ -108,6 +115,12 @@ public final class OwnEndpoints {
         NatBehaviour nat = nat(isV6(self));
         Observation known = observations.remove(observer.at());
         boolean isNews = known == null || !known.self().equals(self) || !nat.isComparable(known, nowNanos);
+        if (known != null && mayHaveMoved && !isV6(self) && AddressScope.of(self) == AddressScope.GLOBAL) {
+            mayHaveMoved = false;
+            if (!known.self().getAddress().equals(self.getAddress()) && nat.isOfThisMapping(known)) {
+                nat.forget(nowNanos);
+            }
+        }
         if (known != null && !known.self().equals(self)) {
             nat.changed(known, nowNanos);
         }
