@@ -146,6 +146,7 @@ final class OtherFirewalls {
             return;
         }
         opened = wanted;
+        long begunNanos = nowNanos;
         try {
             // First, so that a change in between is noticed next time.
             generation = sets.generation();
@@ -153,6 +154,8 @@ final class OtherFirewalls {
             if (isAnother || !present.additions(wanted).isEmpty()) {
                 present.removals().forEach(OtherFirewalls::run);
                 read(device, peers).additions(wanted).forEach(OtherFirewalls::run);
+                // What the operator has asked for must not delay the next repair.
+                begunNanos = isAnother ? System.nanoTime() : begunNanos;
                 generation = sets.generation();
                 present = read(device, peers);
             }
@@ -163,7 +166,7 @@ final class OtherFirewalls {
             LOG.log(System.Logger.Level.DEBUG, "cannot read the rules of other firewalls: {0}", e.getMessage());
         }
         long end = System.nanoTime();
-        restedNanos = end + RESTS * (end - nowNanos);
+        restedNanos = end + RESTS * (end - begunNanos);
     }
 
     private static FirewallExceptions read(String device, List<Prefix> peers) throws IOException {
