@@ -207,8 +207,18 @@ final class Dialogue {
 
     /** A private address means something only behind the same NAT. */
     private List<InetSocketAddress> usable(Call call) {
-        return call.endpoints().stream().filter(at -> AddressScope.of(at) == AddressScope.GLOBAL
-                || (AddressScope.of(at) == AddressScope.PRIVATE && isBeside(call))).toList();
+        return Stream.concat(call.endpoints().stream().filter(at -> AddressScope.of(at) == AddressScope.GLOBAL
+                || (AddressScope.of(at) == AddressScope.PRIVATE && isBeside(call))), forwarded(call)).distinct()
+                .toList();
+    }
+
+    /** Behind a hard NAT, a forwarded port may be the only way. The peer's router may give its own flows another one. */
+    private Stream<InetSocketAddress> forwarded(Call call) {
+        InetSocketAddress there = call.outside();
+        return there == null || !context.mapping().isDependent()
+                ? Stream.empty()
+                : call.endpoints().stream().filter(at -> AddressScope.of(at) == AddressScope.PRIVATE).limit(1)
+                        .map(local -> new InetSocketAddress(there.getAddress(), local.getPort()));
     }
 
     private boolean isBeside(Call call) {

@@ -207,6 +207,20 @@ class MeshHomesTest {
     }
 
     @Test
+    void forwardedPortIsFoundAlthoughTheRouterGivesItsOwnFlowsAnother() {
+        run("forwarded", homes -> {
+            SimulatedHost home = homes.home("home", Gate.EASY);
+            SimulatedHost laptop = homes.home("laptop", Gate.HARD);
+            InetSocketAddress inside = home.addresses().getFirst();
+            InetSocketAddress forwarded = DhtHomes.router(home).open(inside, inside.getPort());
+
+            homes.settle(home, laptop);
+
+            assertThat(laptop.view(home).decisions()).anyMatch(one -> new Endpoint.Direct(forwarded).equals(one.to()));
+        });
+    }
+
+    @Test
     void memberAvoidsTheInboxOfAPeerThatHasNotAppliedARemovalYet() {
         run("exposed", homes -> {
             SimulatedHost alpha = homes.home("alpha", Gate.EASY);
