@@ -57,7 +57,7 @@ final class HostileFrames {
     private static final int HEARD_MAX = 8;
     private static final int MESSAGE_BYTES_MAX = 1_300;
     private static final int STRANGERS = 3;
-    private static final int TYPE_UNKNOWN_FIRST = 52;
+    private static final int TYPE_UNKNOWN_FIRST = 53;
 
     private final SplittableRandom random;
     private final BoundaryValues any;
