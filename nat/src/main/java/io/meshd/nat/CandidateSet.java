@@ -170,4 +170,16 @@ final class CandidateSet {
         return paths.values().stream().filter(path -> path.state() == PathState.ALIVE).map(Path::endpoint)
                 .filter(Endpoint.Direct.class::isInstance).map(direct -> ((Endpoint.Direct) direct).address());
     }
+
+    /**
+     * The silent addresses that are worth a try from another local port. The last place is for the one that was named
+     * last, because those that worked before the peer moved would take all.
+     */
+    List<InetSocketAddress> unanswered(@Nullable Path chosen, int most) {
+        List<Path> silent = toTry(chosen).stream().filter(path -> !path.isUsable() && path.isWorthOtherPort()).toList();
+        return Stream
+                .concat(silent.stream().limit(most - 1),
+                        silent.stream().skip(most - 1).min(latestFirst(Path::namedNanos)).stream())
+                .map(path -> ((Endpoint.Direct) path.endpoint()).address()).toList();
+    }
 }

@@ -424,8 +424,7 @@ public final class PeerPaths extends DeadlineHeap.Member {
      * Addresses that others reported count only if everybody can reach them.
      */
     List<InetSocketAddress> unansweredAddresses() {
-        return candidates.toTry(choice.chosen()).stream().filter(path -> !path.isUsable() && path.isWorthOtherPort())
-                .map(path -> ((Endpoint.Direct) path.endpoint()).address()).limit(SourcePorts.ADDRESSES_MAX).toList();
+        return candidates.unanswered(choice.chosen(), SourcePorts.ADDRESSES_MAX);
     }
 
     /** Whether a direct path by this node's main port is in use and works. */
