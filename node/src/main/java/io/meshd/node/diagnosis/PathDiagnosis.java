@@ -85,7 +85,7 @@ public final class PathDiagnosis {
         return needsSearch && key != null && signalling.search().isExhausted(nowNanos, key)
                 ? whole.beginningWith(
                         "Too many port searches have failed, so this host pauses them for up to an hour, "
-                                + "or until meshd restarts.")
+                                + "as the peer may do too. A restart of meshd on both hosts ends that.")
                 : whole;
     }
 
