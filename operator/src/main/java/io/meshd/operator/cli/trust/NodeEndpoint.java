@@ -232,7 +232,7 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
                         : seen.isLocal
                                 ? ""
                                 : ". If the router shows another public address than " + seen.address
-                                        + ", it is behind a carrier-grade NAT, and a forwarded port does not help");
+                                        + ", it is behind a second NAT, and this alone does not help");
     }
 
     private static String text(IpAddress address, int port) {

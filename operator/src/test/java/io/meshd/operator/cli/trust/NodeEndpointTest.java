@@ -50,7 +50,7 @@ final class NodeEndpointTest {
                         + OUTSIDE
                         + ": let it forward UDP port 51821 to 192.168.1.7, and give --endpoint 11.22.33.1:51821,"
                         + " or add the device on a host that it can reach. If the router shows another public address "
-                        + "than 11.22.33.1, it is behind a carrier-grade NAT, and a forwarded port does not help");
+                        + "than 11.22.33.1, it is behind a second NAT, and this alone does not help");
         assertThat(reachabilityWarning("unknown", seen(OUTSIDE, "reflexive")))
                 .contains("may block packets from the device to " + OUTSIDE);
         assertThat(reachabilityWarning("address_dependent", seen("11.22.33.1:51821", "local")))
