@@ -229,6 +229,9 @@ public final class MeshNode {
      */
     public void apply(long nowNanos, NodePlan next) {
         act(nowNanos, () -> {
+            // A decision that ends a relay may have no other way to the peers behind it.
+            relaying.behindChangedRelays(now, next.grants()).forEach(peer -> logs.push(peer, outbox));
+            performAll();
             NodeSettings before = plan.settings();
             plan = next;
             routes.access(next.access(), next.withdrawn());

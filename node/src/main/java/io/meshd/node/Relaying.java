@@ -1,6 +1,7 @@
 package io.meshd.node;
 
 import io.meshd.identity.PublicKey;
+import io.meshd.identity.TunnelKey;
 import io.meshd.nat.Paths;
 import io.meshd.nat.PeerPaths;
 import io.meshd.nat.relay.ByteLimit;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -218,6 +220,17 @@ public final class Relaying {
 
     private static long patienceNanos(long nowNanos, PeerPaths paths) {
         return paths.isSparing(nowNanos) ? CROWD_PATIENCE_NANOS : PATIENCE_NANOS;
+    }
+
+    /** The peers that have a channel through a relay whose grant is about to end or change. */
+    List<PublicKey> behindChangedRelays(long nowNanos, List<PeerGrant> next) {
+        Map<TunnelKey, PeerGrant> kept = new HashMap<>();
+        next.forEach(grant -> kept.put(grant.tunnelKey(), grant));
+        return neighbours.all().stream()
+                .filter(one -> kept.containsKey(one.tunnel.key()) && one.tunnel.hasSession(nowNanos))
+                .filter(one -> one.hops.stream().map(hop -> hop.relay().grant())
+                        .anyMatch(grant -> !grant.equals(kept.get(grant.tunnelKey()))))
+                .map(Neighbour::key).filter(Objects::nonNull).toList();
     }
 
     /** Forgets a neighbour that is no longer trusted. */

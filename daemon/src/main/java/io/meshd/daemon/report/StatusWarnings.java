@@ -2,12 +2,18 @@ package io.meshd.daemon.report;
 
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.Prefix;
+import io.meshd.identity.PublicKey;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
+import io.meshd.operator.cli.common.Texts;
+import io.meshd.operator.control.Overview;
+import io.meshd.protocol.MemberState;
 import io.meshd.protocol.Warning;
 import io.meshd.trust.policy.AccessPlan;
 import io.meshd.trust.policy.Party;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -16,6 +22,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the warnings of a status report. Node thread. */
 public final class StatusWarnings {
+    /** A peer that was last heard so shortly before a removal was online then. */
+    private static final Duration ONLINE = Duration.ofMinutes(1);
+
+    /** A removal takes effect within this time. */
+    private static final Duration APPLYING = Duration.ofSeconds(2);
+
     private StatusWarnings() {}
 
     /**
@@ -41,6 +53,27 @@ public final class StatusWarnings {
                 : List.of("the access of this host has expired at " + own.expires()
                         + ": an administrator can extend it with "
                         + "`meshd trust " + own.name() + " --add --expires 30d`");
+    }
+
+    /** Names the members that an administrator host has lost together with a removed host, probably their relay. */
+    public static List<String> unconfirmedRemovals(MeshNode node, ReportBuilder reports,
+            Collection<NeighbourView> neighbours, List<Overview.Removed> removed) {
+        List<NeighbourView> unconfirmed = neighbours.stream().filter(view -> view.state() != MemberState.ALIVE
+                && view.state() != MemberState.LEFT && view.grant().key() instanceof PublicKey key
+                && !node.hasReceivedDecisions(key)).toList();
+        List<String> warnings = new ArrayList<>();
+        for (Overview.Removed host : removed) {
+            List<String> lost = unconfirmed.stream()
+                    .filter(view -> reports.time(view.lastHeardNanos()) instanceof Instant heard
+                            && heard.isAfter(host.at().minus(ONLINE)) && heard.isBefore(host.at().plus(APPLYING)))
+                    .map(view -> view.grant().name()).toList();
+            if (host.name() != null && !lost.isEmpty()) {
+                warnings.add("since the removal of " + host.name() + ", nothing was heard from " + Texts.list(lost)
+                        + ": if `meshd peers` there still lists " + host.name() + ", run `meshd untrust " + host.name()
+                        + "` there too");
+            }
+        }
+        return warnings;
     }
 
     /** The networks of a gateway that a warning says overlap those of this host. */

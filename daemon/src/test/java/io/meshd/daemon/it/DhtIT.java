@@ -147,7 +147,7 @@ class DhtIT {
 
     @Test
     @Tag("nightly")
-    void memberRelaysBetweenANewcomerAndItsInviterUntilThatIsTurnedOff() throws IOException {
+    void memberRelaysBetweenANewcomerAndItsInviterUntilThatIsTurnedOffOrItIsRemoved() throws IOException {
         MeshdHost alpha = home("alpha", NatKind.SYMMETRIC_RANDOM);
         MeshdHost beta = home("beta", NatKind.PORT_RESTRICTED);
         MeshdHost gamma = home("gamma", NatKind.SYMMETRIC_RANDOM);
@@ -162,6 +162,11 @@ class DhtIT {
         await(MEETING, () -> assertFails(gamma.ping(alpha.overlay(false))));
         type(alpha, "fallback-relays on").orThrow();
         awaitMeeting("fallback relays again", gamma, alpha);
+
+        type(alpha, "untrust beta").orThrow();
+        await(Duration.ofSeconds(10), () -> assertThat(gamma.stateOf(beta)).isEqualTo("absent"));
+        await(MEETING, () -> assertThat(LabMesh.warnings(alpha, ""))
+                .anyMatch(text -> text.startsWith("since the removal of beta, nothing was heard from gamma")));
     }
 
     @Test

@@ -46,6 +46,12 @@ public final class LogExchange {
     /** The hash in the hello of a node that has no log for the receiver. */
     private static final long NO_LOGS = 1;
 
+    /** A peer that lacks more decisions than these was not following the changes anyway. */
+    private static final int PUSHED_MAX = 16;
+
+    /** What is pushed cannot be repeated later. */
+    private static final int PUSHED_COPIES = 3;
+
     /**
      * A log that this host exchanges.
      *
@@ -255,6 +261,23 @@ public final class LogExchange {
         List<Shared> common = sharedWith(peer)
                 .filter(one -> partner != null && partner.heard.containsKey(one.log.id())).toList();
         return !common.isEmpty() && common.stream().noneMatch(Shared::isFollowed);
+    }
+
+    /**
+     * Sends the newest decisions to a peer whose path is about to end, so that it cannot ask for them. The state makes it
+     * ask, and it takes the page that follows as the answer.
+     */
+    public void push(PublicKey peer, Outbox outbox) {
+        for (Shared one : sharedWith(peer).toList()) {
+            Summary theirs = partner(peer).heard.get(one.log.id());
+            if (theirs != null && !theirs.equals(one.log.summary())) {
+                Frame.LogTold page = one.log.newest(Math.clamp(one.log.size() - (long) theirs.size(), 1, PUSHED_MAX));
+                for (int i = 0; i < PUSHED_COPIES; i++) {
+                    send(peer, true, outbox);
+                    outbox.send(peer, page);
+                }
+            }
+        }
     }
 
     private void tell(long nowNanos, PublicKey peer, Outbox outbox) {

@@ -192,4 +192,18 @@ public final class SignedLog {
         }
         return new Frame.LogTold(id, asked.from(), next < entries.size() ? next : 0, page);
     }
+
+    /** The last decisions, as far as they fit, as the whole answer to a first question. */
+    synchronized Frame.LogTold newest(int count) {
+        List<Bytes> page = new ArrayList<>();
+        int room = SignedDecision.BYTES_MAX;
+        for (LogEntry entry : entries.reversed()) {
+            room -= entry.decision().bytes().length();
+            if (room < 0 || page.size() == count) {
+                break;
+            }
+            page.addFirst(entry.decision().bytes());
+        }
+        return new Frame.LogTold(id, 0, 0, page);
+    }
 }

@@ -71,4 +71,20 @@ final class LogExchangeTest {
 
         assertThat(mesh.informed()).isEqualTo(1);
     }
+
+    @Test
+    void pushedDecisionsReachAPeerThatCannotAskForThem() {
+        LogCost mesh = new LogCost(2);
+        LogCost.Host author = mesh.hosts.getFirst();
+        LogCost.Host peer = mesh.hosts.getLast();
+        assertThat(mesh.measure(new Change.Withdraw()).share()).isEqualTo(1);
+        mesh.loses = author::equals;
+        IntStream.range(0, 3).forEach(i -> mesh.administrator.decide(new Change.Rename(peer.key, "name-" + i)));
+
+        author.act(() -> author.exchange.push(peer.key, author));
+        mesh.run(SECOND);
+
+        assertThat(peer.log.summary()).isEqualTo(author.log.summary());
+        assertThat(peer.log.isPartial()).isFalse();
+    }
 }
