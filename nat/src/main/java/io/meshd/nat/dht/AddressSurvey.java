@@ -16,11 +16,17 @@ public final class AddressSurvey {
     /** Half of them may be gone, and the rest must outvote the nodes of a slot. */
     private static final int ASKED = 24;
 
+    /** The same for the port, which a few answers show. */
+    private static final int ASKED_FOR_PORT = 12;
+
+    private static final long PORT_PAUSE_NANOS = 30 * SECOND;
+
     private final DhtClient client;
     private final RandomGenerator random;
     /** Behind a NAT with several addresses, nodes never agree. */
     private final DhtBudget budget = new DhtBudget(0.2, 0.5);
     private long dueNanos = Deadlines.NEVER;
+    private long portCheckedNanos = Deadlines.NEVER;
 
     public AddressSurvey(DhtClient client, RandomGenerator random) {
         this.client = client;
@@ -37,7 +43,7 @@ public final class AddressSurvey {
         } else if (Deadlines.isDue(dueNanos, nowNanos) && !client.isLooking()) {
             dueNanos = nowNanos + PAUSE_NANOS;
             if (!v4.vote.isBroad(nowNanos) && !budget.isSpent(nowNanos)) {
-                ask(nowNanos, v4);
+                ask(nowNanos, v4, v4.remembered.starts(nowNanos, List.of(), random), ASKED);
             }
         }
     }
@@ -47,9 +53,21 @@ public final class AddressSurvey {
         return client.families().getFirst().outside(nowNanos) == null && !budget.isHalfSpent(nowNanos);
     }
 
-    private void ask(long nowNanos, DhtFamily family) {
-        List<InetSocketAddress> nodes = family.remembered.starts(nowNanos, List.of(), random);
-        for (InetSocketAddress node : nodes.subList(0, Math.min(ASKED, nodes.size()))) {
+    /**
+     * Finds out which port the flow to a caller will get, by new flows to the nodes that have answered least recently. The
+     * polled nodes would not notice that the router has begun to use another one.
+     */
+    public void checkPort(long nowNanos) {
+        DhtFamily v4 = client.families().getFirst();
+        if ((portCheckedNanos == Deadlines.NEVER || nowNanos - portCheckedNanos >= PORT_PAUSE_NANOS) && v4.isReached()
+                && !v4.vote.hasNewFlows(nowNanos) && !budget.isHalfSpent(nowNanos)) {
+            portCheckedNanos = nowNanos;
+            ask(nowNanos, v4, v4.nodes(), ASKED_FOR_PORT);
+        }
+    }
+
+    private void ask(long nowNanos, DhtFamily family, List<InetSocketAddress> nodes, int count) {
+        for (InetSocketAddress node : nodes.subList(0, Math.min(count, nodes.size()))) {
             if (family.take(nowNanos, node)) {
                 family.ask(nowNanos, node, Krpc.Query.findNode(NodeId.generate(random)), budget, (_, _) -> {});
             }

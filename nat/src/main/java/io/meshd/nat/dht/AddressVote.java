@@ -4,13 +4,12 @@ import io.meshd.identity.Bytes;
 import io.meshd.nat.AddressScope;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Function;
@@ -33,8 +32,13 @@ public final class AddressVote {
 
     /** Two observers show how a NAT maps. */
     private static final int WITNESSES = 2;
-    /** If so many of the newest flows have the same port, the next one will have it too. */
-    private static final int NEWEST_FLOWS = 6;
+    /** If all but one of so many newest flows have the same port, the next one will have it too. */
+    private static final int NEWEST_FLOWS = 5;
+
+    /** Linux has forgotten a UDP flow that was idle for so long. */
+    private static final long FLOW_NANOS = 180_000_000_000L;
+
+    private static final int FLOWS_MAX = 256;
 
     /** A node says that it sees this host at an endpoint. */
     public record Sighting(InetSocketAddress node, InetSocketAddress self, long atNanos) {}
@@ -56,19 +60,24 @@ public final class AddressVote {
 
     /** The latest of each subnet, the oldest first. */
     private final SequencedMap<Bytes, Sighting> sightings = new LinkedHashMap<>();
-    /** The last reports that did not repeat an earlier one, the oldest first. */
-    private final Deque<Sighting> ofNewFlows = new ArrayDeque<>();
+    /** The flows to the nodes, the least recently used first. They outlast a vote, as they do in the router. */
+    private final SequencedMap<Bytes, Flow> flows = new LinkedHashMap<>();
+
+    private record Flow(Sighting last, long begunNanos) {}
 
     void add(long nowNanos, InetSocketAddress node, InetSocketAddress self) {
         if (AddressScope.of(self) == AddressScope.GLOBAL) {
             Sighting sighting = new Sighting(node, self, nowNanos);
-            Sighting before = sightings.putLast(DhtNode.subnet(node), sighting);
-            if (before == null || !before.self.equals(self)) {
-                ofNewFlows.addLast(sighting);
-            }
+            Bytes subnet = DhtNode.subnet(node);
+            Flow before = flows.get(subnet);
+            sightings.putLast(subnet, sighting);
+            flows.putLast(subnet, new Flow(sighting,
+                    before != null && before.last.self.equals(self) && nowNanos - before.last.atNanos < FLOW_NANOS
+                            ? before.begunNanos
+                            : nowNanos));
         }
-        if (ofNewFlows.size() > NEWEST_FLOWS) {
-            ofNewFlows.removeFirst();
+        if (flows.size() > FLOWS_MAX) {
+            flows.pollFirstEntry();
         }
         if (sightings.size() > COUNTED_MAX) {
             sightings.pollFirstEntry();
@@ -77,7 +86,6 @@ public final class AddressVote {
 
     void clear() {
         sightings.clear();
-        ofNewFlows.clear();
     }
 
     /** Null unless two thirds agree on the address, and the newest flows, two thirds or at most one third on a port. */
@@ -117,15 +125,22 @@ public final class AddressVote {
      * still see the former one, at which no peer finds this host.
      */
     private @Nullable Majority ofNewestFlows(long nowNanos, InetAddress address) {
-        if (ofNewFlows.size() < NEWEST_FLOWS) {
-            return null;
-        }
-        Sighting first = ofNewFlows.getFirst();
-        return nowNanos - first.atNanos <= VALID_NANOS && first.self.getAddress().equals(address)
-                && ofNewFlows.stream().allMatch(one -> one.self.equals(first.self))
-                        ? new Majority(address, first.self.getPort(), ofNewFlows.stream().limit(WITNESSES).toList(),
-                                first.atNanos)
-                        : null;
+        List<Sighting> ofPort = largestGroup(sightings.keySet().stream().map(flows::get).filter(Objects::nonNull)
+                .filter(flow -> nowNanos - flow.last.atNanos <= VALID_NANOS
+                        && flow.last.self.getAddress().equals(address))
+                .sorted(Comparator.comparingLong(flow -> nowNanos - flow.begunNanos)).limit(NEWEST_FLOWS)
+                .map(Flow::last)
+                .toList(), one -> one.self.getPort());
+        return ofPort.size() < NEWEST_FLOWS - 1
+                ? null
+                : new Majority(address, ofPort.getFirst().self.getPort(), ofPort.stream().limit(WITNESSES).toList(),
+                        ofPort.getLast().atNanos);
+    }
+
+    /** Whether enough flows have just begun to show the port that the next one gets. */
+    boolean hasNewFlows(long nowNanos) {
+        return flows.values().stream().filter(flow -> nowNanos - flow.begunNanos <= RECENT_NANOS)
+                .count() >= NEWEST_FLOWS;
     }
 
     /** Whether there is a majority, and either no node contradicts its address or more than those of one slot have voted. */

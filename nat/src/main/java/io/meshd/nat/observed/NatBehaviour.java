@@ -3,6 +3,7 @@ package io.meshd.nat.observed;
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.PortSequence;
 import io.meshd.protocol.MappingBehaviour;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.List;
@@ -23,11 +24,15 @@ final class NatBehaviour {
     private long sinceNanos;
     private boolean isSince;
 
+    /** The port on which the nodes of the DHT have last agreed in this network; 0 if none. */
+    private int votedPort;
+
     /** Forgets everything, because this host is in another network. */
     void forget(long nowNanos) {
         mapping = MappingBehaviour.UNKNOWN;
         filtering = FilteringBehaviour.UNKNOWN;
         ports.clear();
+        votedPort = 0;
         compareFrom(nowNanos);
     }
 
@@ -60,6 +65,25 @@ final class NatBehaviour {
         filtering = found;
     }
 
+    void voted(int port) {
+        votedPort = port;
+    }
+
+    boolean hasVotedPort(Observation observation) {
+        return observation.self().getPort() == votedPort;
+    }
+
+    /**
+     * Leaves out other ports of an address at which somebody still sees the voted one. A Linux router makes such an
+     * exception for a peer whose packet came first, and is no symmetric NAT because of that.
+     */
+    private List<Observation> typical(List<Observation> all) {
+        List<InetAddress> addresses = all.stream().filter(this::hasVotedPort).map(seen -> seen.self().getAddress())
+                .toList();
+        return all.stream().filter(seen -> hasVotedPort(seen) || !addresses.contains(seen.self().getAddress()))
+                .toList();
+    }
+
     void port(long question, int port) {
         ports.seen(question, port);
     }
@@ -80,7 +104,7 @@ final class NatBehaviour {
             mapping = current.isEmpty() ? mapping : MappingBehaviour.NONE;
             return;
         }
-        mapping = switch (new MappingComparison(outermost).finding()) {
+        mapping = switch (new MappingComparison(typical(outermost)).finding()) {
             // One observer alone proves only that there is a NAT.
             case NOTHING -> mapping == MappingBehaviour.NONE ? MappingBehaviour.UNKNOWN : mapping;
             case INDEPENDENT -> MappingBehaviour.ENDPOINT_INDEPENDENT;

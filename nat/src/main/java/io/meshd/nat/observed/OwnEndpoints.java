@@ -10,6 +10,7 @@ import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -137,7 +138,7 @@ public final class OwnEndpoints {
             nextNanos = Deadlines.earlier(nextNanos, seen.untilNanos());
         }
         if (isNews) {
-            nat.conclude(nowNanos, typical(nowNanos, isV6(self)), local.keySet());
+            nat.conclude(nowNanos, ofFamily(isV6(self)), local.keySet());
         }
         return isNews;
     }
@@ -153,20 +154,8 @@ public final class OwnEndpoints {
                         && seen.lastNanos() - outside.sinceNanos() < 0
                         && !(seen.self().getAddress().equals(outside.address())
                                 && seen.self().getPort() == outside.port()))));
+        nat(v6).voted(outside.port());
         outside.witnesses().forEach(one -> observed(nowNanos, new Observer.OfDht(one.node()), one.self()));
-    }
-
-    /**
-     * Leaves out other ports than the one on which the nodes of the DHT agree. A Linux router makes such an exception for
-     * a peer whose packet came first, and is no symmetric NAT because of that.
-     */
-    private Collection<Observation> typical(long nowNanos, boolean v6) {
-        List<InetSocketAddress> voted = ofFamily(v6).stream()
-                .filter(seen -> seen.observer() instanceof Observer.OfDht && nat(v6).isComparable(seen, nowNanos))
-                .map(Observation::self).toList();
-        boolean isAgreed = voted.size() > 1 && Set.copyOf(voted).size() == 1;
-        return ofFamily(v6).stream().filter(seen -> !isAgreed || voted.contains(seen.self())
-                || !seen.self().getAddress().equals(voted.getFirst().getAddress())).toList();
     }
 
     private Collection<Observation> ofFamily(boolean v6) {
@@ -287,7 +276,21 @@ public final class OwnEndpoints {
         // The sort is stable: local endpoints keep the host's order. Of the observed ones, the newest comes first.
         all.sort(Comparator.comparing(OwnEndpoints::rank)
                 .thenComparingLong(own -> own.kind() == CandidateKind.REFLEXIVE ? nowNanos - own.sinceNanos() : 0));
+        putVotedPortFirst(nowNanos, all);
         return all;
+    }
+
+    /** A peer may see the port of an old flow, at which nobody else finds this host. */
+    private void putVotedPortFirst(long nowNanos, List<OwnEndpoint> all) {
+        for (Observation voted : observations.values()) {
+            if (voted.observer() instanceof Observer.OfDht && nat4.hasVotedPort(voted)
+                    && nat4.isComparable(voted, nowNanos)) {
+                List<OwnEndpoint> ports = all.stream().filter(own -> own.kind() == CandidateKind.REFLEXIVE
+                        && own.endpoint().getAddress().equals(voted.self().getAddress())).toList();
+                ports.stream().filter(own -> own.endpoint().equals(voted.self()))
+                        .forEach(own -> Collections.swap(all, all.indexOf(ports.getFirst()), all.indexOf(own)));
+            }
+        }
     }
 
     private static OwnEndpoint own(InetSocketAddress endpoint, CandidateKind kind, List<Observation> seen,

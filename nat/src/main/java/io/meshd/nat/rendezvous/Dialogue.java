@@ -132,6 +132,11 @@ final class Dialogue {
         return freshNanos != Deadlines.NEVER;
     }
 
+    /** Whether the peer has called so lately that it still tries to reach this host. */
+    boolean isUnderWay(long nowNanos) {
+        return isWithin(heardNanos, PATIENCE_NANOS, nowNanos);
+    }
+
     boolean isOwn(Bytes sealed) {
         return sending.open(sealed) != null;
     }
@@ -177,7 +182,7 @@ final class Dialogue {
             return false;
         }
         boolean isFresh = freshNanos != Deadlines.NEVER;
-        if (!isWithin(heardNanos, PATIENCE_NANOS, nowNanos)) {
+        if (!isUnderWay(nowNanos)) {
             freshNanos = Deadlines.NEVER;
             if (!isFresh || (call.mapping().isDependent() && context.mapping().isDependent())
                     || retries++ >= RETRIES_MAX) {

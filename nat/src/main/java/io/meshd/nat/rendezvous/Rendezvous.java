@@ -223,6 +223,9 @@ public final class Rendezvous {
         }
         for (PublicKey peer : absent) {
             Dialogue dialogue = dialogues.get(peer);
+            if (dialogue != null && dialogue.isUnderWay(nowNanos) && !context.mapping().isDependent()) {
+                survey.checkPort(nowNanos);
+            }
             if (dialogue != null && dialogue.follow(nowNanos)) {
                 agenda.call(nowNanos, peer);
             }

@@ -35,4 +35,16 @@ class AddressVoteTest {
 
         assertThat(vote.majority(2 * SECOND).port()).isEqualTo(51_821);
     }
+
+    @Test
+    void oldFlowsDoNotLookNewInTheNextVote() {
+        IntStream.range(0, 9).forEach(node -> report(1, node, 51_821));
+        IntStream.range(10, 14).forEach(node -> report(2, node, 41_462));
+        vote.clear();
+
+        IntStream.range(10, 14).forEach(node -> report(20, node, 41_462));
+        IntStream.range(0, 9).forEach(node -> report(21, node, 51_821));
+
+        assertThat(vote.majority(21 * SECOND).port()).isEqualTo(41_462);
+    }
 }

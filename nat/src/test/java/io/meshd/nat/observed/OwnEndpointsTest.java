@@ -7,6 +7,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.PortSequence;
+import io.meshd.nat.dht.AddressVote;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.time.Deadlines;
@@ -312,5 +313,35 @@ class OwnEndpointsTest {
                 assertThat(told).isSubsetOf(any.all(moment).stream().map(OwnEndpoint::endpoint).toList());
             }
         });
+    }
+
+    private void vote(InetSocketAddress first, InetSocketAddress second) {
+        own.voted(now, new AddressVote.Majority(first.getAddress(), first.equals(second) ? first.getPort() : 0,
+                List.of(new AddressVote.Sighting(address("11.0.1.1", 6_881), first, now),
+                        new AddressVote.Sighting(address("11.0.2.1", 6_881), second, now)),
+                now), true);
+    }
+
+    @Test
+    void exceptionForOnePeerMakesNoHardNatUntilTheDhtSaysSo() {
+        local(HOME);
+        vote(OUTSIDE, OUTSIDE);
+        now += 600 * SECOND;
+        peer("203.0.113.1", 51_821, OUTSIDE);
+        peer("203.0.113.2", 51_821, OUTSIDE_2);
+        assertThat(mapping()).isEqualTo(MappingBehaviour.ENDPOINT_INDEPENDENT);
+
+        vote(OUTSIDE, OUTSIDE_2);
+        assertThat(mapping().isDependent()).isTrue();
+    }
+
+    @Test
+    void votedPortComesBeforeThatOfAPeersOldFlow() {
+        local(HOME);
+        vote(OUTSIDE_2, OUTSIDE_2);
+        now += SECOND;
+        peer("203.0.113.1", 51_821, OUTSIDE);
+
+        assertThat(seen()).containsExactly(OUTSIDE_2, OUTSIDE);
     }
 }

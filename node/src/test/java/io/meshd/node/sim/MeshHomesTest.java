@@ -291,4 +291,25 @@ class MeshHomesTest {
             SuccessRate.assertMostly(90, () -> assertThat(verdict).contains("pauses them"));
         });
     }
+
+    /** The DHT's nodes that the home polls, and the second laptop, go on seeing the former port. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void laptopFindsAHomeWhoseRouterHasMovedThePortOfNewFlows(boolean hasSecondLaptop) {
+        run("moved-port", homes -> {
+            Family family = new Family(homes, homes.home("home", Gate.EASY));
+            SimulatedHost laptop = joined(family, "laptop", Gate.HARD);
+            if (hasSecondLaptop) {
+                joined(family, "second", Gate.HARD);
+            }
+            laptop.suspend();
+            homes.network.run(homes.network.random.nextLong(10 * MINUTE));
+            DhtHomes.router(family.administrator).movePorts();
+            homes.network.run(homes.network.random.nextLong(5 * MINUTE));
+            renumber(laptop);
+            laptop.wake();
+
+            requireMeeting(homes, laptop, family.administrator);
+        });
+    }
 }

@@ -119,6 +119,12 @@ final class NatBox implements Station {
         table.forget();
     }
 
+    /** Gives new flows another port than the present ones, as Linux does after a collision between two hosts. */
+    void movePorts() {
+        network.note(name, "moves its ports");
+        table.movePorts();
+    }
+
     /** The provider gives the box another address, and it forgets its flows. */
     void renumber() {
         outside.detach(address, this);

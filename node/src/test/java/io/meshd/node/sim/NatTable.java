@@ -306,6 +306,11 @@ final class NatTable {
         flows.values().forEach(flow -> flow.leadsNowhere = true);
     }
 
+    /** New flows get other ports, and the present ones keep theirs. */
+    void movePorts() {
+        bindings.clear();
+    }
+
     /** Forgets everything except the ports that the operator opened. */
     void forget() {
         flows.clear();
