@@ -94,7 +94,7 @@ public final class EventLog implements Part {
     }
 
     public String name(TunnelKey key) {
-        return tunnelNames.getOrDefault(key, "a peer that was removed");
+        return tunnelNames.getOrDefault(key, "a new or removed peer");
     }
 
     public void happened(Event event) {
