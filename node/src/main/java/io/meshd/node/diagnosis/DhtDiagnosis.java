@@ -33,11 +33,11 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
             return nowNanos - call.heardNanos() < MEETING_NANOS
                     ? answered(nowNanos, call).after(unreached)
                     : answered(nowNanos, call).after(unreached)
-                            .adding("Since then, it may have gone offline, or this host may have been removed.");
+                            .adding("Since then, it may have gone offline, or stopped trusting this host.");
         }
         if (verdict.cause() == Cause.LEFT) {
             return new Verdict(Cause.LEFT, unreached, verdict.because(), verdict.remedy()
-                    + " If it runs again, this host may have been removed, or the NATs may allow no path.");
+                    + " If it runs again, it may have stopped trusting this host, or the NATs may allow no path.");
         }
         if (peer.chosen() != null && !peer.isSilentFor(SILENT_NANOS, nowNanos)) {
             return verdict;
@@ -61,7 +61,7 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
                         : "it has not answered through the DHT";
         String trust = peer.record() == null
                 ? "it has not learned yet to trust this host"
-                : "this host was removed, one of the two has missed a removal";
+                : "it has stopped trusting this host, one of the two has missed a removal";
         return new Reason(cause == Cause.GONE || cause == Cause.UNKNOWN_PLACE ? cause : Cause.NO_ANSWER,
                 "It is probably offline: " + evidence + ". Less likely, " + trust
                         + ", a date is wrong, or the NATs allow no path.",

@@ -82,10 +82,7 @@ final class RelayDiagnosis {
             return new Reason(Cause.NO_RELAY, "No other member is known to offer relaying.", COMMON_MEMBER);
         }
         if (marked.isEmpty()) {
-            return new Reason(Cause.NO_RELAY, "No other peer is trusted as a relay here.", trustCommonRelay()
-                    + (peer.hasCapability(Capability.LOG) && !peer.grant().isFallbackRelay()
-                            ? " If an administrator has turned fallback relays off, `meshd fallback-relays on` helps too."
-                            : ""));
+            return new Reason(Cause.NO_RELAY, "No other peer is trusted as a relay here.", trustCommonRelay(peer));
         }
         List<Neighbour> serving = marked.stream().filter(other -> other.hasCapability(Capability.RELAY)).toList();
         if (serving.isEmpty()) {
@@ -97,7 +94,9 @@ final class RelayDiagnosis {
         if (reached.isEmpty()) {
             return new Reason(Cause.NO_RELAY, "This host has no direct path to a trusted relay ("
                     + names(serving) + ").",
-                    hasOtherMembers(peer) ? COMMON_MEMBER : "See `meshd why " + serving.getFirst().name() + "`.");
+                    hasOtherMembers(peer)
+                            ? COMMON_MEMBER
+                            : "See `meshd why " + serving.getFirst().name() + "`." + fallbackAdvice(peer));
         }
         PublicKey key = peer.key();
         for (ClientChannelView channel : key == null ? List.<ClientChannelView>of() : relaying.channels(key)) {
@@ -130,7 +129,7 @@ final class RelayDiagnosis {
             case NOT_SERVING -> "Set relay.serve to true on " + relay + ".";
             case UNKNOWN_PEER -> "Run on " + relay + ": meshd trust " + (key == null ? "KEY" : key.peerId())
                     + " --add --name " + peer.name();
-            case UNREACHABLE -> hasOtherMembers(peer) ? COMMON_MEMBER : trustCommonRelay();
+            case UNREACHABLE -> hasOtherMembers(peer) ? COMMON_MEMBER : trustCommonRelay(peer);
             case QUOTA -> "Increase relay.max_peers on " + relay + ", or use another relay.";
             case REFUSED -> "Run on " + peer.name() + ": meshd trust " + relayKey.peerId() + " --add --name " + relay
                     + " --relay, and: meshd trust " + own.current().node().peerId() + " --add --name "
@@ -147,8 +146,15 @@ final class RelayDiagnosis {
         return neighbours.all().stream().anyMatch(other -> other != peer && other.grant().isFallbackRelay());
     }
 
-    private static String trustCommonRelay() {
-        return "Run on both hosts, for a peer that both reach directly: `meshd trust NAME --add --relay`.";
+    private static String trustCommonRelay(Neighbour peer) {
+        return "Run on both hosts, for a peer that both reach directly: `meshd trust NAME --add --relay`."
+                + fallbackAdvice(peer);
+    }
+
+    private static String fallbackAdvice(Neighbour peer) {
+        return peer.hasCapability(Capability.LOG) && !peer.grant().isFallbackRelay()
+                ? " If an administrator has turned fallback relays off, `meshd fallback-relays on` helps too."
+                : "";
     }
 
     private static String names(List<Neighbour> some) {
