@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -56,11 +57,11 @@ public final class StatusWarnings {
     }
 
     /** Names the members that an administrator host has lost together with a removed host, probably their relay. */
-    public static List<String> unconfirmedRemovals(MeshNode node, ReportBuilder reports,
+    public static List<String> unconfirmedRemovals(Predicate<PublicKey> hasConfirmed, ReportBuilder reports,
             Collection<NeighbourView> neighbours, List<Overview.Removed> removed) {
         List<NeighbourView> unconfirmed = neighbours.stream().filter(view -> view.state() != MemberState.ALIVE
                 && view.state() != MemberState.LEFT && view.grant().key() instanceof PublicKey key
-                && !node.hasReceivedDecisions(key)).toList();
+                && !hasConfirmed.test(key)).toList();
         List<String> warnings = new ArrayList<>();
         for (Overview.Removed host : removed) {
             List<String> lost = unconfirmed.stream()
@@ -68,9 +69,9 @@ public final class StatusWarnings {
                             && heard.isAfter(host.at().minus(ONLINE)) && heard.isBefore(host.at().plus(APPLYING)))
                     .map(view -> view.grant().name()).toList();
             if (host.name() != null && !lost.isEmpty()) {
-                warnings.add("since the removal of " + host.name() + ", nothing was heard from " + Texts.list(lost)
-                        + ": if `meshd peers` there still lists " + host.name() + ", run `meshd untrust " + host.name()
-                        + "` there too");
+                warnings.add("this host has had no path to " + Texts.list(lost) + " since the removal of " + host.name()
+                        + ", which is therefore not confirmed: see `meshd why " + lost.getFirst()
+                        + "`. If `meshd peers` there still lists " + host.name() + ", untrust it there too");
             }
         }
         return warnings;

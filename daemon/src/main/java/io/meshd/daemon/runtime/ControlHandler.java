@@ -241,7 +241,7 @@ final class ControlHandler implements NodeControl {
                         daemon.streams().warnings(neighbours), devices().warnings(),
                         deviceEndpoints(node, reportBuilder).warnings(neighbours),
                         takeovers.warnings(node, neighbours),
-                        StatusWarnings.unconfirmedRemovals(node, reportBuilder, neighbours,
+                        StatusWarnings.unconfirmedRemovals(node::hasReceivedDecisions, reportBuilder, neighbours,
                                 daemon.snapshot().map().isAdministrator() ? log.removed().list() : List.of()),
                         DhtStatus.warnings(ofDht, peers.alive() < peers.configured())).flatMap(List::stream).toList());
         return new StatusReport(daemon.program(), daemon.node(),

@@ -163,10 +163,9 @@ class DhtIT {
         type(alpha, "fallback-relays on").orThrow();
         awaitMeeting("fallback relays again", gamma, alpha);
 
-        type(alpha, "untrust beta").orThrow();
+        assertThat(type(alpha, "untrust beta").orThrow().err()).contains("beta was the relay to gamma");
         await(Duration.ofSeconds(10), () -> assertThat(gamma.stateOf(beta)).isEqualTo("absent"));
-        await(MEETING, () -> assertThat(LabMesh.warnings(alpha, ""))
-                .anyMatch(text -> text.startsWith("since the removal of beta, nothing was heard from gamma")));
+
     }
 
     @Test

@@ -4,9 +4,18 @@ import static io.meshd.node.sim.SimulatedNetwork.MILLI;
 import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.node.NodeSettings;
 import io.meshd.node.RelaySettings;
+import io.meshd.protocol.Capability;
+import io.meshd.trust.log.Change;
+import io.meshd.trust.log.Founders;
+import io.meshd.trust.log.LogExchange;
+import io.meshd.trust.log.SignedDecision;
+import io.meshd.trust.log.SignedLog;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -138,6 +147,33 @@ class MeshFallbackRelayTest {
             mesh.network.run(SECOND);
 
             assertThat(sent).filteredOn(SentPacket::hasArrived).hasSizeBetween(least, most);
+        });
+    }
+
+    @Test
+    void decisionPassesTheRelayThatItRemoves() {
+        run("removal", mesh -> {
+            Founders founders = Founders.of(mesh.alpha.key);
+            List<SignedLog> logs = new ArrayList<>();
+            mesh.start();
+            for (SimulatedHost end : List.of(mesh.alpha, mesh.gamma)) {
+                NodeSettings plain = end.settings();
+                end.settings(
+                        new NodeSettings(end.name, plain.networkId(), plain.addresses(), plain.prefixes(), plain.mtu(),
+                                plain.capabilities() | Capability.LOG, plain.relay()));
+                assertThat(talks(mesh, 5)).isTrue();
+                logs.add(new SignedLog(founders, end.key));
+                end.turn(node -> node.shareLogs(end.clockNanos(), List.of(
+                        new LogExchange.Shared(logs.getLast(), Set.of(mesh.alpha.key, mesh.gamma.key), false, true))));
+            }
+            assertThat(talks(mesh, 5)).isTrue();
+
+            logs.getFirst().add(SignedDecision.sign(founders, mesh.alpha.identity, List.of(), Instant.EPOCH,
+                    new Change.Remove(mesh.relayInUse(mesh.alpha, mesh.gamma).key)), Instant.EPOCH);
+            mesh.alpha.trustOnly(List.of(mesh.gamma.asMember(false)));
+
+            assertThat(talks(mesh, 1)).isFalse();
+            assertThat(logs.getLast().size()).isEqualTo(1);
         });
     }
 }

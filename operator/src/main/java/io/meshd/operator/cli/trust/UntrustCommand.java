@@ -96,8 +96,10 @@ public final class UntrustCommand implements Command {
                 throw invocation.usage("expected a name that matches " + NodeName.RULE + ", found \"" + name + "\"");
             }
         }
+        RelaysInUse relays = RelaysInUse.ask(invocation);
         if (names.size() == 1 && group == null) {
             Ended ended = untrust(invocation, names.getFirst(), asJson);
+            relays.tellLostPaths(invocation, List.of(ended.name()));
             if (asJson) {
                 invocation.json(ended);
             }
@@ -105,7 +107,7 @@ public final class UntrustCommand implements Command {
         }
         List<Ended> all = new ArrayList<>();
         int status = begun != null && begun.isWayInLeft() ? ExitStatus.FAILED : ExitStatus.DONE;
-        for (String name : names) {
+        for (String name : relays.inOrderOfRemoval(names)) {
             // An error must not save the other peers.
             try {
                 all.add(untrust(invocation, name, asJson));
@@ -117,6 +119,7 @@ public final class UntrustCommand implements Command {
                 status = ExitStatus.FAILED;
             }
         }
+        relays.tellLostPaths(invocation, all.stream().map(Ended::name).toList());
         if (group != null) {
             GroupRemoval.finish(invocation, group, all.isEmpty());
         }
