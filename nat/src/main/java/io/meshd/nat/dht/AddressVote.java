@@ -9,7 +9,6 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Function;
@@ -40,8 +39,8 @@ public final class AddressVote {
 
     private static final int FLOWS_MAX = 256;
 
-    /** A node says that it sees this host at an endpoint. */
-    public record Sighting(InetSocketAddress node, InetSocketAddress self, long atNanos) {}
+    /** A node says that it sees this host at an endpoint, as it has since their flow has begun. */
+    public record Sighting(InetSocketAddress node, InetSocketAddress self, long atNanos, long begunNanos) {}
 
     /**
      * What most nodes agree on.
@@ -60,21 +59,19 @@ public final class AddressVote {
 
     /** The latest of each subnet, the oldest first. */
     private final SequencedMap<Bytes, Sighting> sightings = new LinkedHashMap<>();
-    /** The flows to the nodes, the least recently used first. They outlast a vote, as they do in the router. */
-    private final SequencedMap<Bytes, Flow> flows = new LinkedHashMap<>();
-
-    private record Flow(Sighting last, long begunNanos) {}
+    /** The same for more subnets and earlier votes, because the router keeps their flows. */
+    private final SequencedMap<Bytes, Sighting> flows = new LinkedHashMap<>();
 
     void add(long nowNanos, InetSocketAddress node, InetSocketAddress self) {
         if (AddressScope.of(self) == AddressScope.GLOBAL) {
-            Sighting sighting = new Sighting(node, self, nowNanos);
             Bytes subnet = DhtNode.subnet(node);
-            Flow before = flows.get(subnet);
-            sightings.putLast(subnet, sighting);
-            flows.putLast(subnet, new Flow(sighting,
-                    before != null && before.last.self.equals(self) && nowNanos - before.last.atNanos < FLOW_NANOS
+            Sighting before = flows.get(subnet);
+            Sighting sighting = new Sighting(node, self, nowNanos,
+                    before != null && before.self.equals(self) && nowNanos - before.atNanos < FLOW_NANOS
                             ? before.begunNanos
-                            : nowNanos));
+                            : nowNanos);
+            sightings.putLast(subnet, sighting);
+            flows.putLast(subnet, sighting);
         }
         if (flows.size() > FLOWS_MAX) {
             flows.pollFirstEntry();
@@ -125,11 +122,9 @@ public final class AddressVote {
      * still see the former one, at which no peer finds this host.
      */
     private @Nullable Majority ofNewestFlows(long nowNanos, InetAddress address) {
-        List<Sighting> ofPort = largestGroup(sightings.keySet().stream().map(flows::get).filter(Objects::nonNull)
-                .filter(flow -> nowNanos - flow.last.atNanos <= VALID_NANOS
-                        && flow.last.self.getAddress().equals(address))
-                .sorted(Comparator.comparingLong(flow -> nowNanos - flow.begunNanos)).limit(NEWEST_FLOWS)
-                .map(Flow::last)
+        List<Sighting> ofPort = largestGroup(sightings.values().stream()
+                .filter(one -> nowNanos - one.atNanos <= VALID_NANOS && one.self.getAddress().equals(address))
+                .sorted(Comparator.comparingLong(one -> nowNanos - one.begunNanos)).limit(NEWEST_FLOWS)
                 .toList(), one -> one.self.getPort());
         return ofPort.size() < NEWEST_FLOWS - 1
                 ? null

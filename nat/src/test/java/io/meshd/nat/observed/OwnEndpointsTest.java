@@ -317,8 +317,8 @@ class OwnEndpointsTest {
 
     private void vote(InetSocketAddress first, InetSocketAddress second) {
         own.voted(now, new AddressVote.Majority(first.getAddress(), first.equals(second) ? first.getPort() : 0,
-                List.of(new AddressVote.Sighting(address("11.0.1.1", 6_881), first, now),
-                        new AddressVote.Sighting(address("11.0.2.1", 6_881), second, now)),
+                List.of(new AddressVote.Sighting(address("11.0.1.1", 6_881), first, now, now),
+                        new AddressVote.Sighting(address("11.0.2.1", 6_881), second, now, now)),
                 now), true);
     }
 
