@@ -14,6 +14,7 @@ import io.meshd.nat.mapping.MappedPort;
 import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.nat.relay.ClientChannelView;
 import io.meshd.nat.relay.ServedChannel;
+import io.meshd.nat.rendezvous.CallView;
 import io.meshd.nat.rendezvous.DhtMemory;
 import io.meshd.nat.stun.StunServerView;
 import io.meshd.node.dht.DhtView;
@@ -225,6 +226,12 @@ public final class NodeInspection {
     /** Returns the nodes of the DHT to name in the invitation with this guest; none until they are found. */
     public List<InetSocketAddress> dhtNodes(PublicKey guest) {
         return dht.nodes(guest);
+    }
+
+    /** Returns when the last call of a peer was read in the DHT; null if there was none. */
+    public @Nullable Long calledNanos(PublicKey peer) {
+        CallView call = dht.view(peer);
+        return call == null || call.heardNanos() == Deadlines.NEVER ? null : call.heardNanos();
     }
 
     /** Returns what to remember of the DHT across a restart. */

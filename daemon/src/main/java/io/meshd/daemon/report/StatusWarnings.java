@@ -2,33 +2,20 @@ package io.meshd.daemon.report;
 
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.Prefix;
-import io.meshd.identity.PublicKey;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
-import io.meshd.operator.cli.common.Texts;
-import io.meshd.operator.control.Overview;
-import io.meshd.protocol.MemberState;
 import io.meshd.protocol.Warning;
 import io.meshd.trust.policy.AccessPlan;
 import io.meshd.trust.policy.Party;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the warnings of a status report. Node thread. */
 public final class StatusWarnings {
-    /** A peer that was last heard so shortly before a removal was online then. */
-    private static final Duration ONLINE = Duration.ofMinutes(1);
-
-    /** A removal takes effect within this time. */
-    private static final Duration APPLYING = Duration.ofSeconds(2);
-
     private StatusWarnings() {}
 
     /**
@@ -54,27 +41,6 @@ public final class StatusWarnings {
                 : List.of("the access of this host has expired at " + own.expires()
                         + ": an administrator can extend it with "
                         + "`meshd trust " + own.name() + " --add --expires 30d`");
-    }
-
-    /** Names the members that an administrator host has lost together with a removed host, probably their relay. */
-    public static List<String> unconfirmedRemovals(Predicate<PublicKey> hasConfirmed, ReportBuilder reports,
-            Collection<NeighbourView> neighbours, List<Overview.Removed> removed) {
-        List<NeighbourView> unconfirmed = neighbours.stream().filter(view -> view.state() != MemberState.ALIVE
-                && view.state() != MemberState.LEFT && view.grant().key() instanceof PublicKey key
-                && !hasConfirmed.test(key)).toList();
-        List<String> warnings = new ArrayList<>();
-        for (Overview.Removed host : removed) {
-            List<String> lost = unconfirmed.stream()
-                    .filter(view -> reports.time(view.lastHeardNanos()) instanceof Instant heard
-                            && heard.isAfter(host.at().minus(ONLINE)) && heard.isBefore(host.at().plus(APPLYING)))
-                    .map(view -> view.grant().name()).toList();
-            if (host.name() != null && !lost.isEmpty()) {
-                warnings.add("this host has had no path to " + Texts.list(lost) + " since the removal of " + host.name()
-                        + ", which is therefore not confirmed: see `meshd why " + lost.getFirst()
-                        + "`. If `meshd peers` there still lists " + host.name() + ", untrust it there too");
-            }
-        }
-        return warnings;
     }
 
     /** The networks of a gateway that a warning says overlap those of this host. */

@@ -16,6 +16,7 @@ import io.meshd.daemon.report.Netcheck;
 import io.meshd.daemon.report.OverviewBuilder;
 import io.meshd.daemon.report.ReportBuilder;
 import io.meshd.daemon.report.StatusWarnings;
+import io.meshd.daemon.report.UnconfirmedRemovals;
 import io.meshd.daemon.report.WhyReportBuilder;
 import io.meshd.daemon.trust.DecisionHandler;
 import io.meshd.daemon.trust.DeviceHandler;
@@ -241,8 +242,9 @@ final class ControlHandler implements NodeControl {
                         daemon.streams().warnings(neighbours), devices().warnings(),
                         deviceEndpoints(node, reportBuilder).warnings(neighbours),
                         takeovers.warnings(node, neighbours),
-                        StatusWarnings.unconfirmedRemovals(node::hasReceivedDecisions, reportBuilder, neighbours,
-                                daemon.snapshot().map().isAdministrator() ? log.removed().list() : List.of()),
+                        new UnconfirmedRemovals(node::hasReceivedDecisions, node.inspection()::calledNanos,
+                                reportBuilder).warnings(neighbours,
+                                        daemon.snapshot().map().isAdministrator() ? log.removed().list() : List.of()),
                         DhtStatus.warnings(ofDht, peers.alive() < peers.configured())).flatMap(List::stream).toList());
         return new StatusReport(daemon.program(), daemon.node(),
                 own.publicEndpoints(reportBuilder.nowNanos()).stream()

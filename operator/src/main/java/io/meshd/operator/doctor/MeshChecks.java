@@ -168,7 +168,9 @@ final class MeshChecks {
         if (status.peers().alive() == 0 && !away.isEmpty()) {
             String first = isDistrusted() ? "" : "start meshd there, or if it runs: ";
             findings.warn(Topic.TUNNELS, "no peer is alive: " + Phrases.list(away),
-                    isCutOff() ? "meshd netcheck" : first + "meshd why " + away.getFirst());
+                    isCutOff()
+                            ? "meshd netcheck"
+                            : first + "meshd why " + (away.size() == 1 ? away.getFirst() : "NAME"));
         } else if (without == 0) {
             findings.pass(Topic.TUNNELS, Phrases.count(status.peers().alive(), "peer") + " alive, all reachable"
                     + (away.isEmpty() ? "" : "; not alive: " + Phrases.list(away)));

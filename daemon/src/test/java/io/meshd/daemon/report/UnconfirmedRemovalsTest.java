@@ -16,14 +16,14 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class StatusWarningsTest {
+class UnconfirmedRemovalsTest {
     private static final long SECOND = 1_000_000_000L;
 
     @ParameterizedTest
-    @CsvSource({"DEAD, -1, false, 1", "DEAD, -1, true, 0", "DEAD, -3600, false, 0", "DEAD, 30, false, 0",
-            "LEFT, -1, false, 0", "ALIVE, -1, false, 0"})
-    void removalIsUnconfirmedOnlyForPeersThatWereLostWithIt(MemberState state, long heardSeconds, boolean hasConfirmed,
-            int warnings) {
+    @CsvSource({"DEAD, -1, , false, 1", "DEAD, -1, , true, 0", "DEAD, -3600, , false, 0", "DEAD, 30, , false, 0",
+            "LEFT, -1, -90, false, 0", "LEFT, -3600, 30, false, 1", "ALIVE, -1, , false, 0"})
+    void warnsOnlyOfPeersThatRunAndMayLackTheRemoval(MemberState state, long heardSeconds, Long calledSeconds,
+            boolean hasConfirmed, int warnings) {
         PublicKey key = Identity.generate(new SplittableRandom(1)).publicKey();
         NeighbourView peer = new NeighbourView(
                 new PeerGrant("gamma", key, key.tunnelKey(), List.of(), false, null, null, 0),
@@ -33,8 +33,10 @@ class StatusWarningsTest {
         ReportBuilder reports = new ReportBuilder(Object::toString, _ -> false, _ -> false,
                 new ReportBuilder.Moments(60 * SECOND, Instant.EPOCH.plusSeconds(60)));
 
-        assertThat(StatusWarnings.unconfirmedRemovals(_ -> hasConfirmed, reports, List.of(peer),
-                List.of(new Overview.Removed("beta", "", Instant.EPOCH)))).hasSize(warnings)
-                .allMatch(text -> text.contains("no path to gamma since the removal of beta"));
+        assertThat(new UnconfirmedRemovals(_ -> hasConfirmed,
+                _ -> calledSeconds == null ? null : calledSeconds * SECOND, reports).warnings(List.of(peer),
+                        List.of(new Overview.Removed("beta", "", Instant.EPOCH))))
+                .hasSize(warnings)
+                .allMatch(text -> text.contains("the removal of beta is not confirmed by gamma"));
     }
 }
