@@ -65,7 +65,8 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
         return new Reason(cause == Cause.GONE || cause == Cause.UNKNOWN_PLACE ? cause : Cause.NO_ANSWER,
                 "It is probably offline: " + evidence + ". Less likely, " + trust
                         + ", a date is wrong, or the NATs allow no path.",
-                "Check that " + peer.name() + " is online and runs meshd. If so, see `meshd status` there.");
+                "Check that " + peer.name() + " is online and runs meshd. If so, see `meshd status` there. "
+                        + "After a missed removal, a restart of meshd there shortens the wait.");
     }
 
     private Reason answered(long nowNanos, CallView call) {
