@@ -18,7 +18,8 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
     private static final long MEETING_NANOS = 60_000_000_000L;
 
     private static final long SILENT_NANOS = 5_000_000_000L;
-    private static final String RELAY = "forward the UDP port on one of the routers, or add a relay that both hosts reach.";
+    private static final String RELAY = "forward the UDP port on one of the routers, or add a relay that both "
+            + "hosts reach and trust.";
 
     /** Adds to a verdict, or replaces its reason if the DHT knows better. */
     Verdict amend(long nowNanos, Neighbour peer, PublicKey key, Verdict verdict) {

@@ -120,7 +120,8 @@ public final class GivenKeys {
         }
         if (text.length() < PublicKey.PEER_ID_CHARACTERS / 2 && NodeName.isValid(text)) {
             throw CommandException.usage("expected \"ssh-ed25519 <base64> <name>\", a file or a known host, found "
-                    + text + ". To trust a removed host again, the daemon must run: see `meshd decisions`");
+                    + text + ". To trust a removed host again, give its name without options, while the "
+                    + "daemon runs: see `meshd decisions`");
         }
         return key("", null, text);
     }
