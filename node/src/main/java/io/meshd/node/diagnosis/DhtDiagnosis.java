@@ -81,7 +81,8 @@ record DhtDiagnosis(NodeDht dht, OwnEndpoints endpoints) {
                     answered + (nowNanos - call.heardNanos() < MEETING_NANOS
                             ? " Both NATs use another port for each destination, so no direct path is possible."
                             : " Both NATs then used another port for each destination, which allows no direct path."),
-                    "Use IPv6 on both hosts, " + RELAY);
+                    "To connect, " + Reason.ipv6Remedy(endpoints.all(nowNanos), call.endpoints().stream()) + ", "
+                            + RELAY);
         }
         if (call.endpoints().stream().anyMatch(at -> endpoints.isOfOwnNat(nowNanos, at))) {
             return new Reason(Cause.NO_ANSWER, answered + " " + Reason.SAME_NAT.because(), Reason.SAME_NAT.remedy());

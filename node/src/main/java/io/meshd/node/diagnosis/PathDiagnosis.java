@@ -22,6 +22,7 @@ import java.net.Inet6Address;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -225,10 +226,13 @@ public final class PathDiagnosis {
         if (!direct.isEmpty() && direct.stream().noneMatch(path -> endpoints.has(isV6(path)))) {
             return noCommonFamily(peer, direct);
         }
+        String ipv6 = Reason.ipv6Remedy(endpoints.all(nowNanos), direct.stream()
+                .flatMap(path -> path.endpoint() instanceof Endpoint.Direct at
+                        ? Stream.of(at.address())
+                        : Stream.empty()));
         if (isHardHere && isHardThere) {
             return new Reason(Cause.HARD_NATS, BOTH_HARD,
-                    "Enable UPnP, NAT-PMP or PCP on one of the routers, forward the UDP port there, or use IPv6 on "
-                            + "both hosts.");
+                    "Enable UPnP, NAT-PMP or PCP on one of the routers, forward the UDP port there, or " + ipv6 + ".");
         }
         Reason forbidden = forbidden(peer);
         if (forbidden != null) {
@@ -243,7 +247,7 @@ public final class PathDiagnosis {
                             + " uses another port for each destination, and a NAT or firewall "
                             + (isHardHere ? "there" : "here") + " accepts only replies. meshd searches for the port "
                             + "from time to time.",
-                    "Map a port on one of the routers, or use IPv6 on both hosts.");
+                    "Map a port on one of the routers, or " + ipv6 + ".");
         }
         return isBehindSameNat(nowNanos, direct) ? Reason.SAME_NAT : inVain(nowNanos, peer, direct, call);
     }

@@ -1,5 +1,11 @@
 package io.meshd.node.diagnosis;
 
+import io.meshd.nat.AddressScope;
+import io.meshd.nat.observed.OwnEndpoint;
+import java.net.Inet6Address;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The reason why a path is missing, and what would help. Part of a {@link Verdict}. */
@@ -16,5 +22,17 @@ record Reason(Cause cause, String because, @Nullable String remedy) {
 
     Verdict after(String reached) {
         return new Verdict(cause, reached, because, remedy);
+    }
+
+    /** Advice for two hosts whose NATs allow no path over IPv4. */
+    static String ipv6Remedy(List<OwnEndpoint> own, Stream<InetSocketAddress> ofPeer) {
+        return own.stream().map(OwnEndpoint::endpoint).anyMatch(Reason::isPublicV6)
+                && ofPeer.anyMatch(Reason::isPublicV6)
+                        ? "look for what blocks IPv6 between the hosts"
+                        : "use IPv6 on both hosts";
+    }
+
+    private static boolean isPublicV6(InetSocketAddress at) {
+        return at.getAddress() instanceof Inet6Address && AddressScope.of(at) == AddressScope.GLOBAL;
     }
 }
