@@ -44,17 +44,20 @@ public record UnconfirmedRemovals(Predicate<PublicKey> hasConfirmed, Function<Pu
     }
 
     private boolean mayLack(NeighbourView peer, Instant removal) {
-        return peer.state() != MemberState.ALIVE && peer.grant().key() instanceof PublicKey key
+        PublicKey key = peer.grant().key();
+        return peer.state() != MemberState.ALIVE && key != null
                 && !hasConfirmed.test(key)
                 && !isAfter(peer.lastHeardNanos(), removal.plus(APPLYING));
     }
 
     private boolean hasRun(NeighbourView peer, Instant removal) {
+        PublicKey key = peer.grant().key();
         return (peer.state() != MemberState.LEFT && isAfter(peer.lastHeardNanos(), removal.minus(ONLINE)))
-                || (peer.grant().key() instanceof PublicKey key && isAfter(calledNanos.apply(key), removal));
+                || (key != null && isAfter(calledNanos.apply(key), removal));
     }
 
     private boolean isAfter(@Nullable Long nanos, Instant other) {
-        return reports.time(nanos) instanceof Instant time && time.isAfter(other);
+        Instant time = reports.time(nanos);
+        return time != null && time.isAfter(other);
     }
 }
