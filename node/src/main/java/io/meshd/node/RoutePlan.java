@@ -39,7 +39,7 @@ final class RoutePlan {
         }
         NodeRecord record = neighbour.record();
         if (!neighbour.isPresent()) {
-            return record == null ? "not seen yet" : "its owner is not reached";
+            return record == null ? "not seen yet" : "its owner is gone";
         }
         if (record == null) {
             return "its owner's record is not known yet";

@@ -23,7 +23,7 @@ final class MeshChecks {
     /** The daemon's text for a prefix that the trust grants but that is not in the owner's record. */
     private static final String UNCLAIMED = "not claimed by its owner";
     /** The daemon's text if the owner has left or is dead, although there may still be a path to it. */
-    private static final String GONE = "its owner is not reached";
+    private static final String GONE = "its owner is gone";
     /** The end of the daemon's text if another owner of the prefix has a smaller metric. */
     private static final String CARRIED = " carries it";
     /** The beginning of the daemon's text if packets for a prefix take another route of the host. */

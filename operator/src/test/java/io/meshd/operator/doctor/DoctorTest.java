@@ -456,7 +456,7 @@ final class DoctorTest {
     void routeOfAPeerThatHasJustLeftIsNotMissed() {
         healthyNode.up().routes.set(0,
                 new RoutesReport.Route("10.42.1.0/24", "beta", null, PathClass.DIRECT, false,
-                        "its owner is not reached"));
+                        "its owner is gone"));
 
         assertThat(healthyNode.examine()).filteredOn(check -> check.result() == Check.Result.FAIL).isEmpty();
     }
