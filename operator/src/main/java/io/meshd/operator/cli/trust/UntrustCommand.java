@@ -33,6 +33,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -105,12 +106,12 @@ public final class UntrustCommand implements Command {
             }
             return ExitStatus.DONE;
         }
-        List<Ended> all = new ArrayList<>();
+        Map<String, Ended> byName = new HashMap<>();
         int status = begun != null && begun.isWayInLeft() ? ExitStatus.FAILED : ExitStatus.DONE;
         for (String name : relays.inOrderOfRemoval(names)) {
             // An error must not save the other peers.
             try {
-                all.add(untrust(invocation, name, asJson));
+                byName.put(name, untrust(invocation, name, asJson));
             } catch (CommandException e) {
                 invocation.complain(String.valueOf(e.getMessage()));
                 status = e.status();
@@ -119,6 +120,7 @@ public final class UntrustCommand implements Command {
                 status = ExitStatus.FAILED;
             }
         }
+        List<Ended> all = names.stream().map(byName::get).filter(Objects::nonNull).toList();
         relays.tellLostPaths(invocation, all.stream().map(Ended::name).toList());
         if (group != null) {
             GroupRemoval.finish(invocation, group, all.isEmpty());
