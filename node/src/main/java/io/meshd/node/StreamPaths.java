@@ -58,6 +58,8 @@ final class StreamPaths {
         long waitNanos = RETRY_NANOS;
         /** The connection carried a session. */
         boolean hadSession;
+        /** The connection before it did. The relay may be restarting, so that address gets a second attempt. */
+        boolean isRestarting;
         /** The number of failures. Each failure moves on to the next address. */
         int failures;
 
@@ -234,7 +236,8 @@ final class StreamPaths {
      * less and less often.
      */
     private void retry(long nowNanos, PublicKey key, RelayConnection connection) {
-        connection.failures += connection.hadSession ? 0 : 1;
+        connection.failures += connection.hadSession || connection.isRestarting ? 0 : 1;
+        connection.isRestarting = connection.hadSession;
         connection.hadSession = false;
         if (!connection.hasUdp) {
             plan(key, connection, nowNanos + connection.waitNanos);

@@ -104,4 +104,28 @@ class MeshStreamTest {
             assertThat(hosts[2].streamsMade()).isZero();
         });
     }
+
+    @Test
+    void addressThatHasWorkedIsTriedAgainWhileTheRelayRestarts() {
+        Simulation.run("streams-restart", SEEDS, network -> {
+            SimulatedHost[] hosts = hosts(network);
+            SimulatedHost alpha = hosts[0];
+            SimulatedHost relay = hosts[2];
+            for (SimulatedHost host : hosts) {
+                host.start();
+            }
+            network.await(10 * SECOND, "the mesh", network::isWhole);
+            alpha.blockUdp(true);
+            network.await(60 * SECOND, "alpha is on TCP", () -> isByStream(alpha, relay));
+            network.run(5 * SECOND);
+
+            HostPort worked = alpha.lastStreamPlace;
+            relay.crash();
+            network.run(9 * SECOND);
+            relay.start();
+
+            network.await(10 * SECOND, "alpha is back", () -> isByStream(relay, alpha));
+            assertThat(alpha.lastStreamPlace).isEqualTo(worked);
+        });
+    }
 }

@@ -141,6 +141,8 @@ final class SimulatedHost implements NodeEnvironment, Station {
     private int turnsAtOnce;
     private boolean isUdpBlocked;
     private final Map<Integer, StreamEnd> streams = new HashMap<>();
+    /** The simulation connects to a relay at any place. */
+    HostPort lastStreamPlace;
     private int streamsMade;
     private final List<InputFault> faults = new ArrayList<>();
     private boolean mayFail;
@@ -835,6 +837,7 @@ final class SimulatedHost implements NodeEnvironment, Station {
     @Override
     public void openStream(PublicKey relay, HostPort place) {
         network.note(name, "calls " + place + " over TCP");
+        lastStreamPlace = place;
         int ofRun = run;
         network.in(STREAM_NANOS, () -> {
             SimulatedHost server = network.hosts().stream().filter(host -> host.key.equals(relay) && host.isAwake()
