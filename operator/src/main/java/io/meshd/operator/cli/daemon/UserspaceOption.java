@@ -13,6 +13,7 @@ import io.meshd.config.files.Home;
 import io.meshd.config.files.Owner;
 import io.meshd.config.files.PidFile;
 import io.meshd.config.ports.PortForward;
+import io.meshd.netio.exit.InternetAccess;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.GlobalOptions;
@@ -115,5 +116,9 @@ public final class UserspaceOption {
             throw CommandException.failed(FileException.line(e) + ". For another directory, set " + Home.VARIABLE);
         }
         invocation.note("set tun.userspace in " + file);
+        if (Files.exists(home.state().resolve(InternetAccess.BOOT_FILE))) {
+            invocation.warn("in user space, only connections through the proxy use an exit node. All other programs "
+                    + "use this host's own internet connection, without a kill switch");
+        }
     }
 }

@@ -28,6 +28,7 @@ import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.cli.common.OwnKey;
 import io.meshd.operator.cli.common.Texts;
 import io.meshd.protocol.Warning;
+import io.meshd.trust.GrantLimits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -193,7 +194,12 @@ public final class ClaimCommand implements Command {
             throws CommandException, IOException {
         AdministratorsReport administrators = AdminCommand.administrators(invocation);
         // Each member chooses its exit node itself, so the line for all members leaves out default routes.
-        if (!behind.stream().allMatch(Prefix::isDefaultRoute)) {
+        List<String> outside = behind.stream().filter(prefix -> !GrantLimits.isNearPrivate(prefix))
+                .map(Prefix::toString).toList();
+        if (!outside.isEmpty() && administrators != null && administrators.includesThisHost()) {
+            invocation.line("no administrator can grant public addresses. On each host that should use them, run:\n"
+                    + "meshd trust " + name + " --add --prefix " + String.join(",", outside));
+        } else if (!behind.stream().allMatch(Prefix::isDefaultRoute)) {
             invocation.line(administrators != null && administrators.includesThisHost()
                     ? "this host is an administrator, so the hosts that follow it need no further command"
                     : "on an administrator of the mesh, or else on each host, run:\nmeshd approve " + name);
