@@ -10,6 +10,7 @@ import io.meshd.daemon.lab.DhtSwarm;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
+import io.meshd.daemon.lab.NodeFailure;
 import io.meshd.daemon.lab.ReleasedMeshd;
 import io.meshd.daemon.lab.Router;
 import io.meshd.operator.demo.SystemCommands;
@@ -87,6 +88,20 @@ class DhtIT {
         ShownOutput.assertPrinted("two-homes", "join meshd://B", joined.out() + joined.err());
 
         assertSucceeds(beta.ping(alpha.overlay(false)));
+    }
+
+    @Test
+    @Tag("nightly")
+    void nodesThatReplaceFailedOnesUseTheDht() throws Exception {
+        MeshdHost alpha = home("alpha", NatKind.PORT_RESTRICTED);
+        MeshdHost beta = home("beta", NatKind.PORT_RESTRICTED);
+        alpha.up();
+        String token = type(alpha, "invite --dht").orThrow().out().strip();
+        NodeFailure.cause(alpha);
+        type(beta, "join " + token).orThrow();
+        NodeFailure.cause(beta);
+        renumber(alpha, beta);
+        awaitMeeting("two failures", beta, alpha);
     }
 
     @ParameterizedTest

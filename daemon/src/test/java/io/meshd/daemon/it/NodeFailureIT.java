@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NodeFailure;
+import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.testing.Needs;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** The nodes of all hosts fail and are replaced, while the features that give them state are in use. */
 @NeedsLab
-@Needs({"curl", "python3"})
+@Needs({"curl", "python3", "wg", "wireguard-go"})
 class NodeFailureIT {
     @AutoClose
     private final LabHome home = new LabHome();
@@ -35,15 +36,19 @@ class NodeFailureIT {
         type(laptop, "ip route replace default via " + world.address() + "; meshd claim 0.0.0.0/0");
         type(alpha, "meshd allow laptop nas tcp/443 --yes; meshd allow nas internet icmp --yes");
         type(nas, "meshd exit laptop");
+        LabHost phone = home.lab.host("phone");
+        StockWireGuard.importing(phone,
+                type(alpha, "meshd peer add phone --node-endpoint " + home.router.address() + ":51821"));
+        type(alpha, "meshd allow phone nas icmp --yes");
         String single = home.invitation("guest");
         String reusable = type(alpha, "meshd invite --uses 2 --endpoint " + home.router.address() + ":51821");
-        awaitServices();
+        awaitServices(phone);
 
         for (MeshdHost host : List.of(alpha, nas, laptop)) {
             NodeFailure.cause(host);
         }
 
-        awaitServices();
+        awaitServices(phone);
         new MeshdHost(home.lab.host("worker"), "").meshd("join", reusable).orThrow();
         MeshdHost guest = new MeshdHost(home.lab.host("guest"), "");
         guest.meshd("join", single, "--userspace").orThrow();
@@ -58,8 +63,10 @@ class NodeFailureIT {
         assertThat(nas.host().log("card.log")).contains("woken");
     }
 
-    /** HTTPS by a DNS name, an exit node, and the policy. */
-    private void awaitServices() {
+    /** A WireGuard device, HTTPS by a DNS name, an exit node, and the policy. */
+    private void awaitServices(LabHost phone) {
+        await(SOON.multipliedBy(2),
+                () -> assertThat(phone.run("ping", "-c1", "-W1", nas.overlay(false)).status()).isZero());
         await(SOON, () -> assertThat(attempt(laptop, LabHome.CURL + "-m 5 https://nas.mesh").out())
                 .contains("hello laptop"));
         await(SOON, () -> assertThat(nas.ping("203.0.113.80").status()).isZero());
