@@ -44,8 +44,8 @@ class DocumentsIT {
     private static final String CLAIM = "Claim and approve the subnet";
     private static final Page TAKEOVER = Page.guide("lost-administrator");
     private static final String UNDO = "Undo a takeover";
-    /** MultiHostIT, OfficeIT, FleetIT, UserspaceIT and ServicesIT run these commands. */
-    private static final String ELSEWHERE = ".*/(troubleshooting|office|fleet|without-root|https|wake).md";
+    /** MultiHostIT, OfficeIT, FleetIT, UserspaceIT, ServicesIT and RealServicesIT run these commands. */
+    private static final String ELSEWHERE = ".*/(troubleshooting|office|fleet|without-root|https|self-hosted|wake).md";
 
     /** Follows pages in a lab of its own. */
     private interface Reader {
@@ -149,6 +149,8 @@ class DocumentsIT {
         assertThat(typed.type("alpha", "cat router.conf").out()).contains("Endpoint = vpn.example:51821");
 
         typed.amongFaults().follow(Page.of("docs/monitoring/logs.md"));
+        typed.withoutFaults().type("alpha", "f=/etc/meshd/meshd.toml; grep -qx '.tun.' $f || echo '[tun]' >>$f; "
+                + "sed -i '/^.tun.$/a mtu = 1380' $f");
         typed.follow(Page.guide("configure"));
 
         typed.assertNoWarnings();

@@ -80,6 +80,12 @@ public final class Walkthrough {
         return this;
     }
 
+    /** Ends {@link #amongFaults}. */
+    public Walkthrough withoutFaults() {
+        mayFindFaults = false;
+        return this;
+    }
+
     /** Runs repeated commands of a page only once, because nothing changes between them. */
     public Walkthrough once() {
         repeatsNothing = true;
