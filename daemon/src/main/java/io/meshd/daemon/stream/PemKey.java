@@ -34,13 +34,14 @@ final class PemKey {
      */
     static PrivateKey read(String pem) throws GeneralSecurityException {
         Matcher block = BLOCK.matcher(pem);
-        if (!block.find()) {
-            throw new InvalidKeyException("has no private key in PEM form");
+        if (!block.find() || block.group(1).startsWith("ENCRYPTED")) {
+            throw new InvalidKeyException(pem.contains("ENCRYPTED")
+                    ? "has a key with a passphrase: remove the passphrase with `openssl pkey`"
+                    : pem.contains("PRIVATE KEY")
+                            ? "has an incomplete private key"
+                            : "has no private key in PEM form" + adviceIfBinary(pem));
         }
         String kind = block.group(1);
-        if (kind.startsWith("ENCRYPTED") || block.group(2).contains("ENCRYPTED")) {
-            throw new InvalidKeyException("has a key with a passphrase: remove the passphrase with `openssl pkey`");
-        }
         try {
             PrivateKeyInfo key = decode(kind, Base64.getMimeDecoder().decode(block.group(2)));
             return KeyFactory.getInstance(algorithm(key)).generatePrivate(new PKCS8EncodedKeySpec(key.getEncoded()));
@@ -49,6 +50,13 @@ final class PemKey {
             // the key.
             throw new InvalidKeyException("has a private key that is damaged, or neither RSA, EC nor EdDSA");
         }
+    }
+
+    /** DER and PKCS #12 begin with the tag of a sequence, which is the code of the digit 0. */
+    static String adviceIfBinary(String text) {
+        return text.startsWith("0")
+                ? ": convert PKCS #12 with `openssl pkcs12 -nodes`, or a key in DER with `openssl pkey`"
+                : "";
     }
 
     private static PrivateKeyInfo decode(String kind, byte[] der) throws IOException, InvalidKeyException {

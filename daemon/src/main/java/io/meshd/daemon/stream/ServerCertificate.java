@@ -1,30 +1,30 @@
 package io.meshd.daemon.stream;
 
-import java.io.ByteArrayInputStream;
+import io.meshd.identity.FileText;
 import java.io.IOException;
-import java.io.InputStream;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
 import java.security.Signature;
-import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1Integer;
 import org.bouncycastle.asn1.DERBitString;
@@ -78,7 +78,7 @@ public final class ServerCertificate {
             signature.update(content.getEncoded());
             byte[] signed = new DERSequence(
                     new ASN1Encodable[]{content, algorithm, new DERBitString(signature.sign())}).getEncoded();
-            return new ServerCertificate(pair.getPrivate(), certificates(signed));
+            return new ServerCertificate(pair.getPrivate(), List.of(PemChain.decode(signed)));
         } catch (GeneralSecurityException | IOException e) {
             throw new AssertionError("every Java runtime signs with P-256", e);
         }
@@ -108,44 +108,44 @@ public final class ServerCertificate {
      * @throws IOException with a message for people when they cannot be read or do not belong together
      */
     public static ServerCertificate read(Path chainFile, Path keyFile) throws IOException {
-        List<X509Certificate> chain;
+        List<X509Certificate> all;
         try {
-            chain = certificates(content(chainFile));
+            all = PemChain.read(text(chainFile));
         } catch (CertificateException e) {
-            throw new IOException(chainFile + " has no certificate in PEM form", e);
+            throw new IOException(chainFile + " " + e.getMessage(), e);
         }
         PrivateKey key;
         try {
-            key = PemKey.read(new String(content(keyFile), StandardCharsets.ISO_8859_1));
+            key = PemKey.read(text(keyFile));
         } catch (GeneralSecurityException e) {
             throw new IOException(keyFile + " " + e.getMessage(), e);
         }
-        if (!belongsTo(key, chain.getFirst())) {
-            throw new IOException(keyFile + " is not the key of the first certificate in " + chainFile);
-        }
-        return new ServerCertificate(key, chain);
+        X509Certificate own = all.stream().filter(one -> belongsTo(key, one))
+                .max(Comparator.comparing(X509Certificate::getNotAfter))
+                .orElseThrow(() -> new IOException(keyFile + " is not the key of any certificate in " + chainFile));
+        return new ServerCertificate(key, PemChain.from(own, all));
     }
 
-    private static byte[] content(Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
-            return in.readNBytes(FILE_BYTES_MAX);
+    /** A binary file has one character for each byte. */
+    private static String text(Path file) throws IOException {
+        try {
+            BasicFileAttributes its = Files.readAttributes(file, BasicFileAttributes.class);
+            if (!its.isRegularFile() || its.size() > FILE_BYTES_MAX) {
+                throw new IOException(its.isRegularFile() ? "it is larger than 256 KiB" : "it is no regular file");
+            }
+            byte[] content = Files.readAllBytes(file);
+            return Objects.requireNonNullElse(FileText.of(content).orNull(),
+                    new String(content, StandardCharsets.ISO_8859_1));
         } catch (NoSuchFileException e) {
             throw new IOException(file + " does not exist", e);
+        } catch (AccessDeniedException e) {
+            throw new IOException(
+                    "the daemon may not read " + file + ". As a service, it has the user meshd and no access "
+                            + "to home directories: let each renewal copy the file to /etc/meshd for that user",
+                    e);
         } catch (IOException e) {
             throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
         }
-    }
-
-    private static List<X509Certificate> certificates(byte[] encoded) throws CertificateException {
-        List<X509Certificate> chain = new ArrayList<>();
-        for (Certificate each : CertificateFactory.getInstance("X.509")
-                .generateCertificates(new ByteArrayInputStream(encoded))) {
-            chain.add((X509Certificate) each);
-        }
-        if (chain.isEmpty()) {
-            throw new CertificateException("no certificate");
-        }
-        return List.copyOf(chain);
     }
 
     private static boolean belongsTo(PrivateKey key, X509Certificate certificate) {

@@ -3,6 +3,7 @@ package io.meshd.daemon.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import java.security.interfaces.ECPrivateKey;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -96,7 +98,7 @@ final class ServerCertificateTest {
         Path damaged = write("damaged.pem", pem("PRIVATE KEY", new byte[]{48, 3, 2, 1, 0}));
         Path locked = write("locked.pem", pem("ENCRYPTED PRIVATE KEY", new byte[]{1}));
 
-        assertThat(message(chain(), other)).endsWith("is not the key of the first certificate in " + chain());
+        assertThat(message(chain(), other)).endsWith("is not the key of any certificate in " + chain());
         assertThat(message(chain(), damaged)).startsWith(damaged + " has a private key that is damaged");
         assertThat(message(chain(), locked)).startsWith(locked + " has a key with a passphrase");
         assertThat(message(chain(), chain())).isEqualTo(chain() + " has no private key in PEM form");
@@ -108,5 +110,21 @@ final class ServerCertificateTest {
     private static String message(Path chain, Path key) {
         return String.valueOf(
                 catchThrowableOfType(IOException.class, () -> ServerCertificate.read(chain, key)).getMessage());
+    }
+
+    @Test
+    void aDamagedFileIsReadOrNamed() throws Exception {
+        String whole = Files.readString(chain()) + pem("PRIVATE KEY", made.key().getEncoded());
+        SplittableRandom random = TestSeeds.random(1);
+        for (int round = 0; round < 100; round++) {
+            int at = random.nextInt(whole.length());
+            Path file = write("both.pem", new StringBuilder(whole)
+                    .replace(at, at + random.nextInt(3), Character.toString(random.nextInt(128))).toString());
+            try {
+                assertThat(ServerCertificate.read(file, file).chain()).hasSize(1);
+            } catch (IOException e) {
+                assertThat(e).hasMessageStartingWith(file.toString());
+            }
+        }
     }
 }
