@@ -47,10 +47,14 @@ public final class Netlink implements RoutingConfiguration, NetworkTables {
 
     @Override
     public List<Link> links() throws IOException {
+        return links(NetlinkParser::link);
+    }
+
+    <T> List<T> links(Function<NetlinkMessage, @Nullable T> parser) throws IOException {
         return dump("list interfaces", Rtnetlink.GET_LINK, request -> {
             NetlinkBodies.link(request, 0, 0, 0);
             return request.attributeU32(Rtnetlink.IFLA_EXT_MASK, Rtnetlink.RTEXT_FILTER_SKIP_STATS);
-        }, Rtnetlink.NEW_LINK, NetlinkParser::link);
+        }, Rtnetlink.NEW_LINK, parser);
     }
 
     /** The interfaces with this alias, which any program can give to any interface. */

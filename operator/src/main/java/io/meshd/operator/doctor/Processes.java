@@ -1,16 +1,15 @@
 package io.meshd.operator.doctor;
 
 import io.meshd.identity.IpAddress;
+import io.meshd.netio.host.ListeningSocket;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -23,10 +22,6 @@ import org.jspecify.annotations.Nullable;
 public final class Processes {
     private static final Path PROC = Path.of("/proc");
     private static final String OPEN_FILES = "Max open files";
-    private static final int LOCAL_ADDRESS = 1;
-    private static final int STATE = 3;
-    private static final String LISTEN = "0A";
-    private static final int INODE = 9;
     private static final int EFFECTIVE = 2;
 
     private Processes() {}
@@ -110,39 +105,23 @@ public final class Processes {
     }
 
     static boolean isUdpPortUsed(int port) {
-        return sockets("udp", port).findAny().isPresent();
+        return ListeningSocket.all(true).stream().anyMatch(one -> one.port() == port);
     }
 
     /** The program that uses a UDP port, such as "coturn (pid 812)"; empty if this cannot be determined. */
     static String udpPortHolder(int port) {
-        return holder(sockets("udp", port).toList());
+        return Objects.requireNonNullElse(listener(true, port, _ -> true), "");
     }
 
     /** The same for a port at one of these addresses; null if nothing listens there. */
     public static @Nullable String listener(boolean isUdp, int port, Predicate<IpAddress> at) {
-        List<String[]> found = sockets(isUdp ? "udp" : "tcp", port)
-                .filter(words -> (isUdp || words[STATE].equals(LISTEN)) && at.test(address(words[LOCAL_ADDRESS])))
-                .toList();
+        List<ListeningSocket> found = ListeningSocket.all(isUdp).stream()
+                .filter(one -> one.port() == port && at.test(one.address())).toList();
         return found.isEmpty() ? null : holder(found);
     }
 
-    /** The kernel prints words of 32 bits in the host's order. Java's IPv4 sockets have mapped addresses. */
-    private static IpAddress address(String place) {
-        ByteBuffer bytes = ByteBuffer.allocate(place.indexOf(':') / 2).order(ByteOrder.nativeOrder());
-        for (int at = 0; bytes.hasRemaining(); at += 2 * Integer.BYTES) {
-            bytes.putInt(HexFormat.fromHexDigits(place, at, at + 2 * Integer.BYTES));
-        }
-        IpAddress address = IpAddress.of(bytes.array());
-        return address.isV6() && address.high() == 0 && address.low() >>> Integer.SIZE == 0xffff
-                ? new IpAddress(false, 0, address.low() & 0xffff_ffffL)
-                : address;
-    }
-
-    private static String holder(List<String[]> lines) {
-        Set<String> sockets = lines.stream().map(words -> "socket:[" + words[INODE] + "]").collect(Collectors.toSet());
-        if (sockets.isEmpty()) {
-            return "";
-        }
+    private static String holder(List<ListeningSocket> found) {
+        Set<String> sockets = found.stream().map(one -> "socket:[" + one.inode() + "]").collect(Collectors.toSet());
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[1-9]*")) {
             for (Path process : processes) {
                 if (holds(process, sockets)) {
@@ -154,20 +133,6 @@ public final class Processes {
             return "";
         }
         return "";
-    }
-
-    private static Stream<String[]> sockets(String protocol, int port) {
-        return Stream.of(protocol, protocol + "6").flatMap(table -> sockets(PROC.resolve("net").resolve(table), port));
-    }
-
-    private static Stream<String[]> sockets(Path table, int port) {
-        try {
-            String wanted = String.format(":%04X", port);
-            return Files.readAllLines(table).stream().map(line -> line.strip().split("\\s+"))
-                    .filter(words -> words.length > INODE && words[LOCAL_ADDRESS].endsWith(wanted));
-        } catch (IOException _) {
-            return Stream.of();
-        }
     }
 
     private static boolean holds(Path process, Set<String> sockets) {
