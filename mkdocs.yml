@@ -50,6 +50,7 @@ nav:
       - Offer services:
           - docs/guides/dns.md
           - docs/guides/https.md
+          - docs/guides/self-hosted.md
           - docs/guides/wake.md
       - Secure the mesh:
           - docs/guides/access.md

@@ -146,7 +146,8 @@ public final class KeySpecs {
     static final KeySpec.Many<HttpsSite> HTTPS = many("services.https",
             ValueType.parsed("a name with its target, such as \"wiki=localhost:3000\"", HttpsSite::parse), List.of(),
             "",
-            "Names that this host serves by HTTPS. `meshd expose --https` changes this list.");
+            "Names that this host serves by HTTPS. `meshd expose --https` changes this list. Its options follow "
+                    + "the target, as in \"wiki=localhost:3000+redirect\".");
     static final KeySpec.Many<String> CERTIFICATES = many("services.certificates",
             ValueType.parsed("a name such as \"wiki\"", HttpsSite::parseName), List.of(), "",
             "Names whose certificate files other programs use. `meshd cert` changes this list.");

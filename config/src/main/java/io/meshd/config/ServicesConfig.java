@@ -2,11 +2,12 @@ package io.meshd.config;
 
 import io.meshd.config.ports.HttpsSite;
 import io.meshd.config.ports.PortForward;
-import io.meshd.protocol.services.Advertisement;
+import io.meshd.protocol.services.AdvertisedSites;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -51,13 +52,23 @@ public record ServicesConfig(List<HttpsSite> https, List<String> certificates, @
     public static @Nullable String problem(List<HttpsSite> https, List<String> certificates,
             List<PortForward> exposed) {
         if (Stream.concat(https.stream().map(HttpsSite::name), certificates.stream()).distinct()
-                .count() > Advertisement.SITES_MAX) {
-            return "a host has certificates for at most " + Advertisement.SITES_MAX + " names";
+                .count() > AdvertisedSites.MAX) {
+            return "a host has certificates for at most " + AdvertisedSites.MAX + " names";
         }
         if (https.stream().map(HttpsSite::name).distinct().count() < https.size()) {
             return "the same name is given twice: remove one entry";
         }
+        if (https.stream().anyMatch(site -> site.has(HttpsSite.Option.REDIRECT))
+                && https.stream().anyMatch(site -> site.port() == HttpsSite.HTTP_PORT)) {
+            return "port 80 cannot both serve HTTPS and redirect to it: choose another port";
+        }
         return https.stream().flatMap(site -> exposed.stream().map(site::conflict)).filter(Objects::nonNull).findFirst()
                 .map(conflict -> conflict + ": remove one of the two").orElse(null);
+    }
+
+    public AdvertisedSites advertised(Predicate<HttpsSite> isFailing) {
+        return new AdvertisedSites(https.stream().map(
+                site -> new AdvertisedSites.Site(AdvertisedSites.hash(site.name()), site.port(), isFailing.test(site)))
+                .toList());
     }
 }

@@ -122,7 +122,8 @@ record ValueType<T>(String type, String expected, Function<JsonNode, Parsed<T>> 
         ArrayNode elements = JsonNodeFactory.instance.arrayNode();
         for (JsonNode element : node.isArray() ? node : List.of(node)) {
             if (element.isTextual() && !element.textValue().isBlank()) {
-                SEPARATORS.splitAsStream(FileText.strip(element.textValue())).forEach(elements::add);
+                SEPARATORS.splitAsStream(FileText.strip(element.textValue()).replaceAll(" ?= ?", "="))
+                        .forEach(elements::add);
             } else {
                 elements.add(element);
             }

@@ -49,7 +49,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
         return switch (this) {
             case Simple simple -> switch (simple) {
                 case STATUS, PEERS, ROUTES, EXITS, SESSIONS, COUNTERS, SNAPSHOT, NETCHECK, INVITATIONS, TRUST_ENTRIES,
-                        WATCH, CERTIFICATES ->
+                        WATCH, CERTIFICATES, TRY_SITES ->
                     true;
                 case RELOAD, READINESS, NEW_ROOT, STOP -> false;
             };
@@ -97,6 +97,8 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
         CERTIFICATES,
         /** Replaces the root, and asks for the same. */
         NEW_ROOT,
+        /** Tries the HTTPS sites of this host, and asks for the results. */
+        TRY_SITES,
         /** Stops the network, and the daemon if it is the first one. */
         STOP;
 
@@ -109,7 +111,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
         public Duration ownTime() {
             return switch (this) {
                 case NETCHECK -> DHT_LOOK_MAX;
-                case CERTIFICATES, NEW_ROOT -> SERVICES_MAX;
+                case CERTIFICATES, NEW_ROOT, TRY_SITES -> SERVICES_MAX;
                 case RELOAD -> RELOAD_MAX;
                 default -> Duration.ZERO;
             };

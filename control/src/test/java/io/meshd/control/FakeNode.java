@@ -5,6 +5,7 @@ import io.meshd.config.Invited;
 import io.meshd.control.server.LogFeed;
 import io.meshd.control.server.NodeControl;
 import io.meshd.control.services.CertificatesReport;
+import io.meshd.control.services.SiteTrialsReport;
 import io.meshd.control.services.SitesReport;
 import io.meshd.control.services.WakeReport;
 import io.meshd.control.trust.KeyRenewalReport;
@@ -209,7 +210,7 @@ public final class FakeNode implements NodeControl {
             case DecideRequest decide -> decide(decide);
             case DeviceRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no devices");
             case PolicyRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no policy");
-            case ControlRequest.Sites _ -> new SitesReport(List.of("https://wiki.mesh"));
+            case ControlRequest.Sites _ -> new SitesReport(List.of("https://wiki.mesh"), List.of(), null);
             case ControlRequest.Wake(String name) ->
                 new WakeReport(name, null, false, List.of("alpha"), List.of(), List.of(), List.of());
             case ControlRequest.DecisionLogs(var host) -> decisions(host);
@@ -246,7 +247,8 @@ public final class FakeNode implements NodeControl {
             case INVITATIONS -> invitations();
             case TRUST_ENTRIES -> new TrustReport(List.of());
             case WATCH -> new WatchReport(THEN, status(), peers(), routes(), exits());
-            case CERTIFICATES, NEW_ROOT -> new CertificatesReport(null, List.of(), List.of(), List.of());
+            case CERTIFICATES, NEW_ROOT -> new CertificatesReport(null, List.of(), List.of(), List.of(), null, null);
+            case TRY_SITES -> new SiteTrialsReport(List.of());
             case STOP -> Map.of("stopping", true);
         };
     }

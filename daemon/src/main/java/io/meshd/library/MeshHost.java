@@ -225,7 +225,7 @@ public final class MeshHost implements AutoCloseable {
                 .orElse(null);
         PublicKey key = party == null ? null : party.key();
         if (party == null || key == null) {
-            return now.trust().peers().stream().filter(peer -> now.config().addressesOf(peer).contains(wanted))
+            return now.trust().peers().stream().filter(peer -> now.addressesOf(peer.tunnelKey()).contains(wanted))
                     .findFirst().map(peer -> new MeshPeer(peer.name(), Set.of()));
         }
         TrustedPeer trusted = now.trust().peer(key);

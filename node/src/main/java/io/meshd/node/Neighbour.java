@@ -19,7 +19,7 @@ import io.meshd.protocol.RecordExtension;
 import io.meshd.protocol.fragment.Fragmenter;
 import io.meshd.protocol.fragment.Reassembler;
 import io.meshd.protocol.ip.AddressMapping;
-import io.meshd.protocol.services.Advertisement;
+import io.meshd.protocol.services.AdvertisedSites;
 import io.meshd.protocol.services.WakeTarget;
 import io.meshd.protocol.time.AmplificationLimit;
 import io.meshd.protocol.time.Deadlines;
@@ -87,7 +87,7 @@ public final class Neighbour {
     public final TokenBucket contactLimit = new TokenBucket(32, 16);
 
     /** Limits its frames for the host, which cost signatures or broadcasts. A host asks for all its names at once. */
-    final TokenBucket hostLimit = TokenBucket.oneEach(500_000_000L, 4 * Advertisement.SITES_MAX);
+    final TokenBucket hostLimit = TokenBucket.oneEach(500_000_000L, 4 * AdvertisedSites.MAX);
     /** Whether connections to it wait while it is off. Read by the reader threads. */
     public volatile boolean isWokenByConnection;
     /** Whether packets to it are lost. */

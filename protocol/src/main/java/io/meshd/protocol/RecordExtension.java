@@ -33,8 +33,12 @@ public final class RecordExtension {
     private static final int RELEASE_BYTES = 10;
     /** See {@link WakeTarget}. */
     public static final int WAKE = 5;
-    /** See {@link Advertisement}. */
+    /** See {@link AdvertisedSites}. */
     public static final int SITES = 6;
+    /** See {@link Advertisement#addresses}. */
+    public static final int ADDRESSES = 7;
+    /** See {@link AdvertisedSites}. */
+    public static final int FAILING_SITES = 8;
     private static final int FIELD_BYTES_MAX = 255;
 
     private RecordExtension() {}

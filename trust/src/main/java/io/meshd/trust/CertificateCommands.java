@@ -50,6 +50,15 @@ public final class CertificateCommands {
                 : RootChoice.of(mesh.replay()).after(logs.relatives(mesh).map(LoggedMesh::replay));
     }
 
+    /** A host whose only peers are its devices begins a mesh for their sake, as with its first invitation. */
+    public static boolean beginMesh(TrustKeeper keeper, LocalTrust local) throws DecisionRefused {
+        boolean begins = keeper.meshes.home() == null && local.members().isEmpty();
+        if (begins) {
+            Founding.beginOwn(keeper, local);
+        }
+        return begins;
+    }
+
     /** Makes a root for this host's domain. */
     public MeshRoot newRoot(RandomGenerator random) throws DecisionRefused {
         policy.requireAdministrator();

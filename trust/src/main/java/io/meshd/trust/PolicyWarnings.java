@@ -38,6 +38,11 @@ final class PolicyWarnings {
             return List.of();
         }
         List<String> warnings = new ArrayList<>(losses(mesh.replay()));
+        if (keeper.meshes.isOwn(mesh) && !mesh.equals(keeper.meshes.home())) {
+            warnings.add("this host still uses its own rules, names and root certificate, because the mesh that it "
+                    + "has joined has no rules. The first rule there replaces them all: take over what you need from "
+                    + "`meshd policy show`, and run `meshd allow` on an administrator");
+        }
         Instant upgraded = keeper.memory.upgraded;
         if (!keeper.memory.corrected.isEmpty() && upgraded != null && TrustWarnings.isLately(upgraded, local.now())) {
             warnings.add("the upgrade has closed what an administrator had closed, and a decision at the same time had "

@@ -47,14 +47,12 @@ public record PortForward(Port port, HostPort target) {
         };
     }
 
-    /** Whether both lead to the same service, as far as their texts tell. */
-    public boolean hasTargetOf(PortForward other) {
-        return port.isUdp == other.port.isUdp && target.port() == other.target.port()
-                && (target.host().equals(other.target.host()) || (isLocal() && other.isLocal()));
-    }
-
     /** Whether the target is on loopback. */
     public boolean isLocal() {
+        return isLocal(target);
+    }
+
+    static boolean isLocal(HostPort target) {
         IpAddress address = target.address();
         return address == null ? target.host().equals(LOCALHOST) : address.toInetAddress().isLoopbackAddress();
     }

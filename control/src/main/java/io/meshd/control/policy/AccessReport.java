@@ -9,13 +9,15 @@ import java.util.Objects;
  * @param closed whether the mesh has rules; else everything may pass
  * @param pairs  one for each sender and receiver that the two mean, up to 200
  * @param obstacles why no rule helps, such as an expiry
+ * @param notes what else may keep a connection from working
  */
 public record AccessReport(String from, String to, String ports, boolean closed, List<Pair> pairs,
-        List<String> obstacles) {
+        List<String> obstacles, List<String> notes) {
 
     public AccessReport {
         // A daemon of version 0.2.0 reports none.
         obstacles = Objects.requireNonNullElse(obstacles, List.of());
+        notes = Objects.requireNonNullElse(notes, List.of());
     }
 
     /**

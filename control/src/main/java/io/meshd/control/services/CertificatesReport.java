@@ -15,9 +15,11 @@ import org.jspecify.annotations.Nullable;
  *                    may have more rights than the daemon
  * @param formerRoots their IDs
  * @param names       those that the log gives this host
+ * @param filesProblem why the operator's own certificate cannot be read
+ * @param rootProblem why the root should be replaced
  */
 public record CertificatesReport(@Nullable String root, List<String> formerRoots, List<String> names,
-        List<Certificate> certificates) {
+        List<Certificate> certificates, @Nullable String filesProblem, @Nullable String rootProblem) {
 
     /** {@code host} is the name with its domain. {@code expires} is null while there is no certificate. */
     public record Certificate(String name, String host, @Nullable Instant expires, @Nullable String problem) {}

@@ -81,6 +81,7 @@ public final class ConfigurationSources implements AutoCloseable {
     private final InstantSource clock;
     private final KnownPeers known;
     private final DeviceNames names = new DeviceNames();
+    private final PeerAddresses peerAddresses = new PeerAddresses();
 
     private @Nullable TrustWatcher watcher;
     private volatile boolean isDhtTried;
@@ -91,6 +92,11 @@ public final class ConfigurationSources implements AutoCloseable {
         this.loader = loader;
         this.clock = clock;
         this.known = KnownPeers.of(home);
+    }
+
+    /** What later snapshots know from the records of peers. */
+    public PeerAddresses peerAddresses() {
+        return peerAddresses;
     }
 
     /** Whether the command line forbids an interface. */
@@ -205,12 +211,13 @@ public final class ConfigurationSources implements AutoCloseable {
                 capabilities(config) | (dht == null ? 0 : Capability.DHT)
                         | (isFallbackRelay ? Capability.FALLBACK_RELAY : 0),
                 relaySettings(config), Release.parse(Version.text()));
-        Parties parties = MeshParties.of(policy, config, self, trust, grants);
+        Map<TunnelKey, List<IpAddress>> addresses = peerAddresses.of(config, trust, grants);
+        Parties parties = MeshParties.of(policy, config, self, trust, grants, addresses);
         NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),
                 config.nat().stunServers(), config.policy().allowSignalingUpgrade(),
                 MeshParties.access(policy, parties, self, isExit), dht, map.withdrawn().of(self),
                 forwardedDevices(setup, trust));
-        return new Snapshot(setup, reading, trust, node, map, parties, overlays,
+        return new Snapshot(setup, reading, trust, node, map, addresses, parties, overlays,
                 ExitGrants.of(config, setup.store(), ExitGrants.read(home.state().resolve(StateFiles.EXITS))),
                 Stream.concat(warnings.stream().map(Warning::of),
                         PolicyChecks.warnings(map, parties, trust, self, config.names().domain(), clock.instant())

@@ -35,8 +35,9 @@ public final class MeshParties {
 
     private MeshParties() {}
 
-    /** {@code grants} are those of this host's peers. */
-    public static Parties of(MeshPolicy mesh, Config config, PublicKey self, Trust trust, List<PeerGrant> grants) {
+    /** {@code grants} and {@code addresses} are those of this host's peers. */
+    public static Parties of(MeshPolicy mesh, Config config, PublicKey self, Trust trust, List<PeerGrant> grants,
+            Map<TunnelKey, List<IpAddress>> addresses) {
         Map<TunnelKey, List<Prefix>> owned = new HashMap<>();
         grants.forEach(grant -> owned.put(grant.tunnelKey(), grant.prefixes()));
         Map<PublicKey, List<Prefix>> devices = new HashMap<>();
@@ -61,7 +62,9 @@ public final class MeshParties {
                     ? all.stream().filter(prefix -> prefix.equals(Prefix.host(prefix.address()))).toList()
                     : (key.equals(self)
                             ? config.interfaceAddresses(self).stream().map(InterfaceAddress::address)
-                            : peer == null ? Stream.<IpAddress>empty() : config.addressesOf(peer).stream())
+                            : peer == null
+                                    ? Stream.<IpAddress>empty()
+                                    : addresses.getOrDefault(peer.tunnelKey(), List.of()).stream())
                             .map(Prefix::host).filter(address -> !ofDevices.contains(address)).toList();
             members.add(member.at(own, all.stream().filter(
                     prefix -> Parties.isNetwork(prefix) && !own.contains(prefix)

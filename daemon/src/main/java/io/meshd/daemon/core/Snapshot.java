@@ -40,13 +40,14 @@ import org.jspecify.annotations.Nullable;
  * @param node     settings of the node; on an open node with the keys that only seeds name, which own nothing until they
  *                 have sent their node record
  * @param map      what the administrators have decided
+ * @param addresses see {@link PeerAddresses}
  * @param parties  the members of the mesh with their addresses
  * @param overlays the node's addresses on the interface
  * @param exits    the default routes that the operator grants
  * @param warnings problems that the operator should know
  */
 public record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan node, TrustMap map,
-        Parties parties, List<Overlay> overlays,
+        Map<TunnelKey, List<IpAddress>> addresses, Parties parties, List<Overlay> overlays,
         ExitGrants exits, List<Warning> warnings) {
     public Snapshot {
         overlays = List.copyOf(overlays);
@@ -108,8 +109,7 @@ public record Snapshot(Setup setup, TrustReading reading, Trust trust, NodePlan 
 
     /** The addresses of a peer in the mesh; empty for an unknown peer. */
     public List<IpAddress> addressesOf(TunnelKey key) {
-        TrustedPeer peer = trust.peer(key);
-        return peer == null ? List.of() : config().addressesOf(peer);
+        return addresses.getOrDefault(key, List.of());
     }
 
     /** The mesh's address ranges, at which a host cannot be reached from outside the mesh. */

@@ -3,6 +3,7 @@ package io.meshd.daemon.host;
 import io.meshd.config.Config;
 import io.meshd.config.NameConflicts;
 import io.meshd.daemon.core.Overlay;
+import io.meshd.daemon.core.PeerAddresses;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.discovery.Seed;
 import io.meshd.discovery.SeedText;
@@ -10,10 +11,8 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
-import io.meshd.identity.PrefixMapping;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
-import io.meshd.identity.TrustedPeer;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.ForwardedDomains;
 import io.meshd.netio.dns.MeshZone;
@@ -67,7 +66,7 @@ public final class MeshZones {
             }
         }
         return snapshot.trust().peers().stream().map(peer -> new MeshZone.Host(
-                others.getOrDefault(peer.name(), peer.name()), snapshot.config().addressesOf(peer))).toList();
+                others.getOrDefault(peer.name(), peer.name()), snapshot.addressesOf(peer.tunnelKey()))).toList();
     }
 
     /** The devices of other hosts, unless a host has their name. */
@@ -112,20 +111,13 @@ public final class MeshZones {
 
     /** Returns where this host sees an address behind a gateway. A network without a mapping comes first. */
     private static IpAddress seen(Trust trust, IpAddress address) {
-        for (TrustedPeer gateway : trust.peers()) {
-            for (PrefixMapping mapping : gateway.entry().traffic().mappings()) {
-                if (mapping.there().contains(address) && Stream
-                        .concat(trust.ownPrefixes().stream(),
-                                trust.peers().stream().flatMap(peer -> peer.prefixes().stream()))
-                        .noneMatch(prefix -> Parties.isNetwork(prefix) && prefix.contains(address))) {
-                    IpAddress there = mapping.there().address();
-                    IpAddress here = mapping.here().address();
-                    return new IpAddress(address.isV6(), address.high() ^ there.high() ^ here.high(),
-                            address.low() ^ there.low() ^ here.low());
-                }
-            }
-        }
-        return address;
+        boolean isUnmapped = Stream
+                .concat(trust.ownPrefixes().stream(), trust.peers().stream().flatMap(peer -> peer.prefixes().stream()))
+                .anyMatch(prefix -> Parties.isNetwork(prefix) && prefix.contains(address));
+        return isUnmapped
+                ? address
+                : trust.peers().stream().map(gateway -> PeerAddresses.seen(gateway, address))
+                        .filter(here -> !here.equals(address)).findFirst().orElse(address);
     }
 
     /** The policy's domains, without those that belong to the meshes of this host. */

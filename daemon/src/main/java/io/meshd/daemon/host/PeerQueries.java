@@ -1,6 +1,5 @@
 package io.meshd.daemon.host;
 
-import io.meshd.config.Config;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Faults;
 import io.meshd.daemon.core.Overlay;
@@ -59,9 +58,9 @@ final class PeerQueries implements Part, AutoCloseable {
 
     @Override
     public void follow(Snapshot snapshot) {
-        Config config = snapshot.config();
+
         List<Overlay> own = accepted.apply(snapshot.overlays());
-        peers = snapshot.trust().peers().stream().flatMap(peer -> config.addressesOf(peer).stream())
+        peers = snapshot.trust().peers().stream().flatMap(peer -> snapshot.addressesOf(peer.tunnelKey()).stream())
                 .collect(Collectors.toUnmodifiableSet());
         members = snapshot.parties().members().stream().flatMap(member -> member.addresses().stream())
                 .map(Prefix::address).collect(Collectors.toUnmodifiableSet());

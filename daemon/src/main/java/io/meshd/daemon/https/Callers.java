@@ -28,6 +28,10 @@ final class Callers {
     /** {@code name} is null for a machine behind a gateway, and for a peer that the administrators do not know. */
     record Caller(IpAddress address, @Nullable String name, Set<String> groups) {
 
+        static Caller unnamed(IpAddress address) {
+            return new Caller(address, null, Set.of());
+        }
+
         /** Whether it still is all that a service was told. */
         boolean covers(Caller before) {
             return (before.name == null || before.name.equals(name)) && groups.containsAll(before.groups);
@@ -50,6 +54,10 @@ final class Callers {
                         .flatMap(peer -> peer.prefixes().stream()).toList());
     }
 
+    boolean isThisHost(IpAddress address) {
+        return own.contains(address);
+    }
+
     boolean allows(IpAddress from, HttpsSite site) {
         return own.contains(from)
                 || own.stream()
@@ -60,7 +68,7 @@ final class Callers {
     Caller at(IpAddress address) {
         Party member = members.get(address);
         return member == null
-                ? new Caller(address, null, Set.of())
+                ? Caller.unnamed(address)
                 : new Caller(address, member.name(), policy.groupsOf(member));
     }
 }

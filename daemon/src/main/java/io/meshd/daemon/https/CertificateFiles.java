@@ -4,12 +4,14 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.OutdatedKeys;
 import io.meshd.daemon.stream.ServerCertificate;
 import io.meshd.identity.Bytes;
 import io.meshd.trust.certificates.CertificateKey;
 import io.meshd.trust.certificates.CertificateRequests;
 import io.meshd.trust.certificates.MeshRoot;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.security.interfaces.ECPrivateKey;
@@ -19,11 +21,13 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The files NAME.crt and NAME.key. A renewal keeps the key, so that a reader never gets two that do not match. */
+/** The files NAME.crt and NAME.key. A renewal keeps the key, so that a reader never gets two that do not match.
+ * A new root or a new key of the host replaces it, because an old backup has it. */
 final class CertificateFiles implements CertificateRequests.Store {
 
     private final Path directory;
-    private final Map<String, CertificateKey> keys = new HashMap<>();
+    private final Map<String, CertificateKey> asked = new HashMap<>();
+    private final Map<String, CertificateKey> newKeys = new HashMap<>();
     private final Map<String, WatchedCertificate> watched = new HashMap<>();
 
     CertificateFiles(Path directory) {
@@ -48,17 +52,23 @@ final class CertificateFiles implements CertificateRequests.Store {
     }
 
     @Override
-    public Bytes key(String name) {
-        return secret(name).point();
+    public Bytes key(String name, @Nullable MeshRoot root) {
+        ServerCertificate present = root == null || expires(name, root) == null || isKeyOutdated(name)
+                ? null
+                : read(name);
+        CertificateKey kept = present != null && present.key() instanceof ECPrivateKey key
+                ? CertificateKey.of(key.getS())
+                : null;
+        CertificateKey key = kept != null
+                ? kept
+                : newKeys.computeIfAbsent(name, _ -> CertificateKey.generate(new SecureRandom()));
+        asked.put(name, key);
+        return key.point();
     }
 
-    private CertificateKey secret(String name) {
-        ServerCertificate present = read(name);
-        return keys.computeIfAbsent(name, _ -> Objects.requireNonNullElseGet(
-                present != null && present.key() instanceof ECPrivateKey key
-                        ? CertificateKey.of(key.getS())
-                        : null,
-                () -> CertificateKey.generate(new SecureRandom())));
+    @Override
+    public boolean isKeyOutdated(String name) {
+        return Files.exists(OutdatedKeys.marker(keyFile(name)));
     }
 
     @Override
@@ -73,9 +83,11 @@ final class CertificateFiles implements CertificateRequests.Store {
 
     @Override
     public void save(String name, String chain) throws IOException {
-        AtomicFile.writeWithoutReserve(keyFile(name), secret(name).pem().getBytes(US_ASCII), Access.SECRET);
+        AtomicFile.writeWithoutReserve(keyFile(name), Objects.requireNonNull(asked.get(name)).pem().getBytes(US_ASCII),
+                Access.SECRET);
         AtomicFile.writeWithoutReserve(chainFile(name), chain.getBytes(US_ASCII), Access.SECRET);
-        keys.remove(name);
+        Files.deleteIfExists(OutdatedKeys.marker(keyFile(name)));
+        newKeys.remove(name);
         watched.remove(name);
     }
 }

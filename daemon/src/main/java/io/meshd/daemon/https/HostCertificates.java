@@ -41,6 +41,14 @@ final class HostCertificates {
         this.context = context;
     }
 
+    void beginMeshIfAlone() {
+        try {
+            trust.beginMeshIfAlone();
+        } catch (ControlException e) {
+            context.log().event("cannot issue certificates: " + e.getMessage(), Duration.ofMinutes(10));
+        }
+    }
+
     /** Asks for those of these names that are due. */
     void renew(Snapshot now, Set<String> names) {
         PublicKey self = now.identity().publicKey();

@@ -1,5 +1,6 @@
 package io.meshd.daemon.https;
 
+import io.meshd.config.ports.HttpsSite;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -50,6 +51,11 @@ final class HttpsConnection extends ApplicationProtocolNegotiationHandler {
         this.site = site;
     }
 
+    static Http2Settings settings() {
+        return Http2Settings.defaultSettings().maxConcurrentStreams(STREAMS_MAX).maxHeaderListSize(HEAD_BYTES_MAX)
+                .initialWindowSize(STREAM_WINDOW_BYTES);
+    }
+
     static HttpDecoderConfig limits() {
         return new HttpDecoderConfig().setMaxInitialLineLength(HEAD_BYTES_MAX).setMaxHeaderSize(HEAD_BYTES_MAX)
                 .setMaxChunkSize(Integer.MAX_VALUE);
@@ -68,9 +74,7 @@ final class HttpsConnection extends ApplicationProtocolNegotiationHandler {
                 .decoderEnforceMaxRstFramesPerWindow(2_000, 10)
                 // Each frame of a refused upload that is still on its way draws a reset.
                 .encoderEnforceMaxRstFramesPerWindow(10_000, 10)
-                .initialSettings(Http2Settings.defaultSettings().maxConcurrentStreams(STREAMS_MAX)
-                        .maxHeaderListSize(HEAD_BYTES_MAX)
-                        .initialWindowSize(STREAM_WINDOW_BYTES))
+                .initialSettings(settings())
                 .build(),
                 new FrameCounter(), new Http2MultiplexHandler(new ChannelInitializer<Http2StreamChannel>() {
                     @Override
@@ -124,12 +128,16 @@ final class HttpsConnection extends ApplicationProtocolNegotiationHandler {
     }
 
     Callers.Caller caller() {
-        return server.callers().at(client.address);
+        return client.isContainer ? Callers.Caller.unnamed(client.address) : server.callers().at(client.address);
     }
 
     /** Counts a request until it has {@link #ended}, unless it is refused. */
     ProxyHeads.@Nullable Refusal admit(ProxyExchange exchange) {
-        if (!server.callers().allows(client.address, site.config())) {
+        if (client.isContainer && !site.config().has(HttpsSite.Option.CONTAINERS)) {
+            return new ProxyHeads.Refusal(HttpResponseStatus.FORBIDDEN,
+                    "To admit the containers of this host, expose " + site.config().name() + " with --containers.");
+        }
+        if (!client.isContainer && !server.callers().allows(client.address, site.config())) {
             return new ProxyHeads.Refusal(HttpResponseStatus.FORBIDDEN, "No rule of the mesh lets "
                     + Objects.requireNonNullElse(caller().name(), client.address.toString()) + " reach "
                     + site.config().name() + ".");

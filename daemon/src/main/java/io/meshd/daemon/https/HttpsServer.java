@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.meshd.config.UserspaceConfig;
 import io.meshd.config.ports.HttpsSite;
 import io.meshd.config.ports.PortForward;
-import io.meshd.daemon.proxy.HostDialer;
+import io.meshd.daemon.proxy.Visitor;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.netty.bootstrap.ServerBootstrap;
@@ -25,16 +25,13 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.AbstractSniHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
-import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -44,8 +41,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -67,8 +62,6 @@ final class HttpsServer implements AutoCloseable {
     private static final long BUFFER_BYTES_MAX = 96L << 20;
     /** The same for decoded headers and frames, which can take forty times their size on the wire. */
     private static final long OBJECT_BYTES_MAX = 48L << 20;
-    /** The kernel would keep 4 MiB of each upload that a service does not read. */
-    private static final int SEND_BUFFER_BYTES = 256 << 10;
     private static final int HELLO_BYTES_MAX = 16 << 10;
     private static final long HELLO_MILLIS_MAX = 30_000;
     /** The request that has woken this host comes before the log and the certificates are read. It waits this long. */
@@ -81,8 +74,9 @@ final class HttpsServer implements AutoCloseable {
             new DefaultThreadFactory("meshd-https", true), NioIoHandler.newFactory());
     /** One arena of each kind, with chunks of 1 MiB. */
     private final PooledByteBufAllocator buffers = new PooledByteBufAllocator(true, 1, 1, 8_192, 7, 0, 0, false);
-    private final HostDialer dialer = new HostDialer();
-    private final Function<InetSocketAddress, @Nullable InetAddress> peers;
+    private final ServiceConnector connector = new ServiceConnector(loop, buffers, this::isOwnPort);
+    private final Services services;
+    private final Function<InetSocketAddress, @Nullable Visitor> peers;
     private final Consumer<String> warnings;
     /** By their ports in the mesh. */
     private final Map<Integer, Channel> listeners = new TreeMap<>();
@@ -95,9 +89,19 @@ final class HttpsServer implements AutoCloseable {
     /** Closed connections return their buffers in later tasks. Until then, nobody else must pay for them. */
     private boolean isFreeing;
 
+    /** What the daemon knows about the services. Called on the server's thread. */
+    interface Services {
+        /** Whether requests should wait, because the host has just started and the service has not answered yet. */
+        boolean isStarting(HttpsSite site);
+
+        /** A request has not reached the service. */
+        void failed(HttpsSite site);
+    }
+
     /** One connection, from its first byte on. */
     final class Client extends ChannelInboundHandlerAdapter {
         final IpAddress address;
+        final boolean isContainer;
         final Set<ProxyExchange> exchanges = new HashSet<>();
         int idleRounds;
         private final Channel channel;
@@ -106,9 +110,10 @@ final class HttpsServer implements AutoCloseable {
         private long objectBytes;
         private @Nullable ServedSite site;
 
-        Client(Channel channel, IpAddress address) {
+        Client(Channel channel, Visitor visitor) {
             this.channel = channel;
-            this.address = address;
+            this.address = IpAddress.of(visitor.address());
+            this.isContainer = visitor.isContainer();
         }
 
         private int weight() {
@@ -149,7 +154,9 @@ final class HttpsServer implements AutoCloseable {
     }
 
     /** {@code peers} tells for whom an exposed port has made a connection; other local programs are refused. */
-    HttpsServer(Callers callers, Function<InetSocketAddress, @Nullable InetAddress> peers, Consumer<String> warnings) {
+    HttpsServer(Callers callers, Function<InetSocketAddress, @Nullable Visitor> peers, Services services,
+            Consumer<String> warnings) {
+        this.services = services;
         this.callers = callers;
         this.peers = peers;
         this.warnings = warnings;
@@ -157,6 +164,15 @@ final class HttpsServer implements AutoCloseable {
             client.idleRounds = client.exchanges.isEmpty() ? client.idleRounds + 1 : 0;
             return client.idleRounds > IDLE_ROUNDS_MAX;
         }), ROUND_SECONDS, ROUND_SECONDS, TimeUnit.SECONDS);
+    }
+
+    ServiceConnector connector() {
+        return connector;
+    }
+
+    private boolean isOwnPort(InetSocketAddress at) {
+        return callers.isThisHost(IpAddress.of(at.getAddress()))
+                && configured.stream().anyMatch(site -> site.port() == at.getPort());
     }
 
     Callers callers() {
@@ -167,7 +183,7 @@ final class HttpsServer implements AutoCloseable {
     void follow(Callers now) {
         Callers before = callers;
         callers = now;
-        loop.execute(() -> cut(client -> client.site != null && !client.exchanges.isEmpty()
+        loop.execute(() -> cut(client -> client.site != null && !client.isContainer && !client.exchanges.isEmpty()
                 && !(now.allows(client.address, client.site.config())
                         && now.at(client.address).covers(before.at(client.address)))));
     }
@@ -183,7 +199,8 @@ final class HttpsServer implements AutoCloseable {
         configured = now;
         List<PortForward> exposed = new ArrayList<>();
         // A listener stays, because another program could take its port while that is still exposed.
-        for (int port : now.stream().mapToInt(HttpsSite::port).distinct().toArray()) {
+        for (int port : now.stream().flatMap(site -> site.ports().stream()).mapToInt(PortForward.Port::number)
+                .distinct().toArray()) {
             Channel listener = listeners.containsKey(port) ? listeners.get(port) : listen(port);
             listeners.put(port, listener);
             exposed.add(new PortForward(new PortForward.Port(false, port),
@@ -209,18 +226,22 @@ final class HttpsServer implements AutoCloseable {
     }
 
     private void accept(Channel channel, int port) {
-        InetAddress peer = peers.apply((InetSocketAddress) channel.remoteAddress());
-        if (peer == null || !hasRoom(IpAddress.of(peer))) {
+        Visitor peer = peers.apply((InetSocketAddress) channel.remoteAddress());
+        if (peer == null || !hasRoom(IpAddress.of(peer.address()))) {
             channel.close();
             return;
         }
-        Client client = new Client(channel, IpAddress.of(peer));
+        Client client = new Client(channel, peer);
         clients.add(client);
         channel.closeFuture().addListener(_ -> {
             allObjectBytes -= client.objectBytes;
             client.forgetIfDone();
         });
-        channel.pipeline().addLast(client, new SiteChoice(client, port));
+        if (configured.stream().anyMatch(site -> site.port() == port)) {
+            channel.pipeline().addLast(client, new SiteChoice(client, port));
+        } else {
+            channel.pipeline().addLast(client, new HttpServerCodec(), new HttpRedirect(() -> sites));
+        }
     }
 
     /** Chooses the site by the name in the ClientHello. */
@@ -330,33 +351,29 @@ final class HttpsServer implements AutoCloseable {
 
     /** Connects to the service of a site, and calls back on the server's thread. The channel does not read yet. */
     void connect(ServedSite site, Client client, Consumer<Channel> onSuccess, Consumer<String> onFailure) {
-        HostPort target = site.config().target();
         limitBuffers();
         client.connecting++;
-        CompletableFuture.supplyAsync(() -> dial(target), Thread::startVirtualThread)
-                .whenCompleteAsync((socket, failure) -> {
-                    client.connecting--;
-                    client.forgetIfDone();
-                    if (failure == null) {
-                        Channel channel = new NioSocketChannel(socket);
-                        channel.config().setAllocator(buffers).setAutoRead(false).setOption(ChannelOption.SO_SNDBUF,
-                                SEND_BUFFER_BYTES);
-                        loop.register(channel).addListener(_ -> onSuccess.accept(channel));
-                    } else {
-                        String problem = site.host() + " cannot reach its service at " + target + ": "
-                                + failure.getMessage();
-                        warnings.accept(problem);
-                        onFailure.accept(problem);
-                    }
-                }, loop);
+        whenStarted(site.config(), client, () -> {
+            Future<Channel> made = connector.connect(site.config());
+            made.addListener(_ -> {
+                client.connecting--;
+                client.forgetIfDone();
+                if (made.isSuccess()) {
+                    onSuccess.accept(made.getNow());
+                } else {
+                    services.failed(site.config());
+                    onFailure.accept(site.host() + " cannot reach its service at " + site.config().target() + ": "
+                            + made.cause().getMessage());
+                }
+            });
+        });
     }
 
-    private SocketChannel dial(HostPort target) {
-        try {
-            return dialer.connect(target, () -> SocketChannel.open().socket()).getChannel();
-        } catch (IOException e) {
-            throw new CompletionException(e instanceof UnknownHostException ? "the name is unknown" : e.getMessage(),
-                    e);
+    private void whenStarted(HttpsSite site, Client client, Runnable work) {
+        if (client.channel.isOpen() && services.isStarting(site)) {
+            loop.schedule(() -> whenStarted(site, client, work), LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        } else {
+            work.run();
         }
     }
 

@@ -6,6 +6,7 @@ import io.meshd.config.files.TrustedRoots;
 import io.meshd.config.ports.HttpsSite;
 import io.meshd.control.ControlException;
 import io.meshd.control.services.CertificatesReport;
+import io.meshd.control.services.SiteTrialsReport;
 import io.meshd.control.services.SitesReport;
 import io.meshd.daemon.core.DaemonContext;
 import io.meshd.daemon.core.NodeLink;
@@ -17,35 +18,41 @@ import io.meshd.daemon.stream.ServerCertificate;
 import io.meshd.daemon.trust.TrustService;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
+import io.meshd.identity.ServiceRules;
+import io.meshd.netio.host.ListeningSocket;
+import io.meshd.node.MeshNode;
 import io.meshd.protocol.Frame;
-import io.meshd.protocol.NodeRecord;
 import io.meshd.trust.CertificateCommands;
+import io.meshd.trust.TrustMap;
 import io.meshd.trust.certificates.MeshRoot;
-import io.meshd.trust.policy.Party;
 import io.meshd.trust.replay.RootChoice;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps certificates and sites as the configuration and the log say. Thread-safe: its own thread does the work. */
 public final class HttpsService implements Part {
 
-    private static final Duration OWN_WARNED_BEFORE = Duration.ofDays(14);
     private static final Duration EVENT_AGAIN = Duration.ofMinutes(1);
+    private static final int LISTENERS_SECONDS = 10;
+    private static final long TRIALS_SECONDS_MAX = 20;
 
     private final DaemonContext context;
     private final Supplier<Snapshot> snapshot;
@@ -54,18 +61,18 @@ public final class HttpsService implements Part {
     private final PartThread thread;
     private final @Nullable ConfiguredPorts ports;
     private final HostCertificates certificates;
+    private final NameCertificates names;
+    private final SiteHealth health;
     private final Map<ServerCertificate, SslContext> contexts = new WeakHashMap<>();
-    private @Nullable WatchedCertificate own;
     private @Nullable List<TrustedRoots.Entry> trusted;
     private List<ServedSite> served = List.of();
     private List<String> warnings = List.of();
-    /** Made for the first site. Guarded by this. */
-    private @Nullable HttpsServer server;
+    private List<ListeningSocket> listeners = List.of();
+    private volatile Set<HttpsSite> working = Set.of();
+    /** Made for the first site. Changes are guarded by this. */
+    private volatile @Nullable HttpsServer server;
     private boolean isClosed;
-    private boolean isEvenSecond;
-
-    /** A name of the configuration, with the certificate that it has now. */
-    private record Named(String name, String host, @Nullable ServerCertificate certificate, @Nullable String problem) {}
+    private long seconds;
 
     /** {@code ports} is null on a host that has neither an interface nor user space. */
     public HttpsService(DaemonContext context, Supplier<Snapshot> snapshot, TrustService trust,
@@ -77,6 +84,9 @@ public final class HttpsService implements Part {
         this.thread = new PartThread("meshd-certs", "certificates were handled", context.faults());
         this.ports = ports;
         this.certificates = new HostCertificates(context, trust, node);
+        this.names = new NameCertificates(context.clock(), certificates);
+        this.health = new SiteHealth(snapshot.get().config().services().https(), context.bootClock()::bootNanos,
+                this::updateSoon);
     }
 
     /** Opens the ports and applies the newest policy, without waiting for files. At the start, no packet has come yet. */
@@ -87,7 +97,8 @@ public final class HttpsService implements Part {
         }
         Callers callers = Callers.of(now);
         if (server == null) {
-            server = new HttpsServer(callers, ports::httpsPeer, text -> context.log().event(text, EVENT_AGAIN));
+            server = new HttpsServer(callers, ports::httpsVisitor, health,
+                    text -> context.log().event(text, EVENT_AGAIN));
         }
         server.follow(callers);
         try {
@@ -100,14 +111,21 @@ public final class HttpsService implements Part {
     @Override
     public void follow(Snapshot now) {
         enforce(now);
+        advertise();
         updateSoon();
     }
 
     @Override
     public void tick(boolean retries) {
         ServicesConfig config = snapshot.get().config().services();
-        isEvenSecond = !isEvenSecond;
-        if (retries || (isEvenSecond && !(config.https().isEmpty() && config.certificates().isEmpty()))) {
+        seconds++;
+        if (seconds % LISTENERS_SECONDS == 1 && !config.https().isEmpty()) {
+            thread.later(health, () -> listeners = ListeningSocket.all(false));
+        }
+        if (retries) {
+            thread.later(TrustedRoots.class, () -> trusted = null);
+        }
+        if (retries || (seconds % 2 == 0 && !(config.https().isEmpty() && config.certificates().isEmpty()))) {
             updateSoon();
         }
     }
@@ -134,120 +152,128 @@ public final class HttpsService implements Part {
         return certificates();
     }
 
-    /** The sites of the whole mesh; see {@link SiteLinks#of}. */
-    public SitesReport sites(@Nullable IpAddress looker) throws ControlException, InterruptedException {
+    /** The sites of the whole mesh; see {@link SiteDirectory}. */
+    public SitesReport sites(@Nullable IpAddress visitor) throws ControlException, InterruptedException {
         Snapshot now = snapshot.get();
-        List<NodeRecord> records = node.ask((running, nanos) -> Stream.concat(Stream.of(running.ownRecord()),
-                now.withoutHeld(running.neighbours(nanos)).stream().flatMap(peer -> Stream.ofNullable(peer.record())))
-                .toList());
-        return SiteLinks.of(now, records, looker);
+        return new SiteDirectory(now, visitor).report(node.ask((running, _) -> running.ownRecord()),
+                now.withoutHeld(node.ask(MeshNode::neighbours)));
     }
 
-    /** Renews what is due, and tells the peers which names are served. */
-    private void updateSoon() {
-        thread.later(this, () -> {
-            update(snapshot.get());
-            Map<String, Integer> sites = served.stream().map(ServedSite::config)
-                    .collect(Collectors.toMap(HttpsSite::name, HttpsSite::port));
-            node.host(host -> host.withServices(host.services().withSites(sites)));
+    /** Tries all sites of this host now. Afterwards {@code status} has the same results. */
+    public SiteTrialsReport trySites() throws ControlException, InterruptedException {
+        if (snapshot.get().config().services().https().isEmpty()) {
+            return new SiteTrialsReport(List.of());
+        }
+        CompletableFuture<?> trials = thread.ask(() -> {
+            listeners = ListeningSocket.all(false);
+            Snapshot now = snapshot.get();
+            return review(now, names.names(now), true);
+        });
+        try {
+            trials.get(TRIALS_SECONDS_MAX, TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException _) {
+            // One slow service must not hide the results of the others.
+        }
+        return thread.ask(() -> {
+            Snapshot now = snapshot.get();
+            update(now);
+            return new SiteTrialsReport(now.config().services().https().stream()
+                    .map(site -> new SiteTrialsReport.Site(site.name(), working.contains(site), warnings(now, site)))
+                    .toList());
         });
     }
 
-    private Map<String, Named> update(Snapshot now) {
-        List<String> found = new ArrayList<>();
-        Map<String, Named> names = names(now);
-        names.values().stream().flatMap(one -> Stream.ofNullable(one.problem)).forEach(found::add);
-        if (own != null && own.problem() != null) {
-            found.add(ownProblem(own.problem()));
-        }
+    private void updateSoon() {
+        thread.later(this, () -> update(snapshot.get()));
+    }
+
+    private void advertise() {
+        node.host(host -> host.withServices(host.services()
+                .withSites(snapshot.get().config().services().advertised(site -> !working.contains(site)))));
+    }
+
+    /** Renews and tries what is due, and tells operator and peers which sites work. */
+    private Map<String, NameCertificates.Named> update(Snapshot now) {
+        Map<String, NameCertificates.Named> all = names.names(now);
+        List<String> found = new ArrayList<>(Stream.ofNullable(names.filesProblem()).toList());
+        serve(now.config().services().https(), all);
+        all.values().stream().flatMap(one -> Stream.ofNullable(one.problem())).forEach(found::add);
+        var _ = review(now, all, false);
+        now.config().services().https().forEach(site -> found.addAll(warnings(now, site)));
+        working = served
+                .stream().map(ServedSite::config).filter(this::works).filter(site -> Stream
+                        .ofNullable(all.get(site.name())).anyMatch(named -> named.isValid(context.clock().instant())))
+                .collect(Collectors.toSet());
+        advertise();
         try {
-            serve(now.config().services().https(), names);
             trusted = trusted == null ? TrustedRoots.read(context.home()) : trusted;
-            found.addAll(
-                    RootWarnings.of(now.map().certificates(), trusted, now.map().isAdministrator() || !names.isEmpty(),
-                            now.config().names().domain(), context.clock().instant()));
+            found.addAll(RootWarnings.of(now.map(), trusted, !all.isEmpty(), now.config().names().domain(),
+                    context.clock().instant()));
         } catch (IOException e) {
             found.add("HTTPS: " + FileException.line(e));
         }
         warnings.stream().filter(one -> !found.contains(one)).forEach(context.log()::resolved);
         found.stream().filter(one -> !warnings.contains(one)).forEach(context.log()::warning);
         warnings = found;
-        return names;
+        return all;
     }
 
-    private Map<String, Named> names(Snapshot now) {
-        ServicesConfig config = now.config().services();
-        ServerCertificate operators = ownCertificate(config);
-        Map<String, Named> names = new TreeMap<>();
-        Set<String> wanted = new HashSet<>(config.certificates());
-        for (HttpsSite site : config.https()) {
-            Named covered = operators == null ? null : covered(site.name(), now.config().names().domain(), operators);
-            if (covered == null) {
-                wanted.add(site.name());
-            } else {
-                names.put(site.name(), covered);
-            }
-        }
-        if (!wanted.isEmpty()) {
-            Set<String> granted = now.policy().namesOf(now.identity().publicKey());
-            granted.retainAll(wanted);
-            certificates.renew(now, granted);
-            wanted.forEach(name -> names.putIfAbsent(name, ofMesh(now, name, granted.contains(name))));
-        }
-        return names;
+    private CompletableFuture<?> review(Snapshot now, Map<String, NameCertificates.Named> all, boolean triesAll) {
+        HttpsServer running = server;
+        return running == null || now.overlays().isEmpty()
+                ? CompletableFuture.completedFuture(true)
+                : health.review(now.config().services().https(), listeners,
+                        site -> new SiteTrial(running.connector(), site,
+                                Objects.requireNonNull(all.get(site.name())).host(),
+                                now.overlays().getFirst().address()).run(),
+                        triesAll);
     }
 
-    private @Nullable ServerCertificate ownCertificate(ServicesConfig config) {
-        if (config.certificate() == null || config.key() == null) {
-            own = null;
-        } else if (own == null || !own.isOf(config.certificate(), config.key())) {
-            own = new WatchedCertificate(config.certificate(), config.key());
-        }
-        return own == null ? null : own.present();
+    private boolean works(HttpsSite site) {
+        SiteTrial.Result result = health.result(site);
+        return result != null && result.problem() == null && ports != null && ports.isHttpsOpen(site.port())
+                && !isClosedByPortRules(snapshot.get(), site);
     }
 
-    private @Nullable Named covered(String name, String domain, ServerCertificate certificate) {
-        Instant expires = WatchedCertificate.expires(certificate);
-        String problem = context.clock().instant().plus(OWN_WARNED_BEFORE).isBefore(expires)
-                ? null
-                : "services.tls_certificate is valid only until " + RootWarnings.day(expires) + ": renew it";
-        return Stream.of(name + "." + domain, name).filter(host -> WatchedCertificate.covers(certificate, host))
-                .map(host -> new Named(name, host, certificate, problem)).findFirst().orElse(null);
+    private List<String> warnings(Snapshot now, HttpsSite site) {
+        SiteTrial.Result result = health.result(site);
+        String bypass = health.bypass(site, socket -> ports != null && ports.isHttpsOpen(socket.port())
+                && now.overlays().stream().anyMatch(own -> own.address().equals(socket.address())));
+        String closed = isClosedByPortRules(now, site)
+                ? "the port rules of this host let no peer open " + site.name() + ": run `meshd service allow tcp/"
+                        + site.port() + "`"
+                : null;
+        return Stream.of(Stream.ofNullable(result == null ? null : result.problem()), Stream.ofNullable(closed),
+                Stream.ofNullable(bypass)).flatMap(Function.identity()).toList();
     }
 
-    /** A certificate of a former root serves until the next one has come. */
-    private Named ofMesh(Snapshot now, String name, boolean isGranted) {
-        MeshRoot root = now.map().certificates().root();
-        String host = name + "." + (root == null ? now.config().names().domain() : root.domain());
-        if (isGranted) {
-            return new Named(name, host, certificates.files.read(name), certificates.problem(now, name));
-        }
-        if (own != null && own.problem() != null && name.contains(".")) {
-            return new Named(name, name, null, ownProblem(own.problem()));
-        }
-        Party self = now.parties().member(now.identity().publicKey());
-        return new Named(name, host, null, name + " gets no certificate, because " + (self == null
-                ? "no administrator has this host as a member: run `meshd invite` or `meshd join` first"
-                : "it is no name of this host: use " + self.name() + " in its place, or run `meshd name add " + name
-                        + " " + self.name()
-                        + "` on an administrator. If it has moved, use --remove of `meshd expose --https` or `meshd cert`"));
+    private static boolean isClosedByPortRules(Snapshot now, HttpsSite site) {
+        return !site.has(HttpsSite.Option.CONTAINERS) && Stream
+                .concat(Stream.of(now.config().policy().accept()),
+                        now.trust().peers().stream()
+                                .flatMap(peer -> Stream.ofNullable(peer.entry().traffic().accept())))
+                .noneMatch(rules -> rules.allows(ServiceRules.Protocol.TCP, site.port()));
     }
 
-    private static String ownProblem(String cause) {
-        return "cannot use services.tls_certificate and tls_key, which the service must be able to read, as in "
-                + "/etc/meshd: " + cause;
-    }
-
-    private void serve(List<HttpsSite> sites, Map<String, Named> names) throws IOException {
+    /** A certificate that TLS refuses becomes the problem of its name in {@code all}. */
+    private void serve(List<HttpsSite> sites, Map<String, NameCertificates.Named> all) {
         List<ServedSite> wanted = new ArrayList<>();
         for (HttpsSite site : sites) {
-            Named named = Objects.requireNonNull(names.get(site.name()));
-            if (named.certificate != null) {
-                SslContext tls = contexts.containsKey(named.certificate)
-                        ? contexts.get(named.certificate)
-                        : ServedSite.tls(named.certificate);
-                contexts.put(named.certificate, tls);
-                wanted.add(new ServedSite(named.host, site, tls));
+            NameCertificates.Named named = Objects.requireNonNull(all.get(site.name()));
+            ServerCertificate certificate = named.certificate();
+            if (certificate == null) {
+                continue;
+            }
+            try {
+                SslContext tls = contexts.containsKey(certificate)
+                        ? contexts.get(certificate)
+                        : ServedSite.tls(certificate);
+                contexts.put(certificate, tls);
+                wanted.add(new ServedSite(named.host(), site, tls));
+            } catch (SSLException e) {
+                all.put(site.name(),
+                        new NameCertificates.Named(site.name(), named.host(), null, "TLS refuses the certificate of "
+                                + named.host() + ": " + Objects.requireNonNullElse(e.getCause(), e).getMessage()));
             }
         }
         synchronized (this) {
@@ -263,12 +289,17 @@ public final class HttpsService implements Part {
         trusted = null;
         Snapshot now = snapshot.get();
         RootChoice choice = now.map().certificates();
+        List<CertificatesReport.Certificate> all = update(now).values().stream()
+                .map(one -> new CertificatesReport.Certificate(one.name(), one.host(),
+                        one.certificate() == null ? null : WatchedCertificate.expires(one.certificate()),
+                        one.problem()))
+                .toList();
+        // A command asks right after its decision, which the snapshot may still lack.
+        TrustMap latest = trust.map();
         return new CertificatesReport(CertificatesReport.text(choice.root()),
                 choice.former().stream().map(MeshRoot::idText).toList(),
-                List.copyOf(now.policy().namesOf(now.identity().publicKey())),
-                update(now).values().stream().map(one -> new CertificatesReport.Certificate(one.name, one.host,
-                        one.certificate == null ? null : WatchedCertificate.expires(one.certificate), one.problem))
-                        .toList());
+                List.copyOf(latest.policy().namesOf(now.identity().publicKey())), all, names.filesProblem(),
+                RootWarnings.ofIssuerKey(latest.certificates()));
     }
 
     @Override

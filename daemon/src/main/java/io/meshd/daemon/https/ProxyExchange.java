@@ -1,16 +1,14 @@
 package io.meshd.daemon.https;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
-import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
+import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -23,12 +21,12 @@ import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpStatusClass;
 import io.netty.handler.codec.http.HttpUtil;
-import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http2.DefaultHttp2ResetFrame;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.util.ReferenceCountUtil;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * server.
  */
 @SuppressWarnings("FutureReturnValueIgnored")
+@ChannelHandler.Sharable
 final class ProxyExchange extends ChannelInboundHandlerAdapter {
 
     /** A reset would destroy an early answer, so the rest of an unwanted request is read for this long. */
@@ -50,11 +49,11 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
     private final Channel caller;
     private final HttpRequest request;
     private final Runnable onProgress;
-    /** As lenient as browsers: the connection carries only one response, and that is written anew. */
-    private final HttpClientCodec codec = new HttpClientCodec(HttpsConnection.limits().setStrictLineParsing(false)
-            .setAllowDuplicateContentLengths(true).setUseRfc9112TransferEncoding(false), false, false);
+
     private Response response = Response.AWAITED;
     private @Nullable Channel service;
+    /** What to send if the service answers 502; see {@link ProxyHeads#untranslated}. */
+    private @Nullable HttpRequest secondTry;
     /** The last write to the caller. */
     private ChannelFuture written;
     private boolean isRequestWhole;
@@ -74,15 +73,28 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
     }
 
     void begin() {
+        ProxyHeads.toOriginForm(request);
         ProxyHeads.Refusal refusal = ProxyHeads.check(request, connection.site);
         refusal = refusal == null ? connection.admit(this) : refusal;
         if (refusal == null) {
-            HttpRequest head = ProxyHeads.forService(request, connection.caller());
-            connection.connect(channel -> connected(channel, head),
-                    problem -> fail(HttpResponseStatus.BAD_GATEWAY, problem));
+            HttpRequest head = ProxyHeads.forService(request, connection.site.config(), connection.caller());
+            secondTry = ProxyHeads.untranslated(request, head);
+            send(head);
         } else {
             fail(refusal.status(), refusal.text());
         }
+    }
+
+    private void send(HttpRequest head) {
+        connection.connect(channel -> connected(channel, head),
+                problem -> fail(HttpResponseStatus.BAD_GATEWAY, problem));
+    }
+
+    private void sendAgain(Channel former, HttpRequest head) {
+        secondTry = null;
+        service = null;
+        former.pipeline().remove(this).close();
+        send(head);
     }
 
     private void connected(Channel channel, HttpRequest head) {
@@ -93,8 +105,11 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
         service = channel;
         // A write fails if the service has answered early and closed. That answer must still be read.
         channel.config().setAutoClose(false);
-        channel.pipeline().addLast(codec, this);
+        channel.pipeline().addLast(this);
         channel.writeAndFlush(head);
+        if (isRequestWhole) {
+            channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
+        }
         followCaller();
         onProgress.run();
     }
@@ -115,6 +130,9 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
 
     /** Takes a part of the request, or bytes of a WebSocket. */
     void pass(Object message) {
+        if (message instanceof HttpContent part && part.content().isReadable()) {
+            secondTry = null;
+        }
         if (message instanceof HttpContent part && part.decoderResult().isFailure()) {
             fail(HttpResponseStatus.BAD_REQUEST, "The request is malformed.");
         }
@@ -154,9 +172,7 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
             case HttpContent part when response == Response.BEGUN -> {
                 written = caller.write(part.retain());
                 if (part instanceof LastHttpContent) {
-                    response = Response.ENDED;
-                    followCaller();
-                    finishIfWhole();
+                    endResponse();
                 }
             }
             case ByteBuf bytes when response == Response.UPGRADED -> written = caller.write(bytes.retain());
@@ -164,11 +180,23 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
         }
     }
 
+    private void endResponse() {
+        response = Response.ENDED;
+        followCaller();
+        finishIfWhole();
+    }
+
     private void respond(HttpResponse head) {
-        HttpResponse passed = ProxyHeads.forCaller(head, connection.site, request.headers().get(HttpHeaderNames.HOST));
+        if (secondTry != null && isRequestWhole && head.status().equals(HttpResponseStatus.BAD_GATEWAY)) {
+            sendAgain(Objects.requireNonNull(service), secondTry);
+            return;
+        }
+        HttpResponse passed = ProxyHeads.forCaller(head, connection.site.config(),
+                request.headers().get(HttpHeaderNames.HOST));
         boolean knowsChunks = request.protocolVersion().minorVersion() > 0;
         if (head.status().equals(HttpResponseStatus.SWITCHING_PROTOCOLS)) {
-            if (isStream() || !isRequestWhole || !ProxyHeads.isWebSocket(request) || !ProxyHeads.isWebSocket(head)
+            if (isStream() || service instanceof Http2StreamChannel || !isRequestWhole
+                    || !ProxyHeads.isWebSocket(request) || !ProxyHeads.isWebSocket(head)
                     || !head.headers().contains(HttpHeaderNames.SEC_WEBSOCKET_ACCEPT)) {
                 failOfService();
             } else {
@@ -183,6 +211,9 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
             keepsCaller = knowsChunks && isRequestWhole && HttpUtil.isKeepAlive(request);
             HttpUtil.setKeepAlive(passed, keepsCaller);
             written = caller.write(passed);
+            if (passed instanceof FullHttpResponse) {
+                endResponse();
+            }
         } else if (knowsChunks) {
             written = caller.write(passed);
         }
@@ -191,7 +222,7 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
     private void upgrade(HttpResponse head) {
         response = Response.UPGRADED;
         written = caller.write(head);
-        codec.removeOutboundHandler();
+        Objects.requireNonNull(service).pipeline().get(HttpClientCodec.class).removeOutboundHandler();
         caller.pipeline().remove(HttpResponseEncoder.class);
         caller.pipeline().remove(HttpRequestDecoder.class);
         onProgress.run();
@@ -220,7 +251,7 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
     private void failOfService() {
         fail(HttpResponseStatus.BAD_GATEWAY,
                 "The service at " + connection.site.config().target()
-                        + " closed the connection, or its answer is not valid plain HTTP.");
+                        + " closed the connection, or its answer is not valid HTTP. See `meshd status` on its host.");
     }
 
     /** Answers with an error. A response that has begun is cut off, so that the caller does not take it for whole. */
@@ -230,11 +261,7 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
         }
         keepsCaller &= response == Response.ENDED;
         if (response == Response.AWAITED) {
-            byte[] body = ("meshd: " + text + "\n").getBytes(UTF_8);
-            HttpResponse error = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status,
-                    isHead() ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(body));
-            error.headers().add("Content-Type", "text/plain; charset=utf-8").addInt("Content-Length", body.length)
-                    .add("Connection", "close");
+            HttpResponse error = ProxyHeads.error(request, status, text);
             response = Response.ENDED;
             written = caller.write(error);
         }

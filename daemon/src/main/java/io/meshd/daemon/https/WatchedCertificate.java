@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.jspecify.annotations.Nullable;
 
 /** A chain and its key, which are read again when one of the files changes. One thread at a time. */
@@ -66,15 +67,37 @@ final class WatchedCertificate {
         return certificate.chain().getFirst().getNotAfter().toInstant();
     }
 
+    @SuppressWarnings("JavaUtilDate")
+    static Instant begins(ServerCertificate certificate) {
+        return certificate.chain().getFirst().getNotBefore().toInstant();
+    }
+
+    static boolean isForServers(ServerCertificate certificate) {
+        try {
+            List<String> usages = certificate.chain().getFirst().getExtendedKeyUsage();
+            return usages == null || usages.contains(KeyPurposeId.id_kp_serverAuth.getId());
+        } catch (CertificateParsingException _) {
+            return false;
+        }
+    }
+
+    Path chainFile() {
+        return files.getFirst();
+    }
+
     static boolean covers(ServerCertificate certificate, String host) {
+        return names(certificate).stream().anyMatch(
+                name -> name.equalsIgnoreCase(host) || name.equalsIgnoreCase(host.replaceFirst("[^.]+", "*")));
+    }
+
+    static List<String> names(ServerCertificate certificate) {
         try {
             return Stream.ofNullable(certificate.chain().getFirst().getSubjectAlternativeNames())
                     .flatMap(Collection::stream)
                     .filter(name -> DNS_NAME.equals(name.getFirst())).map(name -> String.valueOf(name.get(1)))
-                    .anyMatch(name -> name.equalsIgnoreCase(host)
-                            || name.equalsIgnoreCase(host.replaceFirst("[^.]+", "*")));
+                    .filter(name -> name.matches("[!-~]+")).toList();
         } catch (CertificateParsingException _) {
-            return false;
+            return List.of();
         }
     }
 }

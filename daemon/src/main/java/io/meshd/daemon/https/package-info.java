@@ -6,6 +6,9 @@
  * a {@code ProxyExchange} passes each on. {@code HttpsService} gives the server its sites. {@code CertificateRequests}
  * decides when a host asks for a certificate, {@code CertificateCommands} answers on an administrator, and
  * {@code RootChoice} finds the root in the log.
+ *
+ * <p>{@code ServiceConnector} opens the connections to services, also for each {@code SiteTrial} that
+ * {@code SiteHealth} begins. {@code SiteDirectory} lists the sites of the whole mesh.
  */
 @NullMarked
 package io.meshd.daemon.https;

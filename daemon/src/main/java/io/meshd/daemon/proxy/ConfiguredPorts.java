@@ -1,5 +1,6 @@
 package io.meshd.daemon.proxy;
 
+import io.meshd.config.ServicesConfig;
 import io.meshd.config.UserspaceConfig;
 import io.meshd.config.files.Home;
 import io.meshd.config.ports.PortForward;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * is only a warning, and is tried again. Thread-safe.
  */
 public final class ConfiguredPorts implements AutoCloseable {
+
+    /** For so long after the start of the daemon, a service that does not answer may still be starting. */
+    public static final Duration SERVICES_START = Duration.ofMinutes(1);
 
     private static final Duration STOP_MAX = Duration.ofSeconds(5);
     private static final Upload.Patience WAIT = new Upload.Patience(STOP_MAX, STOP_MAX, STOP_MAX);
@@ -83,6 +87,7 @@ public final class ConfiguredPorts implements AutoCloseable {
     }
 
     public void follow(Snapshot now, Supplier<@Nullable MeshZone> zone) {
+        exposer.isWokenByConnections = now.config().services().wake() == ServicesConfig.Wake.CONNECTION;
         if (opener == null) {
             expose(now.config().userspace().expose());
             return;
@@ -128,9 +133,16 @@ public final class ConfiguredPorts implements AutoCloseable {
         want();
     }
 
-    /** The address of the peer for which that server has this client; null if it is none. */
-    public @Nullable InetAddress httpsPeer(InetSocketAddress client) {
-        return httpsClients.peer(client);
+    /** For whom that server has this client; null if it is a local program. */
+    public @Nullable Visitor httpsVisitor(InetSocketAddress client) {
+        return httpsClients.visitor(client);
+    }
+
+    /** Whether a port of that server is open, at least at the first address of this host. */
+    public synchronized boolean isHttpsOpen(int port) {
+        return wanted.stream().filter(
+                one -> one instanceof Exposed exposed && exposed.isHttps && exposed.forward.port().number() == port)
+                .limit(1).anyMatch(open::containsKey);
     }
 
     private void want() {

@@ -32,7 +32,7 @@ final class ExposedClients {
     private final boolean hasManyAddresses;
     private int lastSource;
 
-    private record Client(WeakReference<Socket> toService, InetAddress peer) {}
+    private record Client(WeakReference<Socket> toService, Visitor visitor) {}
 
     /** {@code hasManyAddresses} is whether all of 127.0.0.0/8 is this host, as on Linux. */
     ExposedClients(boolean hasManyAddresses) {
@@ -40,7 +40,8 @@ final class ExposedClients {
     }
 
     /** Notes a socket before it connects, because the service may ask as soon as it has accepted. */
-    synchronized void add(Socket toService, InetAddress service, InetAddress peer) throws IOException {
+    synchronized void add(Socket toService, InetAddress service, Visitor visitor) throws IOException {
+        InetAddress peer = visitor.address();
         if (!service.isLoopbackAddress()) {
             return;
         }
@@ -48,7 +49,7 @@ final class ExposedClients {
                 ? new InetSocketAddress(source(peer), 0)
                 : freeEnd(service instanceof Inet4Address ? UserspaceConfig.LOOPBACK : service, peer));
         byLocalEnd.putLast((InetSocketAddress) toService.getLocalSocketAddress(),
-                new Client(new WeakReference<>(toService), peer));
+                new Client(new WeakReference<>(toService), visitor));
         while (byLocalEnd.size() > KEPT_MAX) {
             Map.Entry<InetSocketAddress, Client> oldest = Objects.requireNonNull(byLocalEnd.pollFirstEntry());
             if (isOpen(oldest.getValue())) {
@@ -78,7 +79,7 @@ final class ExposedClients {
             try (Socket probe = new Socket(Proxy.NO_PROXY)) {
                 probe.bind(new InetSocketAddress(address, 0));
                 Client former = byLocalEnd.get(probe.getLocalSocketAddress());
-                if (former == null || former.peer.equals(peer)) {
+                if (former == null || former.visitor.address().equals(peer)) {
                     return (InetSocketAddress) probe.getLocalSocketAddress();
                 }
             }
@@ -94,8 +95,14 @@ final class ExposedClients {
     }
 
     /** Null unless the service's client at this endpoint is an open connection of a peer. */
-    synchronized @Nullable InetAddress peer(InetSocketAddress client) {
+    @Nullable
+    InetAddress peer(InetSocketAddress client) {
+        Visitor found = visitor(client);
+        return found == null ? null : found.address();
+    }
+
+    synchronized @Nullable Visitor visitor(InetSocketAddress client) {
         Client found = byLocalEnd.get(client);
-        return found != null && isOpen(found) ? found.peer : null;
+        return found != null && isOpen(found) ? found.visitor : null;
     }
 }

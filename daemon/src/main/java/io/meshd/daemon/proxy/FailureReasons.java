@@ -28,7 +28,7 @@ record FailureReasons(Snapshot now) {
         if (peer == null) {
             return failure;
         }
-        boolean isPeer = now.config().addressesOf(peer).contains(address);
+        boolean isPeer = now.addressesOf(peer.tunnelKey()).contains(address);
         String target = isPeer ? peer.name() : address.toString();
         String begin = failure.getMessage() + ": ";
         String absent = (isPeer ? "" : "the gateway ") + peer.name() + " is offline or not reached: see `meshd why "
@@ -53,7 +53,7 @@ record FailureReasons(Snapshot now) {
         Reach reach = new Reach(now.policy().policy(), now.parties(), Instant.MIN);
         Place target = reach.at(address);
         return now.trust().peers().stream().noneMatch(peer -> now.policy().exempt().contains(peer.tunnelKey())
-                && now.config().addressesOf(peer).contains(address))
+                && now.addressesOf(peer.tunnelKey()).contains(address))
                 && !reach.open(reach.places(new Subject.Host(self)).getFirst(), target).some()
                         .contains(Ports.number(ServiceRules.Protocol.TCP, port));
     }

@@ -2,6 +2,7 @@ package io.meshd.daemon.proxy;
 
 import io.meshd.daemon.core.Overlay;
 import io.meshd.daemon.sockets.MeshSockets;
+import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.Route;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /** Opens ports at this host's addresses in the mesh. */
 public interface MeshListener {
@@ -25,6 +27,11 @@ public interface MeshListener {
 
     /** Whether a client has passed the port rules and the policy, or is this host. */
     boolean admits(InetAddress client);
+
+    /** Whether a client is a container of this host with a network of its own. */
+    default boolean isContainer(InetAddress client) {
+        return false;
+    }
 
     /** In user space, one socket has all addresses, and only the mesh reaches it. */
     record OfStack(MeshSockets sockets) implements MeshListener {
@@ -52,6 +59,21 @@ public interface MeshListener {
     /** Linux also lets neighbours and containers reach a mesh address, so the route to a client must lead into the mesh. */
     record OfInterface(Supplier<List<Overlay>> own, Supplier<Set<Integer>> interfaces,
             Netlink netlink) implements MeshListener {
+        /** The bridges that Docker, Podman, CNI, LXC and Incus make. Other bridges may lead to a LAN. */
+        private static final Pattern CONTAINER_BRIDGE = Pattern.compile(
+                "br-[0-9a-f]{12}|docker_gwbridge|(docker|podman|cni-podman|cni|nerdctl|lx[cd]br|incusbr)[0-9]+");
+
+        @Override
+        public boolean isContainer(InetAddress client) {
+            try {
+                Route route = netlink.routeTo(client);
+                Link link = route == null || route.gateway() != null ? null : netlink.link(route.interfaceIndex());
+                return link != null && link.kind().equals("bridge") && CONTAINER_BRIDGE.matcher(link.name()).matches();
+            } catch (IOException _) {
+                return false;
+            }
+        }
+
         @Override
         public List<InetAddress> addresses() {
             return own.get().stream().map(one -> one.address().toInetAddress()).toList();

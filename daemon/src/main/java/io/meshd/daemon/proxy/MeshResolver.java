@@ -66,7 +66,7 @@ final class MeshResolver implements MeshSockets.Resolver {
             }
             List<InetSocketAddress> servers = now.trust().peers().stream()
                     .filter(peer -> peer.prefixes().stream().anyMatch(Prefix::isDefaultRoute))
-                    .flatMap(peer -> now.config().addressesOf(peer).stream().limit(1))
+                    .flatMap(peer -> now.addressesOf(peer.tunnelKey()).stream().limit(1))
                     .map(address -> new InetSocketAddress(address.toInetAddress(), DnsServer.EXIT_PORT)).toList();
             return new View(zone, Prefix.DEFAULT_ROUTES, now.config().names().throughExit() ? servers : null, now);
         }

@@ -3,7 +3,9 @@ package io.meshd.daemon.proxy;
 import io.meshd.config.ports.PortForward;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Faults;
+import io.meshd.identity.HostPort;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -11,6 +13,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -18,11 +21,14 @@ import org.jspecify.annotations.Nullable;
 final class PortExposer {
 
     private static final Duration EVENT_AGAIN = Duration.ofMinutes(1);
+    private static final Duration REDIAL = Duration.ofMillis(500);
 
     final MeshListener listener;
     final Splicer splicer = new Splicer();
     /** The ports of this host's sites. */
     volatile List<Integer> httpsPorts = List.of();
+    volatile boolean isWokenByConnections;
+    private final long startedNanos = System.nanoTime();
     private final HostDialer dialer = new HostDialer();
     private final IntPredicate isProxy;
     private final EventLog log;
@@ -52,16 +58,39 @@ final class PortExposer {
         // A program that closes its own port wants no more requests.
         return OpenPort.tcp(listener.listen(at),
                 clients == null ? OpenPort.Delivered.BOTH : OpenPort.Delivered.RESPONSES,
-                peer -> admits(forward, peer.getInetAddress())
-                        ? connect(forward, peer.getInetAddress(), clients)
-                        : null,
+                peer -> accept(forward, peer.getInetAddress(), clients),
                 splicer, faults);
     }
 
-    private Splicer.@Nullable Target connect(PortForward forward, InetAddress peer, @Nullable ExposedClients clients)
+    private Splicer.@Nullable Target accept(PortForward forward, InetAddress client, @Nullable ExposedClients clients)
+            throws IOException {
+        // The reverse proxy decides for each name whether containers may open it.
+        boolean isContainer = clients != null && httpsPorts.contains(forward.port().number())
+                && listener.isContainer(client);
+        return isContainer || admits(forward, client)
+                ? connect(forward, new Visitor(client, isContainer), clients)
+                : null;
+    }
+
+    /** The connection that has woken this host comes before a service that starts after the daemon. */
+    private Socket dial(HostPort target, HostDialer.Preparation preparation) throws IOException {
+        while (true) {
+            try {
+                return dialer.connect(target, HostDialer::direct, preparation);
+            } catch (ConnectException e) {
+                if (!isWokenByConnections || System.nanoTime() - startedNanos > ConfiguredPorts.SERVICES_START.toNanos()
+                        || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                LockSupport.parkNanos(REDIAL.toNanos());
+            }
+        }
+    }
+
+    private Splicer.@Nullable Target connect(PortForward forward, Visitor peer, @Nullable ExposedClients clients)
             throws IOException {
         Socket service = reach(forward,
-                () -> dialer.connect(forward.target(), HostDialer::direct, (socket, address) -> {
+                () -> dial(forward.target(), (socket, address) -> {
                     if (isItself(forward, address)) {
                         throw new SocketException("that is this port itself");
                     } else if (httpsPorts.contains(forward.target().port()) && listener.addresses().contains(address)) {
@@ -86,7 +115,7 @@ final class PortExposer {
         boolean isAdmitted = listener.admits(client);
         if (!isAdmitted) {
             tell(forward, "refused a client that did not come through the mesh, such as a neighbour or a container "
-                    + "with a network of its own. It must connect to the service itself");
+                    + "with a network of its own. Only `meshd expose --https --containers` admits containers");
         }
         return isAdmitted;
     }

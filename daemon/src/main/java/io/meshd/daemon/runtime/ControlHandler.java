@@ -94,6 +94,7 @@ final class ControlHandler implements NodeControl {
             case TRUST_ENTRIES -> TrustReport.of(parts.snapshot().setup().store().entries());
             case READINESS -> parts.get(ReadinessCheck.class).look();
             case CERTIFICATES -> parts.get(HttpsService.class).certificates();
+            case TRY_SITES -> parts.get(HttpsService.class).trySites();
             case NEW_ROOT -> parts.get(HttpsService.class).newRoot();
             // The server calls stop() when the client has this answer.
             case STOP -> Map.of("stopping", true);

@@ -133,6 +133,7 @@ final class NodeEvents extends HostIo {
         context.log().happened(event);
         if (event instanceof Event.RecordLearned(NodeRecord record)) {
             parts.get(TrustService.class).learned(record);
+            parts.get(TrustUpdates.class).learned(record);
             newcomer(record);
         }
     }

@@ -142,7 +142,7 @@ final class RunningDaemon {
         port.add(networkEvents);
         context.cleanup().add(() -> port.remove(networkEvents));
         parts.get(TrustService.class).begin(context.state().knownPeers());
-        parts.get(TrustUpdates.class).begin();
+        parts.get(TrustUpdates.class).begin(context.state().knownPeers());
         parts.get(NetworkWatch.class).later(() -> host.apply(parts.get(RunningNode.class).firstRoutes()));
         for (Part part : parts.all()) {
             part.start();

@@ -12,9 +12,11 @@ import io.meshd.daemon.core.Faults;
 import io.meshd.daemon.core.KeyedWorkQueue;
 import io.meshd.daemon.core.NodeLink;
 import io.meshd.daemon.core.Part;
+import io.meshd.daemon.core.PeerAddresses;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.trust.NewcomerPolicy;
 import io.meshd.daemon.trust.TrustService;
+import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
@@ -103,7 +105,8 @@ final class TrustUpdates implements Part, TrustService.Receiver {
     }
 
     /** Makes all parts follow the first decisions, which the node must have before its first packet. */
-    synchronized void begin() {
+    synchronized void begin(List<KnownPeer> known) {
+        known.stream().map(KnownPeer::record).filter(Objects::nonNull).forEach(this::learned);
         isStarted = true;
         followers.accept(latest());
     }
@@ -126,6 +129,13 @@ final class TrustUpdates implements Part, TrustService.Receiver {
     private TrustReading remember(TrustReading reading) {
         return Objects.requireNonNull(newest.updateAndGet(
                 last -> last != null && reading.isOlderThan(last) ? last.at(clock.instant()) : reading));
+    }
+
+    /** Takes the addresses that a peer's record names. Waits for nothing. */
+    void learned(NodeRecord record) {
+        if (sources.peerAddresses().learned(record, present.get()) && isStarted) {
+            loadSoon();
+        }
     }
 
     /** Receives changed trust files. Waits for nothing. */
@@ -222,6 +232,7 @@ final class TrustUpdates implements Part, TrustService.Receiver {
     @Override
     public void follow(Snapshot newer) {
         link.plan(() -> plan(newer, newest.get()));
+        link.host(host -> host.withServices(host.services().withAddresses(PeerAddresses.advertised(newer))));
         link.afterChanges((node, now) -> {
             // A peer that a seed names only by its key tells its name in its record.
             node.neighbours(now).stream().map(NeighbourView::record).forEach(record -> {

@@ -251,7 +251,8 @@ public final class DecisionHandler {
                     ? new TheftReport(List.of(), List.of(), commands.addedOnlyBy(stolen).stream()
                             .limit(PolicyView.LINES_MAX).toList())
                     : new TheftReport(
-                            review.access().stream().sorted(Comparator.comparing(AccessChange::isGain).reversed())
+                            review.access(trust::withFacts).stream()
+                                    .sorted(Comparator.comparing(AccessChange::isGain).reversed())
                                     .limit(PolicyView.LINES_MAX).map(PolicyChanges::access).toList(),
                             review.stillClosed(local.host().domain()).stream().limit(PolicyView.LINES_MAX).toList(),
                             List.of());

@@ -75,6 +75,9 @@ final class PolicyChanges {
                 .filter(member -> member != null && member.isExpired(view.now)).map(PolicyView::ended)
                 .forEach(notes::add);
 
+        if (!access.isEmpty()) {
+            notes.addAll(view.notes);
+        }
         String basis = HexFormat.of().formatHex(
                 Digests.sha256(List.of(added, removed, access).toString().getBytes(UTF_8)), 0, BASIS_BYTES);
         boolean isApplied = basis.equals(request.basis()) && failed.isEmpty() && lockOut == null

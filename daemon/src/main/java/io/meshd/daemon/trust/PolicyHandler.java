@@ -42,6 +42,9 @@ public final class PolicyHandler {
     }
 
     private PolicyChangeReport change(PolicyRequest request) throws ControlException, InterruptedException {
+        if (request.action() == PolicyRequest.Action.NAME_ADD) {
+            trust.beginMeshIfAlone();
+        }
         PolicyChangeReport report = trust.command((keeper,
                 local) -> new PolicyChanges(new PolicyCommands(keeper, local),
                         trust.policy(local), request, entry -> "the decision " + entry.decision().id() + " of "

@@ -55,15 +55,20 @@ final class PolicyView {
     final String domain;
     final Instant now;
     final PublicKey self;
+    /** See {@link HostFacts#notes}. */
+    final List<String> notes;
     private final WithdrawnNetworks withdrawn;
     private final ThisHost.Networks ownNetworks;
 
-    PolicyView(TrustKeeper keeper, LocalTrust local, Snapshot snapshot, OtherAddresses addresses) {
+    PolicyView(TrustKeeper keeper, LocalTrust local, Snapshot snapshot, HostFacts facts) {
         MeshPolicy mesh = new PolicyCommands(keeper, local).whole();
         this.policy = mesh.policy();
         this.self = local.host().key();
-        this.parties = addresses.added(
-                MeshParties.of(mesh, snapshot.config(), self, snapshot.trust(), snapshot.node().grants()), snapshot);
+        this.parties = facts.added(
+                MeshParties.of(mesh, snapshot.config(), self, snapshot.trust(), snapshot.node().grants(),
+                        snapshot.addresses()),
+                snapshot);
+        this.notes = facts.notes(parties);
         this.expected = new FleetCommands(keeper, local).expected();
         this.domain = snapshot.config().names().domain();
         this.now = local.now();
@@ -144,7 +149,7 @@ final class PolicyView {
         PolicyWords words = words(policy);
         Ports ports = PolicyEditor.valid(Ports.parse(typedPorts));
         if (!of.isClosed() && parties.members().isEmpty()) {
-            return new AccessReport(from, to, ports.toString(), false, List.of(), List.of());
+            return new AccessReport(from, to, ports.toString(), false, List.of(), List.of(), List.of());
         }
         Reach reach = new Reach(of, parties, now);
         Subject source = from.isEmpty() ? new Subject.Host(self) : PolicyEditor.valid(words.source(from));
@@ -165,6 +170,8 @@ final class PolicyView {
         obstacles.addAll(Stream.ofNullable(detour(reach.places(source), reach.places(destination))).toList());
         List<AccessReport.Pair> pairs = reach.places(source).stream()
                 .flatMap(sender -> reach.places(destination).stream().filter(sender::canSendTo)
+                        .filter(receiver -> !receiver.isOwnName() || !reach.open(sender, receiver).each()
+                                .containsAll(reach.open(sender, receiver.unnamed()).each().and(ports)))
                         .flatMap(receiver -> byAddress(reach, sender, receiver, ports)))
                 .filter(pair -> !pair.getLast().isOtherAddress()
                         || reach.open(pair.getFirst(), pair.getLast()).some().intersects(ports))
@@ -174,8 +181,11 @@ final class PolicyView {
                         reach.allowing(pair.getFirst(), pair.getLast(), ports).stream().filter(_ -> of.isClosed())
                                 .map(rule -> rule(rule, words)).toList()))
                 .toList();
+        Stream<String> elsewhere = reach.places(destination).stream().filter(
+                place -> !place.isOwnName() && !place.servedPorts().isEmpty() && !place.servedPorts().intersects(ports))
+                .map(place -> place.name() + " has its HTTPS site on " + place.servedPorts());
         return new AccessReport(words.word(source), words.word(destination), ports.toString(), of.isClosed(), pairs,
-                obstacles);
+                obstacles, Stream.concat(elsewhere, notes.stream().filter(_ -> of.isClosed())).toList());
     }
 
     /** A host sends packets for its own LAN there directly, and forwards them only if it claims that LAN. */

@@ -23,6 +23,7 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
+import io.meshd.identity.TrustedPeer;
 import io.meshd.nat.mapping.Gateway;
 import io.meshd.nat.rendezvous.InvitationSlots;
 import io.meshd.netio.netlink.HostAddress;
@@ -34,6 +35,7 @@ import io.meshd.protocol.Introduction;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Warning;
+import io.meshd.trust.CertificateCommands;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.Facts;
 import io.meshd.trust.LocalTrust;
@@ -49,6 +51,7 @@ import io.meshd.trust.log.Founders;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.log.LogExchange;
 import io.meshd.trust.policy.MeshPolicy;
+import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.PolicyWords;
 import io.meshd.trust.policy.Reach;
@@ -100,7 +103,7 @@ public final class TrustService implements Part {
     private final TicketFile ticketFile;
 
     private final TrustStore store;
-    private final OtherAddresses addresses = new OtherAddresses();
+    private final HostFacts facts = new HostFacts();
     private volatile TrustMap map = TrustMap.unknown(MeshPolicy.NONE);
     private final Map<PublicKey, Long> capabilities = new ConcurrentHashMap<>();
     private volatile List<Invited> invitations = List.of();
@@ -165,7 +168,7 @@ public final class TrustService implements Part {
         known.stream().map(KnownPeer::record).filter(Objects::nonNull)
                 .forEach(record -> {
                     capabilities.put(record.node(), record.capabilities());
-                    addresses.learned(record);
+                    facts.learned(record);
                 });
         synchronized (this) {
             // The rules must hold also if the files cannot be read.
@@ -236,7 +239,7 @@ public final class TrustService implements Part {
 
     @Override
     public void attached(List<HostAddress> own, List<Gateway> routers) {
-        addresses.own(own.stream().map(one -> IpAddress.of(one.address().address())).toList());
+        facts.own(own.stream().map(one -> IpAddress.of(one.address().address())).toList());
     }
 
     @Override
@@ -249,11 +252,6 @@ public final class TrustService implements Part {
     /** The latest map, which the node may not have yet. */
     public TrustMap map() {
         return map;
-    }
-
-    /** Where the members are outside the mesh. */
-    public OtherAddresses addresses() {
-        return addresses;
     }
 
     /** Waits until the node enforces the latest map; false if that takes longer. The caller must hold no lock. */
@@ -286,7 +284,7 @@ public final class TrustService implements Part {
         if (snapshot.get().isEphemeral(record.node())) {
             return;
         }
-        addresses.learned(record);
+        facts.learned(record);
         long known = Capability.LOG | Capability.POLICY;
         long now = record.capabilities() & known;
         Long before = capabilities.put(record.node(), now);
@@ -394,7 +392,7 @@ public final class TrustService implements Part {
         if (tests.isEmpty() || !now.map().isAdministrator()) {
             return Stream.empty();
         }
-        Reach reach = new Reach(policy, addresses.added(now.parties(), now), clock.instant());
+        Reach reach = new Reach(policy, facts.added(now.parties(), now), clock.instant());
         PolicyWords words = new PolicyWords(policy, now.parties(), now.config().names().domain());
         return tests.stream().flatMap(test -> Stream.ofNullable(reach.failure(test))
                 .map(failure -> "the " + words.text(test) + " fails: " + failure + ". See `meshd policy show`"))
@@ -477,15 +475,28 @@ public final class TrustService implements Part {
                 all.stream().map(Invited::guest).collect(Collectors.toSet()));
     }
 
+    /** See {@link HostFacts#added}. */
+    Parties withFacts(Parties parties) {
+        return facts.added(parties, snapshot.get());
+    }
+
     /** The policy with the addresses of its members. Only within a {@link Work}. */
     PolicyView policy(LocalTrust local) {
-        return new PolicyView(keeper, local, snapshot.get(), addresses);
+        return new PolicyView(keeper, local, snapshot.get(), facts);
     }
 
     /** Checks the groups of a new host or device; see {@link PolicyView#groupsFor}. Only within a {@link Work}. */
     List<String> groupsFor(PublicKey key, @Nullable String name, List<String> typed, LocalTrust local)
             throws DecisionRefused {
         return typed.isEmpty() ? typed : policy(local).groupsFor(key, name, typed, new PolicyCommands(keeper, local));
+    }
+
+    /** Names and certificates need an administrator. A host that has only devices becomes one for them. */
+    public void beginMeshIfAlone() throws ControlException {
+        List<TrustedPeer> peers = snapshot.get().trust().peers();
+        if (map.policy().members().isEmpty() && !peers.isEmpty() && peers.stream().allMatch(TrustedPeer::isStock)) {
+            boolean _ = command(CertificateCommands::beginMesh);
+        }
     }
 
     /** Answers a question. */

@@ -26,7 +26,10 @@ final class WakeLinks {
 
     private List<HostAddress> addresses = List.of();
     private List<Gateway> routers = List.of();
-    private @Nullable WakeTarget last;
+    private @Nullable Way last;
+
+    /** How to wake this host, with the most promising of its cards. */
+    record Way(WakeTarget target, WakeOnLan.Card card) {}
 
     void attached(List<HostAddress> all, List<Gateway> gateways) {
         routers = gateways;
@@ -38,17 +41,24 @@ final class WakeLinks {
 
     /** The best way to wake this host. The last one stays while there is none, as when its links go down for the sleep. */
     @Nullable
-    WakeTarget own(ServicesConfig.Wake wish) {
+    Way own(ServicesConfig.Wake wish) {
         if (wish == ServicesConfig.Wake.NEVER) {
             return null;
         }
         List<HostAddress> routed = addresses.stream().filter(one -> router(one).isPresent()).toList();
         last = (routed.isEmpty() ? addresses.stream().limit(1) : routed.stream())
-                .map(one -> new WakeTarget(wish == ServicesConfig.Wake.CONNECTION, WakeOnLan.isUnarmed(one.link()),
-                        WakeOnLan.hardwareAddress(one.link()), lan(one), routerAddress(one)))
-                .filter(target -> target.hardwareAddress() != 0).min(Comparator.comparing(WakeTarget::isUnarmed))
+                .map(one -> way(one, wish))
+                .filter(way -> !way.target.cards().isEmpty()).min(Comparator.comparing(way -> way.card.arming()))
                 .orElse(last);
         return last;
+    }
+
+    private Way way(HostAddress own, ServicesConfig.Wake wish) {
+        List<WakeOnLan.Card> cards = WakeOnLan.cards(own.link());
+        List<Long> awaited = cards.stream().flatMap(card -> card.addresses().stream()).filter(address -> address != 0)
+                .distinct().limit(WakeTarget.CARDS_MAX).toList();
+        return new Way(new WakeTarget(wish == ServicesConfig.Wake.CONNECTION, cards.getFirst().arming().isUnarmed(),
+                awaited, lan(own), routerAddress(own)), cards.getFirst());
     }
 
     boolean isIn(Prefix lan) {
@@ -58,13 +68,16 @@ final class WakeLinks {
     /** Broadcasts also beside another router, which may have been replaced during the sleep. */
     Outcome send(WakeTarget target) {
         Outcome outcome = Outcome.NOT_SENT;
-        byte[] packet = target.magicPacket();
+
         for (HostAddress one : addresses) {
             if (target.lan().contains(IpAddress.of(one.address().address()))) {
                 try (DatagramSocket socket = new DatagramSocket(0, one.address().address())) {
-                    // From a bound socket, this address needs no route, and leaves by the interface of the source.
-                    socket.send(new DatagramPacket(packet, packet.length, InetAddress.ofLiteral("255.255.255.255"),
-                            DISCARD_PORT));
+                    for (long card : target.cards()) {
+                        byte[] packet = WakeTarget.magicPacket(card);
+                        // From a bound socket, this address needs no route, and leaves by the interface of the source.
+                        socket.send(new DatagramPacket(packet, packet.length, InetAddress.ofLiteral("255.255.255.255"),
+                                DISCARD_PORT));
+                    }
                     long router = routerAddress(one);
                     outcome = outcome == Outcome.SENT || router == 0 || target.router() == 0
                             || router == target.router()

@@ -9,6 +9,7 @@ import io.meshd.daemon.core.PeerLookup;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.mapping.Gateway;
+import io.meshd.netio.host.WakeOnLan;
 import io.meshd.netio.netlink.HostAddress;
 import io.meshd.node.NeighbourView;
 import io.meshd.protocol.Frame;
@@ -66,14 +67,21 @@ public final class WakeService implements Part {
     }
 
     private void advertise() {
-        WakeTarget own = context.isEmbedded() ? null : links.own(snapshot.get().config().services().wake());
-        Warning problem = own != null && own.isByConnection() && own.isUnarmed()
-                ? Warning.about(Warning.WAKE_UNARMED,
-                        "the interface in " + own.lan() + " is not set to wake this host: " + WakeReport.ARMING)
+        WakeLinks.Way way = context.isEmbedded() ? null : links.own(snapshot.get().config().services().wake());
+        WakeTarget own = way == null ? null : way.target();
+        Warning problem = way != null && way.target().isByConnection() && way.target().isUnarmed()
+                ? Warning.about(Warning.WAKE_UNARMED, advice(way.card()))
                 : null;
         context.log().exchange(unarmed, problem);
         unarmed = problem;
         context.node().host(host -> host.withServices(host.services().withWake(own)));
+    }
+
+    private static String advice(WakeOnLan.Card card) {
+        return "the network card " + card.name() + " is not set to wake this host: "
+                + (card.arming() == WakeOnLan.Arming.OFF
+                        ? WakeReport.ARMING.replace("INTERFACE", card.name())
+                        : "its driver offers no Wake-on-LAN. Turn that on in the firmware, or use another card");
     }
 
     public void received(PublicKey peer, Frame.WakeAsked asked) {

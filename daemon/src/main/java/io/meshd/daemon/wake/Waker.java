@@ -95,7 +95,7 @@ final class Waker {
                     + "without services.wake = \"never\"";
         }
         List<PublicKey> helpers = node.helpers().stream()
-                .filter(record -> !record.node().equals(call.sleeper()) && isIn(record, target.lan()))
+                .filter(record -> !record.node().equals(call.sleeper()) && target.isBeside(record))
                 .sorted(Comparator.comparing(record -> router(record) != target.router()))
                 .limit(ASKED_MAX).map(NodeRecord::node).toList();
         for (PublicKey helper : helpers) {
@@ -115,12 +115,6 @@ final class Waker {
     private static long router(NodeRecord record) {
         WakeTarget its = WakeTarget.of(record);
         return its == null ? 0 : its.router();
-    }
-
-    private static boolean isIn(NodeRecord record, Prefix lan) {
-        WakeTarget its = WakeTarget.of(record);
-        return record.endpoints().stream().anyMatch(at -> lan.contains(IpAddress.of(at.getAddress())))
-                || (its != null && its.lan().equals(lan));
     }
 
     void answer(PublicKey peer, Frame.WakeAsked call) {

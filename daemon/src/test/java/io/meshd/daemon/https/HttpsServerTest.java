@@ -14,6 +14,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.meshd.config.UserspaceConfig;
 import io.meshd.config.ports.HttpsSite;
+import io.meshd.config.ports.SiteTarget;
+import io.meshd.daemon.proxy.Visitor;
 import io.meshd.daemon.stream.ServerCertificate;
 import io.meshd.identity.Digests;
 import io.meshd.identity.IpAddress;
@@ -78,7 +80,9 @@ class HttpsServerTest {
     private final ServerSocket service = new ServerSocket(0, 50, UserspaceConfig.LOOPBACK);
     private final AtomicReference<InetAddress> peer = new AtomicReference<>(ANNA.toInetAddress());
     private final BlockingQueue<String> warnings = new LinkedBlockingQueue<>();
-    private final HttpsServer server = new HttpsServer(callers("wiki"), _ -> peer.get(), warnings::add);
+    private final HttpsServer server = new HttpsServer(callers("wiki"),
+            _ -> peer.get() == null ? null : new Visitor(peer.get(), false),
+            new SiteHealth(List.of(), () -> 0, () -> {}), warnings::add);
     private final SSLContext client = SSLContext.getInstance("TLS");
     private final List<Socket> open = new ArrayList<>();
     private final List<ServedSite> sites;
@@ -407,11 +411,65 @@ class HttpsServerTest {
                     new HttpRequestEncoder());
             channel.writeInbound(Unpooled.wrappedBuffer(text.toString().getBytes(ISO_8859_1)));
             if (channel.readInbound() instanceof HttpRequest request && ProxyHeads.check(request, site) == null) {
-                channel.writeOutbound(ProxyHeads.forService(request, new Callers.Caller(ANNA, null, Set.of())));
+                channel.writeOutbound(
+                        ProxyHeads.forService(request, site.config(), new Callers.Caller(ANNA, null, Set.of())));
                 assertThat(((ByteBuf) channel.outboundMessages().peek()).toString(ISO_8859_1))
                         .doesNotContainPattern("(?i)[\\r\\n]\\s*meshd.host");
             }
             channel.finishAndReleaseAll();
+        }
+    }
+
+    @Test
+    void anAbsoluteTargetAndADestinationAreTranslated() throws IOException {
+        call("MOVE https://wiki.mesh/a HTTP/1.1|Host: other|Destination: https://wiki.mesh:443/b||");
+
+        assertThat(head()).startsWith("MOVE /a HTTP/1.1|Host: wiki.mesh|Destination: http://wiki.mesh/b|");
+    }
+
+    @Test
+    void aServiceThatIsMistakenForGrpcGetsNoByteOfTheCaller() throws IOException {
+        ServedSite plain = sites.getFirst();
+        server.serve(
+                List.of(new ServedSite(plain.host(), plain.config().speaking(SiteTarget.Scheme.GRPC), plain.tls())));
+        Socket caller = call(POST + "Content-Length: 4||boss");
+
+        assertThat(read(answer(OK), "<end>")).doesNotContain("boss");
+        assertThat(read(caller, "<end>")).contains("502", "HTTP/2");
+    }
+
+    @Test
+    void aServiceThatRefusesTheTranslatedDestinationGetsTheOriginalOnce() throws IOException {
+        String refusal = "HTTP/1.1 502 Remote|Content-Length: 2||";
+        Socket caller = call("MOVE /a HTTP/1.1|Host: wiki.mesh|Destination: https://wiki.mesh/b||");
+        answer(refusal + "no");
+
+        assertThat(head()).contains("Destination: https://wiki.mesh/b|");
+        send(open.getLast(), refusal + "ok");
+        assertThat(read(caller, "ok")).isEqualTo(refusal + "ok");
+    }
+
+    @Test
+    void onlyTheOwnOriginFollowsARewrittenHost() throws IOException {
+        ServedSite plain = sites.getFirst();
+        server.serve(
+                List.of(new ServedSite(plain.host(), plain.config().with(HttpsSite.Option.REWRITE_HOST), plain.tls())));
+        String own = "localhost:" + service.getLocalPort();
+
+        call(GET + "Origin: https://wiki.mesh||");
+        assertThat(head()).contains("|Host: " + own, "Origin: http://" + own + "|");
+        for (String other : List.of("Origin: http://wiki.mesh|", "Origin: https://wiki.mesh.example|")) {
+            call(GET + other + "|");
+            assertThat(head()).contains(other);
+        }
+    }
+
+    @Test
+    void eachWayInWhichAServiceNamesItselfLeadsToTheSite() throws IOException {
+        for (String own : List.of("http://127.0.0.1:PORT", "//localhost:PORT", "http://wiki.mesh:443")) {
+            Socket caller = call(GET + "|");
+            answer("HTTP/1.1 302 Found|Location: " + own.replace("PORT", "" + service.getLocalPort()) + "/a||");
+            assertThat(read(caller, "||")).contains("Location: https://wiki.mesh/a|");
         }
     }
 }

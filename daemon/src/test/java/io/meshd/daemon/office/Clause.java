@@ -21,8 +21,8 @@ record Clause(Kind kind, String first, String second, String port) {
         return new Clause(Kind.MEMBER, group, host, "");
     }
 
-    static Clause target(String target) {
-        return new Clause(Kind.TARGET, OfficeModel.WIKI, target, "");
+    static Clause target(String name, String target) {
+        return new Clause(Kind.TARGET, name, target, "");
     }
 
     /** What {@code meshd policy show} says. */
@@ -31,7 +31,7 @@ record Clause(Kind kind, String first, String second, String port) {
         report.rules().forEach(rule -> all.addAll(rules(rule.from(), rule.to(), OfficeModel.ports(rule.ports()))));
         Stream.concat(report.members().stream(), report.ended().stream())
                 .forEach(host -> host.groups().forEach(group -> all.add(member(group, host.name()))));
-        report.names().forEach(name -> name.values().forEach(value -> all.add(target(value))));
+        report.names().forEach(name -> name.values().forEach(value -> all.add(target(name.name(), value))));
         return all;
     }
 

@@ -41,6 +41,53 @@ final class OfficeComparison {
                 }
             }
         }
+        for (OfficeModel.Site site : model.sites()) {
+            if (hosts.sites().isPresent() && places.contains(site.host())) {
+                compare(site, model.visitors(site), hosts, places, asked);
+            }
+        }
+    }
+
+    private static void compare(OfficeModel.Site site, Set<String> visitors, OfficeHosts hosts, List<String> places,
+            Collection<String> asked) throws DecisionRefused {
+        OfficeSites sites = hosts.sites().orElseThrow();
+        for (String from : places.stream().filter(place -> !place.equals(site.host())).toList()) {
+            boolean opens = visitors.contains(from);
+            String pair = from + " to " + site.label();
+            assertThat(sites.opens(from, site)).as("the proxy: %s", pair).isEqualTo(opens);
+            if (!asked.contains(from)) {
+                continue;
+            }
+            // The judges see IPv4, and no rule of the stories tells the two families of a member apart.
+            assertThat(hosts.why(from, site.name()).pairs().stream()
+                    .noneMatch(one -> OfficeModel.ports(one.refused()).contains(OfficeModel.HTTPS))).as("why: %s", pair)
+                    .isEqualTo(opens);
+            assertThat(OfficeModel.ports(sites.cell(from, site.name())).contains(OfficeModel.HTTPS))
+                    .as("the table: %s", pair).isEqualTo(opens);
+            assertThat(sites.passesTest(from, site.name(), true)).as("an allow test: %s", pair).isEqualTo(opens);
+            // A test that denies a host also denies its service names.
+            if (opens || !site.name().equals(site.host())) {
+                assertThat(sites.passesTest(from, site.name(), false)).as("a deny test: %s", pair).isEqualTo(!opens);
+            }
+        }
+    }
+
+    /** A change lists exactly the members that gain or lose each site. */
+    static void compareSites(OfficeModel before, OfficeModel after, PolicyChangeReport report) {
+        for (OfficeModel.Site site : OfficeModel.union(before.sites(), after.sites())) {
+            for (boolean gains : List.of(true, false)) {
+                Set<String> real = OfficeModel.minus((gains ? after : before).visitors(site),
+                        (gains ? before : after).visitors(site));
+                assertThat(
+                        report.access().stream().filter(one -> one.gains() == gains && one.to().contains(site.label()))
+                                .flatMap(one -> one.from().stream())
+                                .filter(from -> after.members.contains(from) && !after.invited.contains(from)
+                                        && !from.equals(site.host()))
+                                .distinct())
+                        .as("who %s %s in %s", gains ? "gains" : "loses", site.label(), report.access())
+                        .containsExactlyInAnyOrderElementsOf(OfficeModel.minus(real, Set.copyOf(OfficeModel.IN_LAN)));
+            }
+        }
     }
 
     private static Set<String> allowed(Stream<AccessReport.Pair> pairs) {

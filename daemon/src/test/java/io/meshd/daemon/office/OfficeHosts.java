@@ -7,6 +7,7 @@ import io.meshd.control.policy.PolicyReport;
 import io.meshd.trust.DecisionRefused;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** The machines of an {@link OfficeStory}: simulated ones, or real daemons. Only hq runs at first. */
@@ -71,4 +72,9 @@ public interface OfficeHosts {
 
     /** Asserts that packets from one place to others pass on these of the {@link OfficeModel#PORTS}, and on no others. */
     void assertOpen(String from, Map<String, Set<String>> ports);
+
+    /** Empty unless the hosts serve the {@link OfficeModel#SITES}. */
+    default Optional<OfficeSites> sites() {
+        return Optional.empty();
+    }
 }

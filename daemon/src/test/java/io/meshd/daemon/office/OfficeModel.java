@@ -28,7 +28,19 @@ public final class OfficeModel {
     public static final List<String> PORTS = List.of("tcp/22", "tcp/443", "tcp/631", "udp/443");
     static final List<String> GROUPS = List.of("staff", "servers", "ci");
     static final String WIKI = "wiki";
+    static final String VAULT = "vault";
+    /** The names for which these hosts are set up to serve HTTPS, whether or not they have them. */
+    public static final Map<String, List<String>> SITES = Map.of("nas", List.of(WIKI, VAULT, "nas"), "anna",
+            List.of(WIKI, VAULT));
+    public static final String HTTPS = "tcp/443";
     private static final String FUTURE = "future ";
+
+    /** A name that a host serves. */
+    public record Site(String name, String host) {
+        String label() {
+            return name.equals(host) ? "https://" + host : name + " at " + host;
+        }
+    }
 
     record Access(String from, String to, String port) {
         boolean names(String host) {
@@ -117,7 +129,7 @@ public final class OfficeModel {
             case "all" -> Stream.of(members.stream(), IN_LAN.stream(),
                     Stream.concat(GROUPS.stream(), Stream.of("host")).map(FUTURE::concat)).flatMap(part -> part);
             case LAN -> IN_LAN.stream();
-            case WIKI -> Stream.empty();
+            case WIKI, VAULT -> Stream.empty();
             default -> Stream.of(GROUPS.contains(word) ? FUTURE + word : word);
         };
         Map<String, Optional<Clause>> meant = new HashMap<>();
@@ -138,6 +150,26 @@ public final class OfficeModel {
     static boolean areApart(String one, String other) {
         UnaryOperator<String> site = place -> IN_LAN.contains(place) ? HQ : place;
         return !site.apply(one).equals(site.apply(other));
+    }
+
+    Set<Site> sites() {
+        return places().stream()
+                .flatMap(host -> SITES.getOrDefault(host, List.of()).stream()
+                        .filter(name -> name.equals(host) || clauses.contains(Clause.target(name, host)))
+                        .map(name -> new Site(name, host)))
+                .collect(Collectors.toSet());
+    }
+
+    /** Those who would reach the port of a site if there were no rules for other names. */
+    Set<String> visitors(Site site) {
+        if (!sites().contains(site)) {
+            return Set.of();
+        }
+        OfficeModel alone = copy();
+        alone.clauses.removeIf(one -> one.kind() == Clause.Kind.RULE && List.of(WIKI, VAULT).contains(one.second())
+                && !one.second().equals(site.name));
+        return alone.open().stream().filter(one -> one.to.equals(site.host) && one.port.equals(HTTPS)).map(Access::from)
+                .collect(Collectors.toSet());
     }
 
     /** What passes now. */

@@ -100,8 +100,16 @@ public final class OfficeStory {
         type(HQ, PolicyRequest.Action.GROUP_ADD, List.of("servers", "nas"));
         type(HQ, PolicyRequest.Action.ALLOW, List.of("staff", "servers", "all"));
         office.edit(0, HQ, OfficeModel.union(Clause.rules("staff", "servers", OfficeModel.PORTS),
-                Set.of(Clause.target("nas"), Clause.member("staff", "anna"), Clause.member("servers", "nas"))),
+                Set.of(Clause.target(OfficeModel.WIKI, "nas"), Clause.member("staff", "anna"),
+                        Clause.member("servers", "nas"))),
                 Set.of());
+        if (hosts.sites().isPresent()) {
+            hosts.settle();
+            command(HQ, PolicyRequest.Action.NAME_ADD, List.of(OfficeModel.VAULT, "nas"),
+                    OfficeModel.union(office.clauses, Set.of(Clause.target(OfficeModel.VAULT, "nas"))));
+            List<String> words = List.of(subject(office), name(), OfficeModel.HTTPS);
+            command(HQ, PolicyRequest.Action.ALLOW, words, OfficeModel.union(office.clauses, rules(words)));
+        }
         hosts.settle();
     }
 
@@ -155,6 +163,11 @@ public final class OfficeStory {
         OfficeComparison.compare(office, hosts, places, OfficeModel.union(office.expired, Set.of(pick(places))));
     }
 
+    private void comparePreview(OfficeModel before, OfficeModel after, PolicyChangeReport report) {
+        OfficeComparison.compare(before, after, report);
+        hosts.sites().ifPresent(_ -> OfficeComparison.compareSites(before, after, report));
+    }
+
     // Commands.
 
     private boolean command(String at, PolicyRequest.Action action, List<String> words, Set<Clause> after)
@@ -165,15 +178,20 @@ public final class OfficeStory {
         }
         PolicyChangeReport report = type(at, action, words);
         of(at).edit(transcript.size(), at, after, Set.of());
-        OfficeComparison.compare(before, of(at), report);
+        comparePreview(before, of(at), report);
         return true;
     }
 
+    private String name() {
+        return hosts.sites().isPresent() && random.nextBoolean() ? OfficeModel.VAULT : OfficeModel.WIKI;
+    }
+
     private String subject(OfficeModel known) {
-        return switch (random.nextInt(10)) {
+        String name = name();
+        return switch (random.nextInt(hosts.sites().isPresent() ? 13 : 10)) {
             case 0 -> "all";
             case 1 -> pick(List.of(OfficeModel.LAN, OfficeModel.IN_LAN.getFirst()));
-            case 2 -> known.clauses.stream().anyMatch(one -> one.names(OfficeModel.WIKI)) ? OfficeModel.WIKI : "all";
+            case 2, 10, 11, 12 -> known.clauses.stream().anyMatch(one -> one.names(name)) ? name : "all";
             case 3, 4, 5 -> pick(OfficeModel.GROUPS);
             default -> pick(known.members);
         };
@@ -213,9 +231,11 @@ public final class OfficeStory {
 
     private boolean moveName(String at) throws DecisionRefused {
         String target = random.nextInt(4) == 0 ? OfficeModel.IN_LAN.getFirst() : pick(of(at).members);
-        return command(at, PolicyRequest.Action.NAME_ADD, List.of(OfficeModel.WIKI, target), OfficeModel
-                .union(OfficeModel.minus(of(at).clauses, Set.copyOf(all(at, Clause.Kind.TARGET))),
-                        Set.of(Clause.target(target))));
+        String name = name();
+        Set<Clause> former = all(at, Clause.Kind.TARGET).stream().filter(one -> one.names(name))
+                .collect(Collectors.toSet());
+        return command(at, PolicyRequest.Action.NAME_ADD, List.of(name, target),
+                OfficeModel.union(OfficeModel.minus(of(at).clauses, former), Set.of(Clause.target(name, target))));
     }
 
     // Files.
@@ -281,7 +301,7 @@ public final class OfficeStory {
         Stream.of(revision, "").forEach(key -> versions.merge(key, listed, OfficeModel::union));
         fromFiles.addAll(OfficeModel.minus(of(at).clauses, before.clauses));
         if (report.applied()) {
-            OfficeComparison.compare(before, of(at), report);
+            comparePreview(before, of(at), report);
         }
         return true;
     }
@@ -464,10 +484,10 @@ public final class OfficeStory {
     /** The machine gets what the removed one had, except a name that has moved, and rules with those that are gone. */
     private void inherit(String host, OfficeModel then) throws DecisionRefused {
         List<OfficeModel.Edit> since = office.since(then);
-        boolean hasMoved = since.stream().flatMap(edit -> edit.added().stream())
-                .anyMatch(one -> one.kind() == Clause.Kind.TARGET);
+        List<String> moved = since.stream().flatMap(edit -> edit.added().stream())
+                .filter(one -> one.kind() == Clause.Kind.TARGET).map(Clause::first).toList();
         Set<Clause> had = then.clauses.stream()
-                .filter(one -> one.names(host) && !(hasMoved && one.kind() == Clause.Kind.TARGET))
+                .filter(one -> one.names(host) && !(moved.contains(one.first()) && one.kind() == Clause.Kind.TARGET))
                 .collect(Collectors.toSet());
         Set<String> others = office.edits.stream().flatMap(edit -> edit.ended().stream())
                 .filter(one -> !one.equals(host))
@@ -476,8 +496,9 @@ public final class OfficeStory {
                 .filter(one -> one.names(host) && others.stream().anyMatch(one::names)).collect(Collectors.toSet());
         Set<Clause> possible = OfficeModel.union(office.clauses, OfficeModel.union(had, ofOthers));
         // The move of a stolen administrator may be void.
-        if (!office.members.contains(DESK) && then.clauses.contains(Clause.target(host))) {
-            possible.add(Clause.target(host));
+        if (!office.members.contains(DESK)) {
+            then.clauses.stream().filter(one -> one.kind() == Clause.Kind.TARGET && one.names(host))
+                    .forEach(possible::add);
         }
         adopt(HQ, new Outcome(OfficeModel.union(office.clauses, OfficeModel.minus(had, ofOthers)), possible, Set.of()),
                 Set.of());

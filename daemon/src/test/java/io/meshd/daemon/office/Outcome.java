@@ -66,8 +66,11 @@ record Outcome(Set<Clause> sure, Set<Clause> possible, Set<OfficeModel.Access> c
                 OfficeModel.Edit::removed);
         Set<Clause> repaired = OfficeModel.union(shown.clauses, added).stream()
                 .filter(one -> lost.contains(one) || gone.stream().anyMatch(one::names)).collect(Collectors.toSet());
+        // The end of a theft closes again what the thief has closed, and the file does not know that decision.
+        List<OfficeModel.Edit> closing = present.edits.stream().filter(edit -> unknown.contains(edit)
+                || (gone.contains(OfficeModel.DESK) && edit.author().equals(OfficeModel.DESK))).toList();
         Set<Clause> contested = OfficeModel.union(repaired,
-                contested(present, unknown, OfficeModel.union(added, repaired)));
+                contested(present, closing, OfficeModel.union(added, repaired)));
         return new Outcome(OfficeModel.union(kept, OfficeModel.minus(wanted, contested)),
                 OfficeModel.union(kept, OfficeModel.union(wanted, repaired)), present.closedBy(unknown));
     }
@@ -116,6 +119,7 @@ record Outcome(Set<Clause> sure, Set<Clause> possible, Set<OfficeModel.Access> c
         assertThat(OfficeModel.minus(shown, possible)).as("in force against a decision").isEmpty();
         assertThat(office.access(shown).keySet()).as("open again")
                 .filteredOn(one -> closed.contains(one) && OfficeModel.areApart(one.from(), one.to())).isEmpty();
-        assertThat(shown).filteredOn(one -> one.kind() == Clause.Kind.TARGET).as("targets").hasSizeLessThan(2);
+        assertThat(shown).filteredOn(one -> one.kind() == Clause.Kind.TARGET).map(Clause::first).as("targets")
+                .doesNotHaveDuplicates();
     }
 }

@@ -26,7 +26,7 @@ class ExposedClientsTest {
             InetAddress peer = (i % 2 == 0 ? WiredHost.DB : WiredHost.LAPTOP).toInetAddress();
             InetSocketAddress end;
             try (Socket socket = new Socket()) {
-                clients.add(socket, UserspaceConfig.LOOPBACK, peer);
+                clients.add(socket, UserspaceConfig.LOOPBACK, new Visitor(peer, false));
                 end = (InetSocketAddress) socket.getLocalSocketAddress();
                 assertThat(clients.peer(end)).isEqualTo(peer);
             }

@@ -2,18 +2,23 @@ package io.meshd.daemon.trust;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.meshd.config.Config;
 import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.Overrides;
 import io.meshd.config.Setup;
 import io.meshd.config.files.Home;
 import io.meshd.daemon.core.ConfigurationSources;
+import io.meshd.daemon.office.OfficeModel;
 import io.meshd.daemon.office.OfficeStory;
 import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,6 +40,7 @@ class OfficeStoriesTest {
     @AutoClose
     private ConfigurationSources sources;
     private Setup setup;
+    private final Map<String, Config> servers = new HashMap<>();
 
     @BeforeAll
     void configure(@TempDir Path directory) throws ConfigException, IOException {
@@ -43,20 +49,31 @@ class OfficeStoriesTest {
         Files.writeString(home.config(), "[node]\nname = \"host\"\n[tun]\nenabled = false\n");
         sources = new ConfigurationSources(home, new ConfigLoader(home, null, Overrides.NONE), () -> Instant.EPOCH);
         setup = sources.load().setup();
+        for (String host : new TreeSet<>(OfficeModel.SITES.keySet())) {
+            Files.writeString(home.config(),
+                    "[tun]\naddress = '10.42.%d.7'\nprefix_len = 24\n[services]\nhttps = '%s=3000'\n"
+                            .formatted(servers.size(), String.join("=3000 ", OfficeModel.SITES.get(host))));
+            servers.put(host, new ConfigLoader(home, null, Overrides.NONE).load());
+        }
     }
 
     private void play(LongStream seeds, SimulatedOfficeHosts.Fault fault) {
-        seeds.forEach(seed -> new OfficeStory(seed, new SimulatedOfficeHosts(seed, sources, setup, fault)).play(STEPS));
+        play(seeds, servers, fault);
+    }
+
+    private void play(LongStream seeds, Map<String, Config> some, SimulatedOfficeHosts.Fault fault) {
+        seeds.forEach(
+                seed -> new OfficeStory(seed, new SimulatedOfficeHosts(seed, sources, setup, some, fault)).play(STEPS));
     }
 
     @Test
     void packetsAndCommandsAgreeWithTheModel() {
-        play(TestSeeds.of(STORIES).parallel(), SimulatedOfficeHosts.Fault.NONE);
+        play(TestSeeds.of(STORIES, 500_696).parallel(), SimulatedOfficeHosts.Fault.NONE);
     }
 
     @Test
     void theyAgreeOnLateAdmissionsAndOnFilesFromBeforeAReplacement() {
-        play(LongStream.of(1965, 2086, 3195), SimulatedOfficeHosts.Fault.NONE);
+        play(LongStream.of(1965, 2086, 3195), Map.of(), SimulatedOfficeHosts.Fault.NONE);
     }
 
     @Test
@@ -68,7 +85,7 @@ class OfficeStoriesTest {
 
     @ParameterizedTest
     @CsvSource({"REOPENS, open again", "OVERWRITES, the mesh is closed|against a decision|without a reason",
-            "IGNORES_EXPIRY, why", "FORGETS_INTENT, the policy on hq|without a reason"})
+            "IGNORES_EXPIRY, why", "IGNORES_NAMES, why|who", "FORGETS_INTENT, the policy on hq|without a reason"})
     @Tag("long")
     @Tag("nightly")
     void hostsThatBreakARuleFailAStory(SimulatedOfficeHosts.Fault fault, String complaint) {

@@ -2,6 +2,8 @@ package io.meshd.daemon.trust;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.config.Config;
+import io.meshd.config.InterfaceAddress;
 import io.meshd.config.Setup;
 import io.meshd.config.TrustReading;
 import io.meshd.control.PolicyChangeReport;
@@ -10,8 +12,10 @@ import io.meshd.control.policy.AccessReport;
 import io.meshd.control.policy.PolicyReport;
 import io.meshd.daemon.core.ConfigurationSources;
 import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.https.ProxyCheck;
 import io.meshd.daemon.office.OfficeHosts;
 import io.meshd.daemon.office.OfficeModel;
+import io.meshd.daemon.office.OfficeSites;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
@@ -26,8 +30,10 @@ import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TunnelKey;
 import io.meshd.node.forwarding.AccessTable;
 import io.meshd.protocol.Frame;
+import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.invitation.RecoveryLine;
+import io.meshd.protocol.services.Advertisement;
 import io.meshd.trust.AdministratorCommands;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.DeviceCommands;
@@ -42,6 +48,7 @@ import io.meshd.trust.TrustKeeper;
 import io.meshd.trust.TrustMap;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.Founders;
+import io.meshd.trust.policy.PolicyWords;
 import io.meshd.trust.policy.Ports;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.replay.TheftReview;
@@ -53,11 +60,12 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /** Plays an office on simulated machines. The judge of packets is the table that each node would get. */
-final class SimulatedOfficeHosts implements OfficeHosts {
+final class SimulatedOfficeHosts implements OfficeHosts, OfficeSites {
     private static final String HQ = OfficeModel.HQ;
     private static final Prefix DEVICES = Prefix.parse("10.99.0.16/28").orThrow();
 
@@ -70,6 +78,8 @@ final class SimulatedOfficeHosts implements OfficeHosts {
         OVERWRITES,
         /** {@code why} has an evaluator of its own, which knows no expiry. */
         IGNORES_EXPIRY,
+        /** Commands take a name for its whole host. */
+        IGNORES_NAMES,
         /** Rules end with the key. */
         FORGETS_INTENT
     }
@@ -80,6 +90,8 @@ final class SimulatedOfficeHosts implements OfficeHosts {
     private final NamedMachines machines;
     private final ConfigurationSources sources;
     private final Setup setup;
+    private final Map<String, Config> servers;
+    private final HostFacts facts = new HostFacts();
     private final Fault fault;
     private final Map<String, PublicKey> guests = new HashMap<>();
     private final Map<String, Node> nodes = new HashMap<>();
@@ -88,8 +100,10 @@ final class SimulatedOfficeHosts implements OfficeHosts {
     private Instant theft;
     private Founders successor;
 
-    /** All hosts have the configuration of {@code setup}. */
-    SimulatedOfficeHosts(long seed, ConfigurationSources sources, Setup setup, Fault fault) {
+    /** Hosts have the configuration of {@code setup}, except the {@code servers}, which have own prefixes and sites. */
+    SimulatedOfficeHosts(long seed, ConfigurationSources sources, Setup setup, Map<String, Config> servers,
+            Fault fault) {
+        this.servers = servers;
         this.machines = new NamedMachines(seed);
         this.sources = sources;
         this.setup = setup;
@@ -131,7 +145,8 @@ final class SimulatedOfficeHosts implements OfficeHosts {
             case JOIN -> machines.welcome(HQ, machine,
                     machines.type(HQ, (keeper, local) -> new HostCommands(keeper, local)
                             .join(guests.get(machine),
-                                    new Facts(machines.install(machine), machine, List.of(), false, null).entry())));
+                                    new Facts(install(machine), machine, config(machine).configuredPrefixes(), false,
+                                            null).entry())));
             case INVITE_FLEET ->
                 type(HQ, (keeper, local) -> new FleetCommands(keeper, local).invite(new Change.InviteMany(
                         newKey(), later, Change.InviteMany.ANY, false, false, 0, List.of("ci"), List.of(key(HQ)),
@@ -149,9 +164,10 @@ final class SimulatedOfficeHosts implements OfficeHosts {
                             machines.random()));
             case EXPIRE,
                     EXTEND ->
-                type(HQ, (keeper, local) -> new HostCommands(keeper, local).change(new Facts(key(machine),
-                        machine, List.of(), false, event == Occurrence.EXPIRE ? local.now().plusSeconds(2) : null)
-                        .entry(),
+                type(HQ, (keeper, local) -> new HostCommands(keeper, local).change(
+                        new Facts(key(machine), machine, config(machine).configuredPrefixes(), false,
+                                event == Occurrence.EXPIRE ? local.now().plusSeconds(2) : null)
+                                .entry(),
                         false));
             case CLAIM_LAN, UNCLAIM_LAN -> machines.configure(HQ, Stream.concat(
                     OverlayAddresses.DEFAULT.of(key(HQ)).stream().map(Prefix::host),
@@ -186,6 +202,29 @@ final class SimulatedOfficeHosts implements OfficeHosts {
         }
     }
 
+    private Config config(String host) {
+        return servers.getOrDefault(host, setup.config());
+    }
+
+    /** All hosts learn the record of the new machine at once. */
+    private PublicKey install(String machine) {
+        PublicKey key = machines.install(machine);
+        if (servers.containsKey(machine)) {
+            Config config = config(machine);
+            machines.configure(machine, config.configuredPrefixes());
+            Advertisement told = new Advertisement(null,
+                    config.interfaceAddresses(key).stream().map(InterfaceAddress::address).toList(),
+                    config.services().advertised(_ -> false));
+            NodeRecord record = NodeRecord.sign(machines.identity(machine), 1, 1, machine, machines.networkId(), 0,
+                    1_420, List.of(), List.of(), told.after(Bytes.EMPTY));
+            if (fault != Fault.IGNORES_NAMES) {
+                facts.learned(record);
+            }
+            sources.peerAddresses().learned(record, node(HQ).snapshot);
+        }
+        return key;
+    }
+
     private void move(String machine) throws DecisionRefused {
         type(machine, (keeper, local) -> new MoveCommands(keeper, local).fetch(successor.keys().getFirst(), successor));
         machines.settle();
@@ -216,8 +255,12 @@ final class SimulatedOfficeHosts implements OfficeHosts {
                 : (keeper, local) -> new HostCommands(keeper, local).remove(key(member)));
     }
 
+    private PolicyView viewOfHq() throws DecisionRefused {
+        return machines.ask(HQ, (keeper, local) -> view(HQ, keeper, local));
+    }
+
     private PolicyView view(String host, TrustKeeper keeper, LocalTrust local) {
-        return new PolicyView(keeper, local, node(host).snapshot, new OtherAddresses());
+        return new PolicyView(keeper, local, node(host).snapshot, facts);
     }
 
     @Override
@@ -243,14 +286,14 @@ final class SimulatedOfficeHosts implements OfficeHosts {
 
     @Override
     public AccessReport why(String from, String to) throws DecisionRefused {
-        PolicyView view = machines.ask(HQ, (keeper, local) -> view(HQ, keeper, local));
+        PolicyView view = viewOfHq();
         AccessReport report = view.why(view.policy, from, to, "all");
         if (fault != Fault.IGNORES_EXPIRY) {
             return report;
         }
         return new AccessReport(from, to, "all", true, report.pairs().stream().map(pair -> report.obstacles().isEmpty()
                 ? pair
-                : new AccessReport.Pair(pair.from(), pair.to(), List.of(), List.of())).toList(), List.of());
+                : new AccessReport.Pair(pair.from(), pair.to(), List.of(), List.of())).toList(), List.of(), List.of());
     }
 
     @Override
@@ -279,7 +322,7 @@ final class SimulatedOfficeHosts implements OfficeHosts {
                     List.of(),
                     List.of(), null);
             Snapshot snapshot = sources.snapshot(
-                    new Setup(setup.config(), machines.identity(host), setup.store(), reading),
+                    new Setup(config(host), machines.identity(host), setup.store(), reading),
                     reading, map.withoutAdmitted());
             return new Node(from, snapshot,
                     snapshot.node().access() == null ? null : new AccessTable(snapshot.node().access()));
@@ -295,7 +338,7 @@ final class SimulatedOfficeHosts implements OfficeHosts {
                 ? IpAddress.parse(place).orThrow()
                 : place.equals(OfficeModel.PHONE)
                         ? phone.prefixes().getFirst().address()
-                        : OverlayAddresses.DEFAULT.v4Of(key(place));
+                        : config(place).interfaceAddresses(key(place)).getFirst().address();
     }
 
     private static boolean routes(Node node, IpAddress address) {
@@ -303,22 +346,51 @@ final class SimulatedOfficeHosts implements OfficeHosts {
                 .anyMatch(prefix -> prefix.contains(address));
     }
 
+    private List<String> open(String from, String to) {
+        IpAddress source = address(from);
+        IpAddress target = address(to);
+        Node sender = node(site(from));
+        Node receiver = node(site(to));
+        byte[] packet = ByteBuffer.allocate(20).put((byte) 0x45).put(12, source.bytes()).put(16, target.bytes())
+                .array();
+        boolean hasTunnel = site(from).equals(site(to))
+                ? routes(sender, address(OfficeModel.PHONE))
+                : routes(sender, target) && routes(receiver, source);
+        return OfficeModel.PORTS.stream()
+                .filter(port -> hasTunnel && receiver.table.allows(packet, 0,
+                        Ports.number(port.startsWith("tcp") ? ServiceRules.Protocol.TCP : ServiceRules.Protocol.UDP,
+                                Integer.parseInt(port.substring(4)))))
+                .toList();
+    }
+
     @Override
     public void assertOpen(String from, Map<String, Set<String>> ports) {
-        IpAddress source = address(from);
-        Node sender = node(site(from));
-        ports.forEach((to, expected) -> {
-            Node receiver = node(site(to));
-            IpAddress target = address(to);
-            byte[] packet = ByteBuffer.allocate(20).put((byte) 0x45).put(12, source.bytes()).put(16, target.bytes())
-                    .array();
-            boolean hasTunnel = site(from).equals(site(to))
-                    ? routes(sender, address(OfficeModel.PHONE))
-                    : routes(sender, target) && routes(receiver, source);
-            assertThat(OfficeModel.PORTS).filteredOn(port -> hasTunnel && receiver.table.allows(packet, 0, Ports.number(
-                    port.startsWith("tcp") ? ServiceRules.Protocol.TCP : ServiceRules.Protocol.UDP,
-                    Integer.parseInt(port.substring(4)))))
-                    .as("packets from %s to %s", from, to).containsExactlyInAnyOrderElementsOf(expected);
-        });
+        ports.forEach((to, expected) -> assertThat(open(from, to)).as("packets from %s to %s", from, to)
+                .containsExactlyInAnyOrderElementsOf(expected));
+    }
+
+    @Override
+    public Optional<OfficeSites> sites() {
+        return servers.isEmpty() ? Optional.empty() : Optional.of(this);
+    }
+
+    @Override
+    public boolean opens(String from, OfficeModel.Site site) {
+        return open(from, site.host()).contains(OfficeModel.HTTPS)
+                && ProxyCheck.allows(node(site.host()).snapshot, address(from), site.name());
+    }
+
+    @Override
+    public boolean passesTest(String from, String to, boolean isAllowed) throws DecisionRefused {
+        PolicyView view = viewOfHq();
+        PolicyWords words = view.words(view.policy);
+        Statement test = new Statement.Test(words.source(from).orThrow(), words.subject(to).orThrow(),
+                Ports.parse(OfficeModel.HTTPS).orThrow(), isAllowed);
+        return view.newFailures(view.policy.with(List.of(test)), view.parties).isEmpty();
+    }
+
+    @Override
+    public List<String> cell(String from, String to) throws DecisionRefused {
+        return viewOfHq().table(from, to).cells().getFirst().getFirst().ports();
     }
 }

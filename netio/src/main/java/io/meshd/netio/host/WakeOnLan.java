@@ -5,10 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.meshd.netio.Errno;
 import io.meshd.netio.Libc;
-import io.meshd.netio.NativeAccess;
 import io.meshd.netio.NativeFd;
 import io.meshd.netio.NativeMemory;
 import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.StackedLink;
+import java.io.File;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.math.BigInteger;
@@ -18,8 +20,9 @@ import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HexFormat;
-import java.util.Set;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /** What the kernel knows for Wake-on-LAN. Hardware addresses are numbers of 48 bits; 0 stands for none. */
@@ -32,35 +35,68 @@ public final class WakeOnLan {
     private static final int IFNAMSIZ = 16;
     private static final int IFREQ_BYTES = 40;
     private static final int WOLINFO_BYTES = 20;
+    private static final int SUPPORTED_AT = 4;
     private static final int WOLOPTS_AT = 8;
     private static final int EOPNOTSUPP = 95;
-    /** These wake by an interface below them. */
-    private static final Set<String> STACKED = Set.of("bridge", "bond", "team", "vlan", "macvlan", "openvswitch");
     private static final Pattern ARP_LINE = Pattern.compile("([0-9.]+) +\\S+ +\\S+ +([0-9a-f:]{17}) .*");
 
     private WakeOnLan() {}
 
-    /** Whether an interface is known to ignore magic packets. The kernel tells that only with CAP_NET_ADMIN. */
-    public static boolean isUnarmed(Link link) {
-        int socket = !NativeAccess.isAvailable() || STACKED.contains(link.kind())
-                ? -1
-                : Libc.socket(Libc.AF_INET, SOCK_DGRAM_CLOEXEC, 0);
+    /** Whether a network card reacts to magic packets; the most promising first. */
+    public enum Arming {
+        ARMED,
+        /** The kernel tells it only with CAP_NET_ADMIN, and for Wi-Fi not in this way. */
+        UNKNOWN,
+        OFF,
+        UNSUPPORTED;
+
+        public boolean isUnarmed() {
+            return this == OFF || this == UNSUPPORTED;
+        }
+    }
+
+    /** A network card, with the addresses that it may wait for. */
+    public record Card(String name, Arming arming, List<Long> addresses) {}
+
+    /** The cards by which an interface can be woken, the most promising first; at least one. */
+    public static List<Card> cards(Link link) {
+        List<Card> cards;
+        try (Netlink netlink = Netlink.open()) {
+            cards = StackedLink.cards(link.index(), StackedLink.all(netlink)).stream()
+                    .map(one -> new Card(one.link().name(), arming(one.link()), one.addresses()))
+                    .sorted(Comparator.comparing(Card::arming)).toList();
+        } catch (IOException _) {
+            cards = List.of();
+        }
+        return cards.isEmpty() ? List.of(new Card(link.name(), Arming.UNKNOWN, List.of(hardwareAddress(link)))) : cards;
+    }
+
+    private static Arming arming(Link link) {
+        int socket = Libc.socket(Libc.AF_INET, SOCK_DGRAM_CLOEXEC, 0);
         if (socket < 0) {
-            return false;
+            return Arming.UNKNOWN;
         }
         NativeMemory request = new NativeMemory(IFREQ_BYTES + WOLINFO_BYTES);
         try (NativeFd _ = NativeFd.owning(socket)) {
             request.buffer.put(0, Arrays.copyOf(link.name().getBytes(UTF_8), IFNAMSIZ - 1))
                     .putLong(IFNAMSIZ, request.address + IFREQ_BYTES).putInt(IFREQ_BYTES, ETHTOOL_GWOL);
-            return Libc.ioctl(socket, SIOCETHTOOL, request.address) < 0
-                    ? Errno.last() == EOPNOTSUPP
-                    : (request.buffer.getInt(IFREQ_BYTES + WOLOPTS_AT) & WAKE_MAGIC) == 0;
+            if (Libc.ioctl(socket, SIOCETHTOOL, request.address) < 0) {
+                return Errno.last() == EOPNOTSUPP && !new File("/sys/class/net/" + link.name(), "phy80211").exists()
+                        ? Arming.UNSUPPORTED
+                        : Arming.UNKNOWN;
+            }
+            if ((request.buffer.getInt(IFREQ_BYTES + WOLOPTS_AT) & WAKE_MAGIC) != 0) {
+                return Arming.ARMED;
+            }
+            return (request.buffer.getInt(IFREQ_BYTES + SUPPORTED_AT) & WAKE_MAGIC) == 0
+                    ? Arming.UNSUPPORTED
+                    : Arming.OFF;
         } finally {
             Reference.reachabilityFence(request);
         }
     }
 
-    public static long hardwareAddress(Link link) {
+    private static long hardwareAddress(Link link) {
         try {
             NetworkInterface device = NetworkInterface.getByIndex(link.index());
             byte[] address = device == null ? null : device.getHardwareAddress();

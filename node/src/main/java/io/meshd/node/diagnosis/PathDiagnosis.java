@@ -17,11 +17,13 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.services.WakeTarget;
 import io.meshd.protocol.status.Distrust;
 import io.meshd.protocol.time.Deadlines;
 import java.net.Inet6Address;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +47,8 @@ public final class PathDiagnosis {
     /** Behind a Linux router, hole punching can need several agreements on ports. */
     private static final long PUNCHING_NANOS = 60_000_000_000L;
 
+    private static final Set<Cause> MAYBE_OFFLINE = Set.of(Cause.LEFT, Cause.GONE, Cause.NO_ANSWER, Cause.UDP_BLOCKED,
+            Cause.UNKNOWN_PLACE);
     private static final int ADDRESSES_SHOWN_MAX = 3;
     private static final String BOTH_HARD = "Both NATs use another port for each destination, which usually prevents a "
             + "direct path.";
@@ -85,7 +89,22 @@ public final class PathDiagnosis {
         boolean needsRelay = amended.cause() == Cause.HARD_NATS || amended.cause() == Cause.HARD_NAT;
         Verdict whole = needsRelay && !peer.isPresent() ? relayDiagnosis.withRelays(amended, peer) : amended;
         boolean needsSearch = whole.cause() == Cause.HARD_NAT || whole.cause() == Cause.TRYING;
-        return needsSearch && key != null ? withSearchLimits(nowNanos, key, whole) : whole;
+        return needsSearch && key != null ? withSearchLimits(nowNanos, key, whole) : withWaking(peer, whole);
+    }
+
+    private Verdict withWaking(Neighbour peer, Verdict verdict) {
+        WakeTarget target = MAYBE_OFFLINE.contains(verdict.cause()) && !peer.isPresent()
+                ? WakeTarget.of(peer.record())
+                : null;
+        boolean canWake = target != null
+                && Stream
+                        .concat(Stream.of(own.current()),
+                                neighbours.all().stream().filter(Neighbour::isPresent)
+                                        .flatMap(other -> Stream.ofNullable(other.record())))
+                        .anyMatch(target::isBeside);
+        return canWake
+                ? verdict.advising("If it sleeps or is shut down, try `meshd wake " + peer.name() + "`.")
+                : verdict;
     }
 
     private Verdict withSearchLimits(long nowNanos, PublicKey peer, Verdict verdict) {

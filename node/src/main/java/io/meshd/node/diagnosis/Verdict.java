@@ -39,4 +39,9 @@ public record Verdict(Cause cause, String reached, @Nullable String because, @Nu
     Verdict beginningWith(String sentence) {
         return new Verdict(cause, reached, because == null ? sentence : sentence + " " + because, remedy, distrust);
     }
+
+    /** Returns the same with a further remedy. */
+    Verdict advising(String sentence) {
+        return new Verdict(cause, reached, because, remedy == null ? sentence : remedy + " " + sentence, distrust);
+    }
 }

@@ -9,7 +9,7 @@ import io.meshd.protocol.services.Advertisement;
 import io.meshd.protocol.services.WakeTarget;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
-import java.util.Map;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -23,8 +23,8 @@ class MeshWakeTest {
             SimulatedHost nas = network.hosts().getLast();
             network.formMesh(30 * SECOND);
             nas.tellHost(state -> state.withServices(
-                    new Advertisement(new WakeTarget(true, false, 1, Prefix.parse("192.168.1.0/24").orThrow(), 2),
-                            Map.of())));
+                    Advertisement.NONE.withWake(
+                            new WakeTarget(true, false, List.of(1L), Prefix.parse("192.168.1.0/24").orThrow(), 2))));
             network.run(60 * SECOND);
             nas.suspend();
             network.run(24 * 3_600 * SECOND);

@@ -1,6 +1,7 @@
 package io.meshd.protocol.services;
 
 import io.meshd.identity.Bytes;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.RecordExtension;
@@ -8,6 +9,7 @@ import io.meshd.protocol.WireReader;
 import io.meshd.protocol.WireWriter;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,10 +18,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param isByConnection whether a TCP connection wakes it, and not only a command
  * @param isUnarmed      whether its interface is known to ignore magic packets
+ * @param cards          the addresses that its network cards may wait for; at least one. Earlier versions use the first
  * @param lan            its IPv4 network
  * @param router         the hardware address of its router, which tells LANs with equal prefixes apart; 0 if unknown
  */
-public record WakeTarget(boolean isByConnection, boolean isUnarmed, long hardwareAddress, Prefix lan, long router) {
+public record WakeTarget(boolean isByConnection, boolean isUnarmed, List<Long> cards, Prefix lan, long router) {
+    public static final int CARDS_MAX = 4;
 
     private static final int BY_CONNECTION = 1;
     private static final int UNARMED = 1 << 1;
@@ -34,22 +38,35 @@ public record WakeTarget(boolean isByConnection, boolean isUnarmed, long hardwar
         }
         WireReader reader = new WireReader(value, 0, value.length);
         int flags = reader.u8();
-        long own = read(reader);
+        List<Long> cards = new ArrayList<>(List.of(read(reader)));
         long router = read(reader);
         List<Prefix> lans = reader.prefixes();
+        while (reader.remaining() >= ADDRESS_BYTES && cards.size() < CARDS_MAX) {
+            cards.add(read(reader));
+        }
         return reader.isFaulty() || lans.isEmpty()
                 ? null
-                : new WakeTarget((flags & BY_CONNECTION) != 0, (flags & UNARMED) != 0, own, lans.getFirst(), router);
+                : new WakeTarget((flags & BY_CONNECTION) != 0, (flags & UNARMED) != 0, List.copyOf(cards),
+                        lans.getFirst(), router);
     }
 
     byte[] encode() {
         WireWriter writer = new WireWriter(4 * ADDRESS_BYTES)
                 .u8((isByConnection ? BY_CONNECTION : 0) | (isUnarmed ? UNARMED : 0));
-        return write(router, write(hardwareAddress, writer)).prefixes(List.of(lan)).toArray();
+        write(router, write(cards.getFirst(), writer)).prefixes(List.of(lan));
+        cards.stream().skip(1).forEach(card -> write(card, writer));
+        return writer.toArray();
+    }
+
+    /** Whether the host of a record seems to be in the same LAN. */
+    public boolean isBeside(NodeRecord other) {
+        WakeTarget its = of(other);
+        return other.endpoints().stream().anyMatch(at -> lan.contains(IpAddress.of(at.getAddress())))
+                || (its != null && its.lan.equals(lan));
     }
 
     /** The broadcast address, then sixteen times that of the host (AMD, Magic Packet Technology, 1995). */
-    public byte[] magicPacket() {
+    public static byte[] magicPacket(long hardwareAddress) {
         WireWriter writer = write(-1, new WireWriter((1 + COPIES) * ADDRESS_BYTES));
         for (int i = 0; i < COPIES; i++) {
             write(hardwareAddress, writer);

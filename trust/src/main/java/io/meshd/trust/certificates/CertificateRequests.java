@@ -34,8 +34,13 @@ public final class CertificateRequests {
 
     /** Keeps keys and certificates by their names. */
     public interface Store {
-        /** The public key for a name, which is made when it is first needed. */
-        Bytes key(String name);
+        /** The public key for a name, which is made when it is first needed, and anew for each root. */
+        Bytes key(String name, @Nullable MeshRoot root);
+
+        /** Whether the operator wants another key for a name. */
+        default boolean isKeyOutdated(String name) {
+            return false;
+        }
 
         /** When the certificate ends; null if there is none of this root. */
         @Nullable
@@ -71,7 +76,7 @@ public final class CertificateRequests {
         nextNanos = nowNanos + (PAUSE_NANOS << Math.min(rounds++, DOUBLINGS_MAX));
         List<Request> requests = new ArrayList<>();
         for (String name : due) {
-            requests.add(new Request(issuer, new Frame.CertificateAsked(name, store.key(name),
+            requests.add(new Request(issuer, new Frame.CertificateAsked(name, store.key(name, present.root),
                     present.root == null ? 0 : present.root.id(), now.getEpochSecond())));
         }
         return requests;
@@ -80,7 +85,7 @@ public final class CertificateRequests {
     /** A certificate from the future is replaced too: both clocks were wrong when it was made. */
     public boolean isDue(String name, @Nullable MeshRoot root, Instant now) {
         Instant expires = root == null ? null : store.expires(name, root);
-        return expires == null || now.plus(RENEWED_BEFORE).isAfter(expires)
+        return expires == null || store.isKeyOutdated(name) || now.plus(RENEWED_BEFORE).isAfter(expires)
                 || now.plus(LeafCertificate.LIFETIME).plus(MeshRoot.BACKDATED).isBefore(expires);
     }
 
@@ -94,7 +99,7 @@ public final class CertificateRequests {
         if (told.outcome() != Frame.CertificateTold.Outcome.ISSUED) {
             refusals.put(told.name(), new Refusal(issuer, told.outcome()));
         } else if (root != null) {
-            String chain = new LeafCertificate(root, told.name(), store.key(told.name()),
+            String chain = new LeafCertificate(root, told.name(), store.key(told.name(), root),
                     Instant.ofEpochSecond(told.seconds()))
                     .chain(told.signature());
             if (chain != null) {

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -19,15 +20,15 @@ public record AccessChange(boolean isGain, List<Place> from, List<Place> to, Por
         to = List.copyOf(to);
     }
 
-    /** The rules that apply to the addresses of some places before and after a change. */
-    private record Rules(List<Reach.Rules> before, List<Reach.Rules> after) {}
+    /** The rules that apply to the addresses of some places before and after a change, and the ports to compare. */
+    private record Rules(List<Reach.Rules> before, List<Reach.Rules> after, Ports compared) {}
 
     private record Effect(boolean isGain, Ports ports) {}
 
     /** Compares two policies for the same members. */
     public static List<AccessChange> between(Policy before, Policy after, Parties parties, Instant now) {
         Places places = new Places(parties, List.of(before, after));
-        return between(new Reach(before, places, now), new Reach(after, places, now), places.all());
+        return withNames(new Reach(before, places, now), new Reach(after, places, now), places.all());
     }
 
     /** Compares two policies with their own members. Both lists have the same keys; some may have expired in one. */
@@ -35,22 +36,30 @@ public record AccessChange(boolean isGain, List<Place> from, List<Place> to, Por
             Instant now) {
         List<Policy> both = List.of(before, after);
         Places places = new Places(present, both);
-        return between(new Reach(before, new Places(former, both), now), new Reach(after, places, now), places.all());
+        return withNames(new Reach(before, new Places(former, both), now), new Reach(after, places, now), places.all());
+    }
+
+    private static List<AccessChange> withNames(Reach before, Reach after, List<Place> all) {
+        Map<String, Place> names = new TreeMap<>();
+        Stream.concat(before.httpsNames(), after.httpsNames()).forEach(place -> names.put(place.name(), place));
+        return between(before, after, Stream.concat(all.stream(), names.values().stream()).toList());
     }
 
     /** Places with the same rules are compared once. */
     static List<AccessChange> between(Reach before, Reach after, List<Place> all) {
         Map<Rules, List<Place>> receivers = byRules(all.stream(), before, after, false);
         List<AccessChange> changes = new ArrayList<>();
-        byRules(all.stream().filter(Place::isSource), before, after, true).forEach((from, senders) -> {
-            Map<Effect, List<Place>> effects = new LinkedHashMap<>();
-            receivers.forEach((to, places) -> effects(from, to, before, after).forEach(effect -> places.stream()
-                    .filter(place -> senders.stream().anyMatch(sender -> sender.canSendTo(place)))
-                    .forEach(place -> effects.computeIfAbsent(effect, _ -> new ArrayList<>()).add(place))));
-            effects.forEach((effect, places) -> changes.add(new AccessChange(effect.isGain,
-                    senders.stream().filter(sender -> places.stream().anyMatch(sender::canSendTo)).toList(), places,
-                    effect.ports)));
-        });
+        byRules(all.stream().filter(place -> place.isSource() && place.https() == null), before, after, true)
+                .forEach((from, senders) -> {
+                    Map<Effect, List<Place>> effects = new LinkedHashMap<>();
+                    receivers.forEach((to, places) -> effects(from, to, before, after).forEach(effect -> places.stream()
+                            .filter(place -> senders.stream().anyMatch(sender -> sender.canSendTo(place)))
+                            .forEach(place -> effects.computeIfAbsent(effect, _ -> new ArrayList<>()).add(place))));
+                    effects.forEach((effect, places) -> changes.add(new AccessChange(effect.isGain,
+                            senders.stream().filter(sender -> places.stream().anyMatch(sender::canSendTo)).toList(),
+                            places,
+                            effect.ports)));
+                });
         return changes;
     }
 
@@ -63,8 +72,8 @@ public record AccessChange(boolean isGain, List<Place> from, List<Place> to, Por
                     Ports had = before.ports(from.before.get(source).numbers(), to.before.get(target).numbers());
                     Ports has = after.ports(from.after.get(source).numbers(), to.after.get(target).numbers());
                     if (!had.equals(has)) {
-                        gained = gained.or(has.minus(had));
-                        lost = lost.or(had.minus(has));
+                        gained = gained.or(has.minus(had).and(to.compared));
+                        lost = lost.or(had.minus(has).and(to.compared));
                     }
                 }
             }
@@ -76,7 +85,9 @@ public record AccessChange(boolean isGain, List<Place> from, List<Place> to, Por
 
     private static Map<Rules, List<Place>> byRules(Stream<Place> all, Reach before, Reach after, boolean isSource) {
         return all.collect(Collectors.groupingBy(
-                place -> new Rules(before.rulesOf(place, isSource), after.rulesOf(place, isSource)), LinkedHashMap::new,
+                place -> new Rules(before.rulesOf(place, isSource), after.rulesOf(place, isSource),
+                        place.servedPorts()),
+                LinkedHashMap::new,
                 Collectors.toList()));
     }
 

@@ -68,7 +68,8 @@ public final class ClosedAccess<T extends ClosedAccess.Candidate> {
                 .concat(Stream.of(new Statement.Closed()), candidates.stream().map(Candidate::statement)).toList())));
         this.losses = AccessChange
                 .between(new Reach(before, places, Instant.MIN), new Reach(after, places, Instant.MIN),
-                        places.allWithNewcomers().stream().filter(place -> !place.isOtherAddress()).toList())
+                        places.allWithNewcomers().stream()
+                                .filter(place -> !place.isOtherAddress() && !place.isOwnName()).toList())
                 .stream()
                 .filter(change -> !change.isGain()).toList();
     }

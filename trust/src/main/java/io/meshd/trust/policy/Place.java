@@ -11,11 +11,45 @@ import org.jspecify.annotations.Nullable;
  *
  * @param prefixes each without the longer prefixes of other places in it
  * @param site     the member that has the addresses or leads to them; null if there is none
+ * @param https    the name that requests to a host's reverse proxy have, or {@link #OWN_NAME}; null if all packets to the
+ *                 addresses are meant
  */
-public record Place(String name, Party party, List<Prefix> prefixes, @Nullable PublicKey site) {
+public record Place(String name, Party party, List<Prefix> prefixes, @Nullable PublicKey site, @Nullable String https) {
+    /** Stands for the sites of a host that have no service name. */
+    static final String OWN_NAME = "";
 
     public Place {
         prefixes = List.copyOf(prefixes);
+    }
+
+    Place(String name, Party party, List<Prefix> prefixes, @Nullable PublicKey site) {
+        this(name, party, prefixes, site, null);
+    }
+
+    /** The same host under one of its names. That makes a difference only if it serves HTTPS. */
+    Place named(String service) {
+        Place named = new Place(service.equals(OWN_NAME) ? "https://" + name : service + " at " + name, party, prefixes,
+                site, service);
+        return named.httpsPorts().isEmpty() || isOtherAddress() ? this : named;
+    }
+
+    /** The host, whatever name a request has. */
+    public Place unnamed() {
+        return https == null ? this : new Place(party.name(), party, prefixes, site);
+    }
+
+    /** The ports on which this place can differ from the {@link #unnamed} one. */
+    Ports httpsPorts() {
+        return https == null ? Ports.NONE : isOwnName() ? party.https().own() : party.https().all();
+    }
+
+    /** The ports on which its name is served; all if it has none. */
+    public Ports servedPorts() {
+        return https == null ? Ports.ALL : isOwnName() ? party.https().own() : party.https().of(https);
+    }
+
+    public boolean isOwnName() {
+        return OWN_NAME.equals(https);
     }
 
     /** Whether this is one of the {@link Party#others} of its party. */
@@ -25,7 +59,7 @@ public record Place(String name, Party party, List<Prefix> prefixes, @Nullable P
 
     /** Whether packets of the mesh can come from here. */
     public boolean isSource() {
-        return party.kind() != Party.Kind.INTERNET && !isOtherAddress();
+        return party.kind() != Party.Kind.INTERNET && !isOtherAddress() && !isOwnName();
     }
 
     /** Whether a packet to another place passes a tunnel. Those within a host and the networks behind it do not. */
@@ -40,11 +74,12 @@ public record Place(String name, Party party, List<Prefix> prefixes, @Nullable P
         return prefixes.size() == 1 || party.key() == null
                 ? prefixes.stream().map(prefix -> only(List.of(prefix)))
                 : prefixes.stream()
-                        .map(prefix -> new Place(name + " at " + Party.text(prefix), party, List.of(prefix), site));
+                        .map(prefix -> new Place(name + " at " + Party.text(prefix), party, List.of(prefix), site,
+                                https));
     }
 
     /** The same with some of its addresses. */
     public Place only(List<Prefix> some) {
-        return new Place(name, party, some, site);
+        return new Place(name, party, some, site, https);
     }
 }

@@ -71,8 +71,10 @@ final class Places {
         member.addresses().forEach(address -> ofAddresses.putIfAbsent(address, own));
         member.networks().forEach(network -> gateways.putIfAbsent(network, key));
         borders.addAll(member.networks());
-        ofMembers.putIfAbsent(key, Stream.concat(Stream.of(own), member.others().stream()
-                .map(address -> new Place(member.name() + " at " + Party.text(address), member, List.of(address), key)))
+        ofMembers.putIfAbsent(key, Stream
+                .concat(Stream.of(own, own.named(Place.OWN_NAME)).distinct(), member.others().stream()
+                        .map(address -> new Place(member.name() + " at " + Party.text(address), member,
+                                List.of(address), key)))
                 .toList());
     }
 

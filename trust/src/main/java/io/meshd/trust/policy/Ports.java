@@ -34,6 +34,10 @@ public final class Ports {
         this.borders = borders;
     }
 
+    public static Ports ofTcp(int port) {
+        return new Ports(port, port + 1);
+    }
+
     /** This port of TCP and of UDP. */
     public static Ports ofBoth(int port) {
         return new Ports(port, port + 1, UDP + port, UDP + port + 1);

@@ -4,18 +4,21 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers who reaches what, for commands, tests and the page. It reads the {@link AccessPlan} by which packets are
- * judged, so that both agree. One thread at a time.
+ * Answers who reaches what, for commands, tests and the page. It reads the {@link AccessPlan} by which packets
+ * are judged, and the condition of {@link ServiceAccess} by which HTTPS requests are, so that all agree.
+ * One thread at a time.
  */
 public final class Reach {
 
@@ -33,7 +36,8 @@ public final class Reach {
     private final Policy policy;
     private final Places places;
     private final Instant now;
-    private final List<Statement.Allow> rules;
+    /** The rule of each number. A rule for a name has further numbers for the ports on which the name is checked. */
+    private final List<Statement.Allow> rules = new ArrayList<>();
     private final AccessPlan plan;
     private final Map<Subject, List<Place>> meant = new HashMap<>();
 
@@ -46,8 +50,27 @@ public final class Reach {
         this.policy = policy;
         this.places = places;
         this.now = now;
-        this.rules = policy.enforcedRules();
-        this.plan = AccessPlan.of(rules, MeshPolicy.of(policy), places.parties());
+        List<Statement.Allow> parts = new ArrayList<>();
+        for (Statement.Allow rule : policy.enforcedRules()) {
+            for (Ports ports : divided(rule)) {
+                rules.add(rule);
+                parts.add(new Statement.Allow(rule.from(), rule.to(), ports));
+            }
+        }
+        this.plan = AccessPlan.of(parts, MeshPolicy.of(policy), places.parties());
+    }
+
+    private List<Ports> divided(Statement.Allow rule) {
+        if (!(rule.to() instanceof Subject.Name)) {
+            return List.of(rule.ports());
+        }
+        List<Ports> parts = List.of(rule.ports());
+        for (Ports checked : places(rule.to()).stream().map(place -> place.party().https())
+                .flatMap(https -> Stream.of(https.all(), https.own())).distinct().toList()) {
+            parts = parts.stream().flatMap(part -> Stream.of(part.and(checked), part.minus(checked)))
+                    .filter(part -> !part.isEmpty()).toList();
+        }
+        return parts;
     }
 
     /** Whether a place is that of a member whose access has ended. */
@@ -60,17 +83,42 @@ public final class Reach {
     List<Rules> rulesOf(Place place, boolean isSource) {
         boolean hasEnded = hasEnded(place);
         return place.prefixes().stream().map(prefix -> new Rules(prefix.address().isV6(),
-                hasEnded ? new BitSet() : AccessPlan.lookUp(isSource ? plan.sources() : plan.destinations(), prefix)))
+                hasEnded
+                        ? new BitSet()
+                        : isSource ? AccessPlan.lookUp(plan.sources(), prefix) : opening(place, prefix)))
                 .toList();
     }
 
-    Stream<Statement.Allow> common(BitSet from, BitSet to) {
-        return from.stream().filter(to::get).mapToObj(rules::get);
+    private BitSet opening(Place place, Prefix prefix) {
+        BitSet all = AccessPlan.lookUp(plan.destinations(), prefix);
+        String name = place.https();
+        if (name != null && !place.isOwnName() && !policy.names().getOrDefault(name, List.of())
+                .contains(new Subject.Host(Objects.requireNonNull(place.site())))) {
+            // A host serves a name only while it has it.
+            return new BitSet();
+        }
+        return name == null
+                ? all
+                : all.stream()
+                        .filter(number -> ServiceAccess.opens(rules.get(number), name)
+                                || !plan.rules().get(number).intersects(place.httpsPorts()))
+                        .collect(BitSet::new, BitSet::set, BitSet::or);
+    }
+
+    /** The service names of the hosts that serve HTTPS. */
+    Stream<Place> httpsNames() {
+        return policy.names().keySet().stream().flatMap(name -> places(new Subject.Name(name)).stream())
+                .filter(place -> place.https() != null);
+    }
+
+    Stream<Statement.Allow> common(BitSet from, BitSet to, Ports ports) {
+        return from.stream().filter(number -> to.get(number) && plan.rules().get(number).intersects(ports))
+                .mapToObj(rules::get).distinct();
     }
 
     Ports ports(BitSet from, BitSet to) {
         return from.intersects(to)
-                ? common(from, to).map(Statement.Allow::ports).reduce(Ports.NONE, Ports::or)
+                ? from.stream().filter(to::get).mapToObj(plan.rules()::get).reduce(Ports.NONE, Ports::or)
                 : Ports.NONE;
     }
 
@@ -89,8 +137,8 @@ public final class Reach {
     public List<Statement.Allow> allowing(Place from, Place to, Ports ports) {
         return rulesOf(from, true).stream()
                 .flatMap(source -> rulesOf(to, false).stream().filter(one -> one.isV6 == source.isV6)
-                        .flatMap(destination -> common(source.numbers, destination.numbers)))
-                .distinct().filter(rule -> rule.ports().intersects(ports)).toList();
+                        .flatMap(destination -> common(source.numbers, destination.numbers, ports)))
+                .distinct().toList();
     }
 
     /** The rules that have some of a subject as source, or as destination. */
@@ -98,7 +146,7 @@ public final class Reach {
         BitSet found = new BitSet();
         places(subject).stream().filter(place -> !place.isOtherAddress())
                 .forEach(place -> rulesOf(place, isSource).forEach(one -> found.or(one.numbers)));
-        return common(found, found).filter(policy.statements()::contains).toList();
+        return common(found, found, Ports.ALL).filter(policy.statements()::contains).toList();
     }
 
     /** The place of one address. */
@@ -123,7 +171,10 @@ public final class Reach {
             case Subject.Host(PublicKey key) -> places.of(key);
             case Subject.Network(Prefix prefix) -> places.within(prefix);
             case Subject.Name(String name) ->
-                policy.names().getOrDefault(name, List.of()).stream().flatMap(one -> places(one).stream()).toList();
+                policy.names().getOrDefault(name, List.of()).stream()
+                        .flatMap(one -> places(one).stream().filter(place -> !place.isOwnName())
+                                .map(place -> one instanceof Subject.Host ? place.named(name) : place))
+                        .toList();
             case Subject.Group(String name) -> {
                 List<Place> members = places(new Subject.All()).stream()
                         .filter(place -> policy.groupsOf(place.party()).contains(name)).toList();

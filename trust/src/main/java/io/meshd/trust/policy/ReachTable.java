@@ -62,7 +62,8 @@ public final class ReachTable {
             }
         }
         each = isSelf ? Ports.NONE : each;
-        return new Cell(each, reach.ports(used, used).minus(each), reach.common(used, used).toList(), isSelf);
+        return new Cell(each, reach.ports(used, used).minus(each), reach.common(used, used, Ports.ALL).toList(),
+                isSelf);
     }
 
     private Ports ofEachPair(Side senders, Side receivers, Ports most) {

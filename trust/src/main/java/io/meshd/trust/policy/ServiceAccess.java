@@ -25,7 +25,19 @@ public final class ServiceAccess {
     /** The same without the rules for other service names, which open the port of their host too. */
     public boolean allows(IpAddress source, IpAddress destination, int port, String name) {
         return allowing(source, destination, port)
-                .anyMatch(rule -> !(rule.to() instanceof Subject.Name(String other)) || other.equals(name));
+                .anyMatch(rule -> opens(rule, name));
+    }
+
+    /** The sources of the rules that allow requests for a name. */
+    public Stream<Subject> sources(IpAddress destination, int port, String name) {
+        return AccessPlan.lookUp(plan.destinations(), Prefix.host(destination)).stream().mapToObj(rules::get)
+                .filter(rule -> rule.ports().intersects(Ports.ofTcp(port)) && opens(rule, name))
+                .map(Statement.Allow::from);
+    }
+
+    /** Whether a rule that lets packets reach a reverse proxy also allows requests for this name there. */
+    static boolean opens(Statement.Allow rule, String name) {
+        return !(rule.to() instanceof Subject.Name(String other)) || other.equals(name);
     }
 
     private Stream<Statement.Allow> allowing(IpAddress source, IpAddress destination, int port) {

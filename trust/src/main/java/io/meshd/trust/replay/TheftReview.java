@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -226,9 +227,10 @@ public final class TheftReview {
     }
 
     /** Who gains and loses access. Without rules, that follows from the hosts alone. */
-    public List<AccessChange> access() {
+    public List<AccessChange> access(UnaryOperator<Parties> withHttps) {
         Policy before = replay.policy().statements();
-        return AccessChange.between(before, parties(replay, before), wanted, parties(result, wanted), now);
+        return AccessChange.between(before, withHttps.apply(parties(replay, before)), wanted,
+                withHttps.apply(parties(result, wanted)), now);
     }
 
     /** In words, what would return if nothing stayed closed. */

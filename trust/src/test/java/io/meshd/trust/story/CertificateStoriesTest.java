@@ -72,7 +72,7 @@ class CertificateStoriesTest {
         }
 
         @Override
-        public Bytes key(String name) {
+        public Bytes key(String name, MeshRoot root) {
             return CertificateKey.of(BigInteger.valueOf(number)).point();
         }
 

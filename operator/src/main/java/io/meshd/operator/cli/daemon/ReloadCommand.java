@@ -8,9 +8,11 @@ import io.meshd.config.files.PidFile;
 import io.meshd.config.files.ShellText;
 import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
+import io.meshd.control.ControlRequest;
 import io.meshd.control.Json;
 import io.meshd.control.NotRunningException;
 import io.meshd.control.ReloadReport;
+import io.meshd.control.services.CertificatesReport;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
@@ -25,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Makes the daemon read and apply its configuration and trust again. */
 public final class ReloadCommand implements Command {
@@ -72,7 +75,20 @@ public final class ReloadCommand implements Command {
                     ? CommandException.usage(message)
                     : CommandException.failed(message);
         }
+        if (selected != null && selected.changes().stream().anyMatch(change -> change.key().startsWith("services."))) {
+            warnOfCertificates(invocation);
+        }
         return ExitStatus.DONE;
+    }
+
+    private static void warnOfCertificates(Invocation invocation)
+            throws CommandException, ControlException, IOException {
+        CertificatesReport report = invocation.daemon().ask(ControlRequest.Simple.CERTIFICATES,
+                CertificatesReport.class);
+        // A certificate of the mesh may be on its way.
+        Stream.concat(Stream.ofNullable(report.filesProblem()), report.certificates().stream()
+                .filter(one -> !report.names().contains(one.name())).flatMap(one -> Stream.ofNullable(one.problem())))
+                .distinct().forEach(invocation::warn);
     }
 
     /** A request to one network of the daemon. */

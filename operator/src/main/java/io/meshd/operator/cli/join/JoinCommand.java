@@ -134,6 +134,9 @@ public final class JoinCommand implements Command {
             Joining joining = prepare(invocation, token, new Joining.JoinOptions(name, invocation.has(FORCE),
                     invocation.has(MERGE), !invocation.has(NO_INTRODUCER)));
             try {
+                if (mayMove) {
+                    LoneMesh.confirmReplacement(invocation);
+                }
                 Meeting meeting = invitation.meeting();
                 Frame.Join question = joining.question(token);
                 JoinAnswer.Welcome welcome = meeting != null

@@ -294,7 +294,7 @@ final class Leaving {
     /** Their keys may be stolen too, and a renewal would keep them. */
     private void forgetCertificates() throws IOException {
         if (Files.isDirectory(home.certificates(), LinkOption.NOFOLLOW_LINKS)) {
-            try (DirectoryStream<Path> files = Files.newDirectoryStream(home.certificates(), "*.{crt,key}")) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(home.certificates(), "*.{crt,key,outdated}")) {
                 for (Path file : files) {
                     boolean _ = AtomicFile.delete(file);
                 }

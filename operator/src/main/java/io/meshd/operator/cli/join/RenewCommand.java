@@ -8,6 +8,7 @@ import io.meshd.config.IdentityStore;
 import io.meshd.config.InterfaceAddress;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.OutdatedKeys;
 import io.meshd.config.files.Owner;
 import io.meshd.control.ControlException;
 import io.meshd.control.ControlRequest;
@@ -94,6 +95,7 @@ public final class RenewCommand implements Command {
         PublicKey key = OwnKey.of(IdentityStore.load(next));
         // Whatever can fail comes before the others learn the key. With the former key, the addresses change nothing.
         keepAddresses(invocation, config, former, key);
+        OutdatedKeys.markAll(invocation.home());
         KeyRenewalReport report = announce(invocation, new ControlRequest.RenewKey(recovery, invocation.has(FORCE)));
         Files.move(next, path.toRealPath(), StandardCopyOption.ATOMIC_MOVE);
         if (config.node().fingerprint() != null) {

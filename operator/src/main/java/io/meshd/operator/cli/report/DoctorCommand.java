@@ -18,6 +18,7 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.LineBreaks;
 import io.meshd.operator.cli.common.TextTable;
 import io.meshd.operator.cli.common.Version;
+import io.meshd.operator.cli.services.SiteCommand;
 import io.meshd.operator.cli.trust.AdminCommand;
 import io.meshd.operator.doctor.Check;
 import io.meshd.operator.doctor.Doctor;
@@ -79,6 +80,10 @@ public final class DoctorCommand implements Command {
         Doctor doctor = doctor(invocation, invocation.loader(Overrides.NONE));
         try {
             SnapshotReport snapshot = invocation.daemon().ask(ControlRequest.Simple.SNAPSHOT, SnapshotReport.class);
+            // The results become warnings of the daemon.
+            if (!SiteCommand.trials(invocation).isEmpty()) {
+                snapshot = invocation.daemon().ask(ControlRequest.Simple.SNAPSHOT, SnapshotReport.class);
+            }
             AdministratorsReport administrators = AdminCommand.administrators(invocation);
             return doctor(invocation, invocation.usedLoader())
                     .examine(new Doctor.Mesh(snapshot, netcheck(invocation),

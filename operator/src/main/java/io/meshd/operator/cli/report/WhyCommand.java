@@ -59,6 +59,7 @@ public final class WhyCommand implements Command {
                 invocation.json(access);
             } else {
                 invocation.text(AccessText.of(access));
+                access.notes().forEach(invocation::note);
             }
             return ExitStatus.DONE;
         }

@@ -23,6 +23,7 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +46,8 @@ public final class CertCommand implements Command {
                         "own. Without arguments, the command lists the root certificate and the certificates of this host.")
                 .with(CommandSpec.flag(TRUST, "let your browsers trust the mesh's root certificate, and no former one"),
                         CommandSpec.flag(SYSTEM, "with --trust: the system's store instead, for curl, Go and Java"),
-                        CommandSpec.flag(REMOVE, "stop renewing NAME; with --trust: remove the root certificate"),
+                        CommandSpec.flag(REMOVE,
+                                "stop renewing NAME; with --trust: remove the root certificate, or that with the ID NAME"),
                         CommandSpec.flag(ROOT, "print the root certificate, for phones and single programs"),
                         CommandSpec.flag(NEW_ROOT,
                                 "on an administrator: replace the root certificate, as for a new domain"),
@@ -57,14 +59,16 @@ public final class CertCommand implements Command {
 
     @Override
     public boolean edits(Invocation invocation) {
-        return !invocation.arguments().isEmpty();
+        return !invocation.arguments().isEmpty() && !invocation.has(TRUST);
     }
 
     @Override
     public int run(Invocation invocation)
             throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
         boolean hasName = !invocation.arguments().isEmpty();
-        if (Stream.of(TRUST, ROOT, NEW_ROOT).filter(invocation::has).count() > (hasName ? 0 : 1)) {
+        if (hasName && invocation.has(TRUST) && invocation.has(REMOVE)) {
+            return stores(invocation).remove(invocation.peer());
+        } else if (Stream.of(TRUST, ROOT, NEW_ROOT).filter(invocation::has).count() > (hasName ? 0 : 1)) {
             throw invocation.usage("give only one of NAME, --trust, --root and --new-root");
         } else if (invocation.has(TRUST)) {
             return trust(invocation);
@@ -131,9 +135,13 @@ public final class CertCommand implements Command {
         return root;
     }
 
+    private static RootTrust stores(Invocation invocation) throws CommandException, IOException, InterruptedException {
+        return invocation.has(SYSTEM) ? RootTrust.ofSystem(invocation) : RootTrust.ofBrowsers(invocation);
+    }
+
     private static int trust(Invocation invocation)
             throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
-        RootTrust stores = invocation.has(SYSTEM) ? RootTrust.ofSystem(invocation) : RootTrust.ofBrowsers(invocation);
+        RootTrust stores = stores(invocation);
         CertificatesReport report;
         try {
             report = CertifiedNames.report(invocation);
@@ -149,6 +157,7 @@ public final class CertCommand implements Command {
                 && (present == null || !present.domain().equals(invocation.config().names().domain())));
         MeshRoot root = removes ? null : checked(invocation, present);
         if (root != null) {
+            Stream.ofNullable(report.rootProblem()).forEach(invocation::warn);
             warnOfReach(invocation, root);
         }
         int status = stores.keepOnly(root, Stream
@@ -162,7 +171,8 @@ public final class CertCommand implements Command {
                 ? "programs notice this at their next start"
                 : "restart the browsers" + (removes
                         ? ""
-                        : ". Repeat this for a Firefox that has never run; curl and other programs need --system"));
+                        : ". Repeat this for a Firefox, snap or Flatpak that has never run"
+                                + "; curl and other programs need --system"));
         return status;
     }
 
@@ -209,7 +219,9 @@ public final class CertCommand implements Command {
         report.certificates().forEach(one -> table.row(one.host(), one.expires() == null ? "-" : day(one.expires())));
         invocation.text(
                 report.certificates().isEmpty() ? "this host has no certificates\n" : table.text(invocation.columns()));
-        report.certificates().stream().flatMap(one -> Stream.ofNullable(one.problem())).distinct()
+        Stream.of(Stream.ofNullable(report.filesProblem()), Stream.ofNullable(report.rootProblem()),
+                report.certificates().stream().flatMap(one -> Stream.ofNullable(one.problem())))
+                .flatMap(Function.identity()).distinct()
                 .forEach(invocation::warn);
     }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -15,24 +16,50 @@ import java.util.stream.Stream;
 record NssDatabase(Path directory, List<String> asUser, String certutil) implements RootStore {
 
     private static final String FILE = "cert9.db";
-    /** Every version uses the first if it exists. */
-    private static final List<String> OF_CHROMIUM = List.of(".pki/nssdb", ".local/share/pki/nssdb");
-    private static final List<String> OF_FIREFOX = List.of(".mozilla/firefox", ".config/mozilla/firefox",
-            "config/mozilla/firefox", ".librewolf");
+    /** Every Chromium that sees this database uses it, and abandons its other one with the user's certificates. */
+    private static final String OLD_OF_CHROMIUM = ".pki/nssdb";
+    /** Below the XDG data directory, since version 146. */
+    private static final String NEW_OF_CHROMIUM = "pki/nssdb";
 
     /** Those in a home directory, also of snaps and Flatpak. Chromium's is among them before it exists. */
-    static List<RootStore> all(Path home, List<String> asUser, String certutil) {
-        Stream<Path> homes = Stream.of(Stream.of(home), children(home.resolve(".var/app")),
-                children(home.resolve("snap"))
-                        .flatMap(snap -> Stream.of(snap.resolve("common"), snap.resolve("current"))))
-                .flatMap(Function.identity());
-        Stream<Path> present = homes.flatMap(one -> Stream.concat(OF_CHROMIUM.stream().map(one::resolve),
-                OF_FIREFOX.stream().map(one::resolve).flatMap(NssDatabase::children)))
-                .filter(one -> Files.exists(one.resolve(FILE)));
-        Path chromium = OF_CHROMIUM.stream().map(home::resolve).filter(Files::isDirectory).findFirst()
-                .orElse(home.resolve(OF_CHROMIUM.getFirst()));
+    static List<RootStore> all(Path home, Map<String, String> variables, List<String> asUser, String certutil) {
+        List<Path> homes = Stream
+                .of(Stream.of(home), children(home.resolve(".var/app")),
+                        children(home.resolve("snap"))
+                                .flatMap(snap -> Stream.of(snap.resolve("common"), snap.resolve("current"))))
+                .flatMap(Function.identity()).toList();
+        List<Path> data = Stream.concat(chosen(variables, "XDG_DATA_HOME", home), below(homes, ".local/share", "data"))
+                .toList();
+        List<Path> settings = Stream
+                .concat(chosen(variables, "XDG_CONFIG_HOME", home), below(homes, ".config", "config")).toList();
+        Stream<Path> profiles = Stream.concat(below(homes, ".mozilla/firefox", ".librewolf"),
+                below(settings, "mozilla/firefox", "librewolf/librewolf")).flatMap(NssDatabase::children);
+        Stream<Path> present = Stream.of(below(homes, OLD_OF_CHROMIUM), below(data, NEW_OF_CHROMIUM), profiles)
+                .flatMap(Function.identity()).filter(one -> Files.exists(one.resolve(FILE)));
+        // sudo drops XDG_DATA_HOME, so a browser that has run may have a database that is not found here.
+        boolean mayHaveNew = Stream
+                .concat(below(data, NEW_OF_CHROMIUM), below(settings, "chromium/Default", "google-chrome/Default"))
+                .anyMatch(Files::isDirectory);
+        Path old = home.resolve(OLD_OF_CHROMIUM);
+        Path chromium = Files.isDirectory(old) || !mayHaveNew ? old : data.getFirst().resolve(NEW_OF_CHROMIUM);
         return Stream.concat(Stream.of(chromium), present).distinct()
                 .<RootStore>map(one -> new NssDatabase(one, asUser, certutil)).toList();
+    }
+
+    /** After su, a variable may still name a directory of another user. */
+    private static Stream<Path> chosen(Map<String, String> variables, String name, Path home) {
+        try {
+            Path directory = Path.of(variables.getOrDefault(name, ""));
+            return directory.isAbsolute() && Files.getOwner(directory).equals(Files.getOwner(home))
+                    ? Stream.of(directory)
+                    : Stream.empty();
+        } catch (IOException _) {
+            return Stream.empty();
+        }
+    }
+
+    private static Stream<Path> below(List<Path> directories, String... names) {
+        return directories.stream().flatMap(directory -> Stream.of(names).map(directory::resolve));
     }
 
     private static Stream<Path> children(Path directory) {

@@ -9,7 +9,9 @@ import io.meshd.operator.cli.common.Invocation;
 import io.meshd.trust.DomainName;
 import io.meshd.trust.certificates.MeshRoot;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -63,12 +65,17 @@ final class RootTrust {
         }
         String caller = variables.getOrDefault("SUDO_USER", "root");
         if (!Owner.ofThisProcess().isRoot() || caller.equals("root")) {
+            Path own = Path.of(variables.getOrDefault("HOME", System.getProperty("user.home")));
+            // NSS loads the modules that a database names.
+            if (Owner.ofThisProcess().isRoot() && Files.exists(own) && !Owner.of(own.toRealPath()).isRoot()) {
+                throw CommandException.failed("HOME is " + own + ", which belongs to another user: "
+                        + "let that user run this command with sudo");
+            }
             return new RootTrust(invocation, System.getProperty("user.name"),
-                    NssDatabase.all(Path.of(variables.getOrDefault("HOME", System.getProperty("user.home"))), List.of(),
-                            certutil));
+                    NssDatabase.all(own, variables, List.of(), certutil));
         }
         String home = RootStore.run(List.of("getent", "passwd", "--", caller), "").split(":", -1)[HOME_FIELD];
-        return new RootTrust(invocation, caller, NssDatabase.all(Path.of(home),
+        return new RootTrust(invocation, caller, NssDatabase.all(Path.of(home), variables,
                 List.of(Objects.requireNonNullElse(RootStore.program("runuser", variables), "runuser"),
                         "--user=" + caller, "--"),
                 certutil));
@@ -112,6 +119,36 @@ final class RootTrust {
         return status;
     }
 
+    /** Removes one root of any mesh, also one that this installation has never known. */
+    int remove(String id) throws CommandException, IOException, InterruptedException {
+        if (!id.matches("[0-9a-f]{16}")) {
+            throw invocation.usage("with --trust --remove, NAME is the ID of a root: 16 hexadecimal digits");
+        }
+        boolean isFound = false;
+        int status = ExitStatus.DONE;
+        for (RootStore store : stores) {
+            try {
+                for (String name : store.names()) {
+                    if (name.startsWith(RootStore.PREFIX + id)) {
+                        store.remove(name);
+                        invocation.line("removed the root " + id + " from " + store.directory());
+                        isFound = true;
+                    }
+                }
+            } catch (IOException e) {
+                invocation.complain("cannot change " + store.directory() + ": " + FileException.line(e));
+                status = ExitStatus.FAILED;
+            }
+        }
+        List<TrustedRoots.Entry> noted = new ArrayList<>(TrustedRoots.read(invocation.home()));
+        if (status == ExitStatus.DONE && noted.remove(new TrustedRoots.Entry(id, user))) {
+            TrustedRoots.write(invocation.home(), noted);
+        } else if (!isFound) {
+            throw CommandException.failed("the root " + id + " was not found");
+        }
+        return status;
+    }
+
     private void change(RootStore store, @Nullable MeshRoot root, Set<String> outdated)
             throws IOException, InterruptedException {
         for (Matcher name : store.names().stream().map(NAME::matcher).filter(Matcher::matches).toList()) {
@@ -119,7 +156,8 @@ final class RootTrust {
                 store.remove(name.group());
                 invocation.line("removed the root " + name.group(1) + " from " + store.directory());
             } else if (root == null) {
-                invocation.note(store.directory() + " keeps " + name.group() + ", which is of another mesh");
+                invocation.note(store.directory() + " keeps " + name.group() + ", which is of another mesh. "
+                        + "To remove it, repeat this command with the argument " + name.group(1));
             } else if (!name.group(1).equals(root.idText()) && overlaps(root.domain(), name.group(2))) {
                 invocation.warn(store.directory() + " also has " + name.group()
                         + " of another mesh. The domains overlap, so the "

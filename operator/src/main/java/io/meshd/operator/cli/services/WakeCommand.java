@@ -9,6 +9,7 @@ import io.meshd.control.NotRunningException;
 import io.meshd.control.PingReport;
 import io.meshd.control.PingRequest;
 import io.meshd.control.StatusReport;
+import io.meshd.control.services.SitesReport;
 import io.meshd.control.services.WakeReport;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Wakes a peer, or says what wakes this host: {@code meshd wake}. */
 public final class WakeCommand implements Command {
@@ -35,7 +37,8 @@ public final class WakeCommand implements Command {
     public CommandSpec spec() {
         return CommandSpec.of("wake", "Wake a peer that sleeps or is shut down.").taking("[PEER]", 0, 1)
                 .saying("A member in the peer's LAN sends the magic packet of Wake-on-LAN, if the policy lets this host",
-                        "reach the peer. The command repeats that until the peer answers.")
+                        "reach the peer. The command repeats that until the peer answers. For the name of an",
+                        "HTTPS site, it also waits for the service.")
                 .with(CommandSpec.value(WAIT, "SECONDS", "give up after this time (default " + WAIT_SECONDS + ")"),
                         CommandSpec.value(BY, "command|connection|never", "set what wakes this host"))
                 .example("meshd wake nas", "wake nas, and wait for it")
@@ -48,7 +51,8 @@ public final class WakeCommand implements Command {
     }
 
     @Override
-    public int run(Invocation invocation) throws CommandException, ConfigException, ControlException, IOException {
+    public int run(Invocation invocation)
+            throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
         if (invocation.has(BY) == (invocation.argument(0) != null)) {
             throw invocation.usage("expected a PEER, or --by on the host that is to be woken");
         }
@@ -77,7 +81,7 @@ public final class WakeCommand implements Command {
     }
 
     private static void wake(Invocation invocation, int seconds)
-            throws CommandException, ControlException, IOException {
+            throws CommandException, ControlException, IOException, InterruptedException {
         ControlClient daemon = invocation.daemon();
         long begun = System.nanoTime();
         WakeReport last = null;
@@ -98,13 +102,42 @@ public final class WakeCommand implements Command {
                         + (report.sent().isEmpty()
                                 ? ""
                                 : ": check its power and cable, Wake-on-LAN in its firmware, and that meshd "
-                                        + "starts at its boot"));
+                                        + "starts at its boot. Wi-Fi needs `iw phy PHY wowlan enable magic-packet`"));
             }
             last = report;
         }
+        awaitSite(invocation, begun + TimeUnit.SECONDS.toNanos(seconds), last != null);
         invocation.line(invocation.peer() + (last == null
                 ? " is online already"
                 : " is online, after " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begun) + " s"));
+    }
+
+    /** For a host's own name, the host is what counts. */
+    private static void awaitSite(Invocation invocation, long endNanos, boolean hasWoken)
+            throws CommandException, ControlException, IOException, InterruptedException {
+        SitesReport.Site site = site(invocation);
+        if (site != null && (hasWoken || site.state() != SitesReport.State.SERVING)) {
+            invocation.note(site.host() + " is online; waiting for " + site.url());
+        }
+        // What the host has said before its sleep may still stand.
+        for (boolean isStale = hasWoken; site != null
+                && (isStale || site.state() != SitesReport.State.SERVING); isStale = false) {
+            if (!isStale && System.nanoTime() - endNanos > 0) {
+                throw CommandException.failed(
+                        site.host() + " is online, but " + site.url() + " does not work: see `meshd status` there");
+            }
+            TimeUnit.SECONDS.sleep(1);
+            site = site(invocation);
+        }
+    }
+
+    private static SitesReport.@Nullable Site site(Invocation invocation)
+            throws CommandException, ControlException, IOException {
+        String typed = invocation.peer();
+        return invocation.daemon().ask(new ControlRequest.Sites(null), SitesReport.class).sites().stream()
+                .filter(site -> !site.name().equals(site.host())
+                        && (typed.equals(site.name()) || (site.url() + ":").startsWith("https://" + typed + ":")))
+                .findFirst().orElse(null);
     }
 
     private static String progress(WakeReport report) {

@@ -7,6 +7,7 @@ import io.meshd.control.ControlException;
 import io.meshd.control.ControlRequest;
 import io.meshd.control.NotRunningException;
 import io.meshd.control.StatusReport;
+import io.meshd.control.services.CertificatesReport;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.apache.commons.cli.Option;
 import org.jspecify.annotations.Nullable;
 
@@ -112,6 +114,7 @@ public final class AdminCommand implements Command {
         }
         if (action == Action.REMOVE) {
             warnOfHold(invocation);
+            warnOfRoot(invocation);
         }
         if (report.recovery() != null && report.delivery() == null) {
             // A daemon of the previous version still runs.
@@ -190,6 +193,17 @@ public final class AdminCommand implements Command {
                     .forEach(invocation::warn);
         } catch (ControlException e) {
             invocation.warn(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Advises a new root certificate if a former administrator can still issue certificates. */
+    static void warnOfRoot(Invocation invocation) throws CommandException, IOException {
+        try {
+            Stream.ofNullable(
+                    invocation.daemon().ask(ControlRequest.Simple.CERTIFICATES, CertificatesReport.class).rootProblem())
+                    .forEach(invocation::warn);
+        } catch (ControlException _) {
+            // A daemon of an earlier version knows no root.
         }
     }
 }

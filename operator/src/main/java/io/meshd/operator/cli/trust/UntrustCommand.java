@@ -305,6 +305,7 @@ public final class UntrustCommand implements Command {
         if (isAdministrator && decided.everywhere()) {
             AdminCommand.warnOfHold(invocation);
         }
+        AdminCommand.warnOfRoot(invocation);
         return delivery;
     }
 

@@ -19,10 +19,12 @@ import io.meshd.operator.cli.common.LoopbackPorts;
 import io.meshd.operator.cli.common.NotRunning;
 import io.meshd.operator.cli.common.TextTable;
 import io.meshd.operator.cli.services.Exposing;
+import io.meshd.operator.cli.services.SiteCommand;
 import io.meshd.operator.cli.trust.ServiceCommand;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.commons.cli.Option;
 import org.jspecify.annotations.Nullable;
 
@@ -56,10 +58,14 @@ public final class PortCommand implements Command {
                     .saying(usage,
                             "The service is at the same port of localhost, unless you name another. It sees all peers",
                             "as local clients. Port rules and the policy decide which peers may connect.", "",
-                            "With --https, the daemon serves NAME or NAME:PORT with a certificate of the "
-                                    + "mesh, and tells the",
-                            "service who calls. NAME is that of this host, or one from `meshd name add`.")
-                    .with(remove, CommandSpec.flag(HTTPS, "serve a service with plain HTTP at https://NAME.mesh"))
+                            "With --https, the daemon serves NAME or NAME:PORT with a certificate of the mesh,",
+                            "tries the site, and tells the service who calls. NAME is that of this host, or one",
+                            "from `meshd name add`. The service can also be https://HOST:PORT, grpc://HOST:PORT",
+                            "or unix:PATH.")
+                    .with(Stream.concat(
+                            Stream.of(remove, CommandSpec.flag(HTTPS, "serve a web service at https://NAME.mesh")),
+                            Stream.of(HttpsSite.Option.values()).map(one -> CommandSpec.flag(one.word(), one.meaning)))
+                            .toArray(Option[]::new))
                     .example("meshd expose 8080", "offer localhost:8080, also after a restart")
                     .example("meshd expose 80 localhost:3000", "peers use port 80")
                     .example("sudo meshd expose --https wiki localhost:3000", "serve https://wiki.mesh");
@@ -82,8 +88,12 @@ public final class PortCommand implements Command {
             throws CommandException, ConfigException, ControlException, IOException, InterruptedException {
         if (invocation.has(HTTPS)
                 || (exposes && invocation.has(REMOVE) && String.join(" ", invocation.peers()).matches("[a-z][^/]*"))) {
-            Exposing.site(invocation, invocation.has(REMOVE));
+            SiteCommand.run(invocation, invocation.has(REMOVE));
             return ExitStatus.DONE;
+        }
+        String option = SiteCommand.options(invocation).findFirst().orElse(null);
+        if (option != null) {
+            throw invocation.usage("--" + option + " needs --https");
         }
         PortForward given = given(invocation);
         Config config = invocation.config();
@@ -176,7 +186,8 @@ public final class PortCommand implements Command {
             table.row(one.port().toString(), one.target().toString(), exposes ? "peers" : users);
         }
         sites.forEach(
-                one -> table.row("tcp/" + one.port(), one.target().toString(), "peers, by HTTPS as " + one.name()));
+                one -> table.row("tcp/" + one.port(), one.target().toString(),
+                        "peers, by HTTPS as " + one.name() + one.options(" --")));
         invocation.text(ports.isEmpty() && sites.isEmpty() ? "no ports\n" : table.text(invocation.columns()));
     }
 
