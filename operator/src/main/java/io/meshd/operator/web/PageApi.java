@@ -105,6 +105,7 @@ final class PageApi {
             case "GET history" -> history(request.query(), isLocal);
             case "GET sites" ->
                 ask(new ControlRequest.Sites(isLocal ? null : IpAddress.of(request.client().getAddress())), isLocal);
+            case "POST wake" -> ask(new ControlRequest.Wake(request.query().getOrDefault("peer", "")), isLocal);
             case "GET doctor" -> doctor();
             case "GET peers" -> ask(ControlRequest.Simple.PEERS, isLocal);
             case "GET policy" -> ask(PolicyRequest.SHOW, isLocal);

@@ -104,6 +104,7 @@ export const addPhone = session =>
         ? [
             element('p', {}, 'Scan this in the WireGuard app now. The private key is not stored.'),
             qrCode(code),
+            element('p', {}, 'For HTTPS sites, the phone also needs the root certificate from the Services view.'),
             element('details', {}, element('summary', {}, 'As text'), copyable(report.config, 'configuration')),
           ]
         : element(

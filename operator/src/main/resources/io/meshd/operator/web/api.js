@@ -50,6 +50,10 @@ export async function get(path, query = {}) {
   return (await request(`${path}?${new URLSearchParams(given)}`)).json();
 }
 
+export async function post(path, query) {
+  return (await request(`${path}?${new URLSearchParams(query)}`, { method: 'POST' })).json();
+}
+
 export async function act(action) {
   return (await request('action', { method: 'POST', body: JSON.stringify(action) })).json();
 }

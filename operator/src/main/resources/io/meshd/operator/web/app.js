@@ -11,10 +11,10 @@ import { count } from './format.js';
 import { prepareMap, showMap } from './map.js';
 import { membersView } from './members.js';
 import { describe, matching, waitingOffers } from './mesh.js';
-import { showSites } from './sites.js';
+import { servicesView, sitesOf } from './services.js';
 import { prepareTable, showTable } from './table.js';
 
-const PEER_VIEWS = ['map', 'table'];
+const PEER_VIEWS = ['map', 'table', 'services'];
 const VIEWS = [...PEER_VIEWS, 'members', 'access', 'decisions', 'checks'];
 /** More are folded, or they would push the map out of sight. */
 const OFFERS_MAX = 2;
@@ -113,9 +113,8 @@ function show() {
   VIEWS.forEach(one => byId(one).toggleAttribute('hidden', one !== view));
   showHeader(view);
   showNotices();
-  showSites();
   showDetails(selected);
-  const peers = matching(mesh, byId('filter').value);
+  const peers = matching(mesh, byId('filter').value, sitesOf);
   if (view === 'map') {
     showMap(mesh, peers, selected);
   } else if (view === 'table') {
@@ -159,7 +158,12 @@ async function start() {
   });
   document.querySelector('nav').hidden = false;
   byId('tools').hidden = false;
-  managing = { members: membersView(session), access: accessView(session), decisions: decisionsView(session) };
+  managing = {
+    services: servicesView(session),
+    members: membersView(session),
+    access: accessView(session),
+    decisions: decisionsView(session),
+  };
   document.addEventListener('acted', () => managing[shownView]?.load());
   prepareMap();
   prepareTable(show);

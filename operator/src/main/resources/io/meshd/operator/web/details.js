@@ -6,6 +6,8 @@ import { advice, byId, copyable, element, prose, replace, setText, update } from
 import { NOTHING, bytes, duration, moment, ms, percent, rate } from './format.js';
 import { pathText } from './mesh.js';
 import { Past } from './past.js';
+import { sitesOf } from './services.js';
+import { wake } from './wake.js';
 
 const DECISIONS_MAX = 8;
 
@@ -66,6 +68,8 @@ function explanation(why, session) {
   ];
 }
 
+const siteFact = host => sitesOf(host).length > 0 && ['Services', sitesOf(host).join(', ')];
+
 function peerFacts(peer) {
   return [
     ['Path', [pathText(peer), peer.path.endpoint].filter(Boolean).join(', ')],
@@ -75,6 +79,7 @@ function peerFacts(peer) {
     ['Received', `${rate(peer.rx)}, ${bytes(peer.rx_bytes)} in all`],
     ['Sent', `${rate(peer.tx)}, ${bytes(peer.tx_bytes)} in all`],
     ['Addresses', peer.addresses.join(', ') || NOTHING],
+    siteFact(peer.name),
     peer.networks.length > 0 && [
       'Networks',
       peer.networks.map(route => route.prefix + (route.reason ? ` (${route.reason})` : '')).join(', '),
@@ -85,6 +90,7 @@ function peerFacts(peer) {
 function ownFacts(status) {
   return [
     ['Addresses', status.addresses.join(', ') || NOTHING],
+    siteFact(status.name),
     ['Seen as', status.public_endpoints.join(', ') || NOTHING],
     ['NAT', status.nat.mapping.replaceAll('_', ' ') + (status.nat.port_mapped ? ', port mapped' : '')],
     ['Running', `${duration(status.uptime_seconds)}, version ${status.version}`],
@@ -97,6 +103,7 @@ function buttons(peer, session) {
   return [
     peer.offered.length > 0 && button(`Approve ${peer.offered.join(', ')}`, approve),
     peer.exit && (peer.exit.used ? button('Stop using as exit', leaveExit) : button('Use as exit', useExit)),
+    peer.kind === 'down' && button('Wake', wake),
     button('End trust', untrust, 'danger'),
   ];
 }
@@ -137,7 +144,7 @@ export class Details {
       () => facts.map(([term]) => [element('dt', {}, term), element('dd')]),
     );
     this.#facts.querySelectorAll('dd').forEach((value, index) => setText(value, facts[index][1]));
-    update(this.#buttons, [peer?.name, peer?.offered, peer?.exit?.used], () =>
+    update(this.#buttons, [peer?.name, peer?.offered, peer?.exit?.used, peer?.kind === 'down'], () =>
       peer && this.#session.role === 'operator' ? buttons(peer, this.#session) : [],
     );
     const situation = JSON.stringify([peer?.state, peer?.path.class, peer?.path.endpoint, peer?.path.relay, peer?.why]);

@@ -91,9 +91,11 @@ export function figures(peer) {
 }
 
 /** The peers in which the text of the search field occurs. */
-export function matching(mesh, text) {
+export function matching(mesh, text, sitesOf) {
   const wanted = text.trim().toLowerCase();
   return [...mesh.peers.values()].filter(peer =>
-    [peer.name, pathText(peer), ...peer.prefixes].some(word => word.toLowerCase().includes(wanted)),
+    [peer.name, pathText(peer), ...peer.prefixes, ...sitesOf(peer.name)].some(word =>
+      word.toLowerCase().includes(wanted),
+    ),
   );
 }

@@ -1,4 +1,4 @@
-// What the views Members, Access and Decisions share: reports that stay fresh, cards, and long lists.
+// What the views Services, Members, Access and Decisions share: reports that stay fresh, cards, and long lists.
 
 import { byId, element, prose, replace, update } from './dom.js';
 
