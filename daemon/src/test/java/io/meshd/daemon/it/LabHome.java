@@ -42,7 +42,11 @@ final class LabHome implements AutoCloseable {
     }
 
     static String service() throws IOException {
-        try (InputStream in = LabHome.class.getResourceAsStream("service.py")) {
+        return program("service.py");
+    }
+
+    static String program(String file) throws IOException {
+        try (InputStream in = LabHome.class.getResourceAsStream(file)) {
             return new String(in.readAllBytes(), UTF_8);
         }
     }
