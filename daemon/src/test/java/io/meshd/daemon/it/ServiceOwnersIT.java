@@ -112,6 +112,7 @@ class ServiceOwnersIT {
         String key = type(alpha, "meshd cert alpha >&2; " + readKey);
         String flatpak = ".var/app/com.google.Chrome/data/pki/nssdb";
         type(alpha, "mkdir -p " + flatpak + "; certutil -N --empty-password -d " + flatpak);
+        type(alpha, "meshd cert --root | certutil -A -a -n 'by hand' -t ,, -d " + flatpak);
         assertThat(type(alpha, "meshd cert --trust; test ! -e .pki")).contains(flatpak);
         String recovery = alpha.json("admin", "add", "lost").path("recovery").asText();
         assertThat(LabMesh.warnings(alpha, "new-root")).isEmpty();
@@ -124,7 +125,7 @@ class ServiceOwnersIT {
         await(SOON, () -> assertThat(type(alpha, readKey)).isNotEqualTo(key));
         assertThat(type(alpha,
                 "rm ../state/trusted_roots; meshd cert --trust --remove " + former + " >&2; certutil -L -d " + flatpak))
-                .doesNotContain("meshd");
+                .doesNotContain("meshd", "by hand");
 
         String second = type(alpha, readKey);
         type(alpha, "meshd identity renew --recovery <<<'" + recovery + "'");

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -16,6 +17,7 @@ import java.util.stream.Stream;
 record NssDatabase(Path directory, List<String> asUser, String certutil) implements RootStore {
 
     private static final String FILE = "cert9.db";
+    private static final Pattern TRUSTED = Pattern.compile("^(.*\\S) +\\w*C\\w*,\\w*,\\w* *$", Pattern.MULTILINE);
     /** Every Chromium that sees this database uses it, and abandons its other one with the user's certificates. */
     private static final String OLD_OF_CHROMIUM = ".pki/nssdb";
     /** Below the XDG data directory, since version 146. */
@@ -32,7 +34,8 @@ record NssDatabase(Path directory, List<String> asUser, String certutil) impleme
                 .toList();
         List<Path> settings = Stream
                 .concat(chosen(variables, "XDG_CONFIG_HOME", home), below(homes, ".config", "config")).toList();
-        Stream<Path> profiles = Stream.concat(below(homes, ".mozilla/firefox", ".librewolf"),
+        Stream<Path> profiles = Stream.concat(
+                below(homes, ".mozilla/firefox", ".mozilla/firefox/Profiles", ".mozilla/firefox-esr", ".librewolf"),
                 below(settings, "mozilla/firefox", "librewolf/librewolf")).flatMap(NssDatabase::children);
         Stream<Path> present = Stream.of(below(homes, OLD_OF_CHROMIUM), below(data, NEW_OF_CHROMIUM), profiles)
                 .flatMap(Function.identity()).filter(one -> Files.exists(one.resolve(FILE)));
@@ -85,7 +88,21 @@ record NssDatabase(Path directory, List<String> asUser, String certutil) impleme
                     .toList(), "");
             call("", "-N", "--empty-password");
         }
-        call(pem, "-A", "-a", "-t", "C,,", "-n", name);
+        String[] adding = {"-A", "-a", "-t", "C,,", "-n", name};
+        call(pem, adding);
+        // NSS keeps the nickname of a certificate that was imported by hand, and meshd would not find it again.
+        for (String other : names().contains(name) ? List.<String>of() : nicknames()) {
+            if (call("", "-L", "-a", "-n", other).replaceAll("\\s", "").equals(pem.replaceAll("\\s", ""))) {
+                remove(other);
+                call(pem, adding);
+                return;
+            }
+        }
+    }
+
+    /** Those of the trusted roots. */
+    private List<String> nicknames() throws IOException, InterruptedException {
+        return TRUSTED.matcher(call("", "-L")).results().map(line -> line.group(1)).toList();
     }
 
     @Override
