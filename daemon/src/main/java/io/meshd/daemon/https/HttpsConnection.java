@@ -150,6 +150,10 @@ final class HttpsConnection extends ApplicationProtocolNegotiationHandler {
         return null;
     }
 
+    void serviceFailed() {
+        server.services.failed(site.config());
+    }
+
     void ended(ProxyExchange exchange) {
         client.exchanges.remove(exchange);
     }

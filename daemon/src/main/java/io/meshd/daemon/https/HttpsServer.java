@@ -75,7 +75,7 @@ final class HttpsServer implements AutoCloseable {
     /** One arena of each kind, with chunks of 1 MiB. */
     private final PooledByteBufAllocator buffers = new PooledByteBufAllocator(true, 1, 1, 8_192, 7, 0, 0, false);
     private final ServiceConnector connector = new ServiceConnector(loop, buffers, this::isOwnPort);
-    private final Services services;
+    final Services services;
     private final Function<InetSocketAddress, @Nullable Visitor> peers;
     private final Consumer<String> warnings;
     /** By their ports in the mesh. */
@@ -94,7 +94,7 @@ final class HttpsServer implements AutoCloseable {
         /** Whether requests should wait, because the host has just started and the service has not answered yet. */
         boolean isStarting(HttpsSite site);
 
-        /** A request has not reached the service. */
+        /** A request has got no answer, or a server error. */
         void failed(HttpsSite site);
     }
 

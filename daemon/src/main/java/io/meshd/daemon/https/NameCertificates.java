@@ -11,6 +11,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -125,7 +126,9 @@ final class NameCertificates {
         Path file = Objects.requireNonNull(own).chainFile();
         Instant expires = WatchedCertificate.expires(certificate);
         X509Certificate leaf = certificate.chain().getFirst();
-        if (!clock.instant().plus(OWN_WARNED_BEFORE).isBefore(expires)) {
+        // Some certificates last only six days.
+        Duration quarter = Duration.between(WatchedCertificate.begins(certificate), expires).dividedBy(4);
+        if (!clock.instant().plus(Collections.min(List.of(OWN_WARNED_BEFORE, quarter))).isBefore(expires)) {
             return "the certificate in " + file
                     + (clock.instant().isAfter(expires) ? " expired on " : " is valid only until ")
                     + RootWarnings.day(expires) + ": renew it";

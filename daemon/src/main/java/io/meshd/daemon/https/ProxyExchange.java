@@ -193,6 +193,9 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
         }
         HttpResponse passed = ProxyHeads.forCaller(head, connection.site.config(),
                 request.headers().get(HttpHeaderNames.HOST));
+        if (head.status().codeClass() == HttpStatusClass.SERVER_ERROR) {
+            connection.serviceFailed();
+        }
         boolean knowsChunks = request.protocolVersion().minorVersion() > 0;
         if (head.status().equals(HttpResponseStatus.SWITCHING_PROTOCOLS)) {
             if (isStream() || service instanceof Http2StreamChannel || !isRequestWhole
@@ -248,7 +251,14 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
         failOfService();
     }
 
+    private void reportIfUnanswered() {
+        if (!isClosed && response == Response.AWAITED) {
+            connection.serviceFailed();
+        }
+    }
+
     private void failOfService() {
+        reportIfUnanswered();
         fail(HttpResponseStatus.BAD_GATEWAY,
                 "The service at " + connection.site.config().target()
                         + " closed the connection, or its answer is not valid HTTP. See `meshd status` on its host.");
@@ -299,6 +309,7 @@ final class ProxyExchange extends ChannelInboundHandlerAdapter {
 
     /** After an early answer, a caller leaves as soon as it has sent all. The service must still get {@code rest}. */
     void callerLeft(Queue<Object> rest) {
+        reportIfUnanswered();
         Channel open = service;
         if (isClosed || open == null || response != Response.ENDED
                 || !(isRequestWhole || rest.stream().anyMatch(LastHttpContent.class::isInstance))) {

@@ -37,7 +37,7 @@ final class ProxyHeads {
 
     private static final int GRPC_DENIED = 7;
     private static final int GRPC_UNAVAILABLE = 14;
-    private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "[::1]");
+    private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "[::1]", "0.0.0.0");
     private static final String DESTINATION = "Destination";
     private static final String WEBSOCKET = "websocket";
     private static final Set<String> HOP_BY_HOP = Set.of("connection", "keep-alive", "proxy-connection", "te",
@@ -221,7 +221,8 @@ final class ProxyHeads {
                         .map(one -> one + ":" + address.port());
         // With TLS, the name without a port may be another server of this host.
         return Stream.concat(own,
-                Stream.of(host, host + ":" + HttpsSite.PORT_DEFAULT, hasTls(url) ? host : name, target.authority()))
+                Stream.of(host, host + ":" + HttpsSite.PORT_DEFAULT, hasTls(url) ? host : name,
+                        name + ":" + HttpsSite.HTTP_PORT, target.authority()))
                 .anyMatch(url.group(1)::equalsIgnoreCase);
     }
 

@@ -22,7 +22,8 @@ final class SiteHealth implements HttpsServer.Services {
     /** A request may start a service or its disks. So a site that works is left alone until there is a reason. */
     private static final Duration WORKING_AGAIN = Duration.ofHours(1);
     private static final Duration BROKEN_AGAIN = Duration.ofSeconds(30);
-    private static final Duration DOUBTED_AGAIN = Duration.ofSeconds(1);
+    private static final Duration DOUBTED_AGAIN = Duration.ofSeconds(10);
+    private static final Duration STARTING_AGAIN = Duration.ofSeconds(1);
 
     private final LongSupplier clock;
     private final Runnable onChange;
@@ -90,8 +91,9 @@ final class SiteHealth implements HttpsServer.Services {
             return true;
         }
         Duration usual = state.result.problem() == null ? WORKING_AGAIN : BROKEN_AGAIN;
-        return clock.getAsLong() - state.triedNanos >= (state.isDoubted || isStarting(site) ? DOUBTED_AGAIN : usual)
-                .toNanos();
+        return clock.getAsLong()
+                - state.triedNanos >= (isStarting(site) ? STARTING_AGAIN : state.isDoubted ? DOUBTED_AGAIN : usual)
+                        .toNanos();
     }
 
     private synchronized void take(HttpsSite site, State state, SiteTrial.Result result) {

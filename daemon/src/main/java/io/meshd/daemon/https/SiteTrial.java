@@ -32,6 +32,8 @@ final class SiteTrial {
     private static final int NOT_IMPLEMENTED = 501;
     /** What services answer to a Host header or a proxy that they do not know. qBittorrent says 401. */
     private static final Set<Integer> REFUSALS = Set.of(BAD_REQUEST, 401, 403, 404, 421, SERVER_ERROR);
+    private static final Pattern LOOPBACK_URL = Pattern
+            .compile("https?://(localhost|127\\.0\\.0\\.1|0\\.0\\.0\\.0|\\[::1])(:[0-9]{1,5})?(?=/|$)");
     private static final Result WORKS = new Result(null, false);
 
     private final ServiceConnector connector;
@@ -81,11 +83,19 @@ final class SiteTrial {
             // Its page loads with any Host header, and only its calls fail.
             return path.equals("/") ? "/transmission/rpc" : null;
         }
-        HttpResponse passed = ProxyHeads.forCaller(Objects.requireNonNull(answer.response()), site, host);
+
         Matcher own = Pattern.compile("(?:https://" + Pattern.quote(host) + ")?(/(?!/)[!-~&&[^#]]*)")
-                .matcher(passed.headers().get(HttpHeaderNames.LOCATION, ""));
-        return passed.status().codeClass() == HttpStatusClass.REDIRECTION && own.matches()
+                .matcher(location(answer));
+        return own.matches()
                 && answer.header(HttpHeaderNames.SET_COOKIE).isEmpty() ? own.group(1) : null;
+    }
+
+    /** Where a visitor is redirected; else empty. */
+    private String location(TrialRequest.Answer answer) {
+        HttpResponse passed = ProxyHeads.forCaller(Objects.requireNonNull(answer.response()), site, host);
+        return passed.status().codeClass() == HttpStatusClass.REDIRECTION
+                ? passed.headers().get(HttpHeaderNames.LOCATION, "")
+                : "";
     }
 
     private Result unanswered(Throwable failure) {
@@ -101,7 +111,11 @@ final class SiteTrial {
             case CertificateException _ -> broken(what, "If you trust the network on the way there, run `"
                     + site.with(HttpsSite.Option.INSECURE).command() + "`", false);
             case TimeoutException _ ->
-                broken("does not answer in time", "Check that it runs, and that no firewall blocks it", false);
+                broken("does not answer in time",
+                        site.target().isLocal()
+                                ? "It hangs, or is still busy: see its log"
+                                : "Check that it runs, and that no firewall blocks it",
+                        false);
             default -> {
                 // Docker accepts and closes connections for a container that still starts.
                 String advice = otherScheme();
@@ -112,6 +126,10 @@ final class SiteTrial {
     }
 
     private Result judge(TrialRequest.Answer answer, String path) {
+        Matcher loopback = LOOPBACK_URL.matcher(location(answer));
+        if (loopback.lookingAt()) {
+            return broken("redirects visitors to " + loopback.group(), "Set its base URL to https://" + host, false);
+        }
         int status = answer.status();
         String what = "answers with status " + status;
         // A second request without a password would count as another failed login.

@@ -80,13 +80,26 @@ class HttpsServerTest {
     private final ServerSocket service = new ServerSocket(0, 50, UserspaceConfig.LOOPBACK);
     private final AtomicReference<InetAddress> peer = new AtomicReference<>(ANNA.toInetAddress());
     private final BlockingQueue<String> warnings = new LinkedBlockingQueue<>();
+    private final BlockingQueue<HttpsSite> failures = new LinkedBlockingQueue<>();
     private final HttpsServer server = new HttpsServer(callers("wiki"),
             _ -> peer.get() == null ? null : new Visitor(peer.get(), false),
-            new SiteHealth(List.of(), () -> 0, () -> {}), warnings::add);
+            new Failures(), warnings::add);
     private final SSLContext client = SSLContext.getInstance("TLS");
     private final List<Socket> open = new ArrayList<>();
     private final List<ServedSite> sites;
     private final int port;
+
+    private final class Failures implements HttpsServer.Services {
+        @Override
+        public boolean isStarting(HttpsSite site) {
+            return false;
+        }
+
+        @Override
+        public void failed(HttpsSite site) {
+            failures.add(site);
+        }
+    }
 
     HttpsServerTest() throws IOException, GeneralSecurityException {
         service.setSoTimeout(PATIENCE_MILLIS);
@@ -471,5 +484,19 @@ class HttpsServerTest {
             answer("HTTP/1.1 302 Found|Location: " + own.replace("PORT", "" + service.getLocalPort()) + "/a||");
             assertThat(read(caller, "||")).contains("Location: https://wiki.mesh/a|");
         }
+    }
+
+    @Test
+    void aServerErrorAndACallerThatGivesUpAreReported() throws IOException, InterruptedException {
+        Socket caller = call((GET + "|").repeat(3));
+        answer(OK);
+        answer("HTTP/1.1 500 Error|Content-Length: 0||");
+        head();
+        assertThat(failures).hasSize(1);
+        failures.clear();
+
+        caller.close();
+
+        assertThat(failures.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(sites.getFirst().config());
     }
 }

@@ -46,6 +46,7 @@ final class LabServices {
             server { listen 127.0.0.1:8006 ssl; listen LAN:8007 ssl; ssl_certificate DIR/c; ssl_certificate_key DIR/k;
                      error_page 497 =301 https://$host$request_uri; root DIR; location = / { return 200 tls; } }
             server { listen unix:DIR/http.sock; return 200 "socket $http_meshd_host"; }
+            server { listen 127.0.0.1:8082; return 302 http://localhost/login; }
             server { listen 127.0.0.1:8123; if ($http_x_forwarded_for) { return 400; } return 200; }
             """;
 

@@ -88,6 +88,7 @@ class RealServicesIT {
             8006                   | in a loop.*https://localhost:8006`
             50051                  | grpc://localhost:50051`
             grpc://localhost:8081  | speaks HTTP:
+            8082                   | to http://localhost. Set its base URL
             8123                   | trusted proxies
             3999                   | Connection refused
             https://LAN:8007       | not trusted.*--insecure`
