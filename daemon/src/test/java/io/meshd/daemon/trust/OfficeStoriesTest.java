@@ -68,7 +68,7 @@ class OfficeStoriesTest {
 
     @Test
     void packetsAndCommandsAgreeWithTheModel() {
-        play(TestSeeds.of(STORIES, 500_696).parallel(), SimulatedOfficeHosts.Fault.NONE);
+        play(TestSeeds.of(STORIES, 500_696, 601_111).parallel(), SimulatedOfficeHosts.Fault.NONE);
     }
 
     @Test

@@ -215,9 +215,19 @@ public final class FileMerge {
         List<Statement> added = merged.minus(present).stream().filter(Statement::givesAccess).toList();
         if (!unknown.isEmpty() && !added.isEmpty() && present.isClosed()) {
             LogEntry newest = unknown.stream().map(FileKnowledge.LastChange::entry).max(LogEntry.ORDER).orElseThrow();
-            ClosedAccess.reopening(added, merged.without(added),
-                    present.with(unknown.stream().map(FileKnowledge.LastChange::statement).toList()), present, parties)
-                    .forEach(statement -> withheld.add(new Withheld(statement, false, newest)));
+            // An unknown removal has also closed what its author still saw, although another had just removed it.
+            List<LogEntry> closers = unknown.stream().map(FileKnowledge.LastChange::entry).distinct().toList();
+            List<Statement> concurrent = file.all()
+                    .filter(change -> change.isRemoval() && change.statement().givesAccess()
+                            && mayOpen.test(change.entry())
+                            && closers.stream()
+                                    .anyMatch(other -> !other.knows(change.entry()) && !change.entry().knows(other)))
+                    .map(FileKnowledge.LastChange::statement).toList();
+            for (Policy after : concurrent.isEmpty() ? List.of(present) : List.of(present, present.with(concurrent))) {
+                ClosedAccess.reopening(added, merged.without(added),
+                        after.with(unknown.stream().map(FileKnowledge.LastChange::statement).toList()), after, parties)
+                        .forEach(statement -> withheld.add(new Withheld(statement, false, newest)));
+            }
         }
     }
 
