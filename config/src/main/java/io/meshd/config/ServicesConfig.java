@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,8 +67,8 @@ public record ServicesConfig(List<HttpsSite> https, List<String> certificates, @
                 .map(conflict -> conflict + ": remove one of the two").orElse(null);
     }
 
-    public AdvertisedSites advertised(Predicate<HttpsSite> isFailing) {
-        return new AdvertisedSites(https.stream().map(
+    public AdvertisedSites advertised(IntPredicate isOpen, Predicate<HttpsSite> isFailing) {
+        return new AdvertisedSites(https.stream().filter(site -> isOpen.test(site.port())).map(
                 site -> new AdvertisedSites.Site(AdvertisedSites.hash(site.name()), site.port(), isFailing.test(site)))
                 .toList());
     }

@@ -22,6 +22,7 @@ import io.meshd.identity.ServiceRules;
 import io.meshd.netio.host.ListeningSocket;
 import io.meshd.node.MeshNode;
 import io.meshd.protocol.Frame;
+import io.meshd.protocol.services.AdvertisedSites;
 import io.meshd.trust.CertificateCommands;
 import io.meshd.trust.TrustMap;
 import io.meshd.trust.certificates.MeshRoot;
@@ -187,9 +188,12 @@ public final class HttpsService implements Part {
         thread.later(this, () -> update(snapshot.get()));
     }
 
-    private void advertise() {
-        node.host(host -> host.withServices(host.services()
-                .withSites(snapshot.get().config().services().advertised(site -> !working.contains(site)))));
+    /** Another server that has the port checks no names, so commands must not count on this one there. */
+    private synchronized void advertise() {
+        AdvertisedSites sites = snapshot.get().config().services()
+                .advertised(port -> ports != null && ports.isHttpsOpen(port), site -> !working.contains(site));
+        node.host(host -> host.withServices(host.services().withSites(sites)));
+        trust.sites(sites);
     }
 
     /** Renews and tries what is due, and tells operator and peers which sites work. */

@@ -13,6 +13,7 @@ import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.services.AdvertisedSites;
 import io.meshd.protocol.services.WakeTarget;
 import io.meshd.trust.certificates.MeshRoot;
+import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.PolicyWords;
 import io.meshd.trust.policy.ServiceAccess;
 import io.meshd.trust.policy.Subject;
@@ -99,8 +100,8 @@ final class SiteDirectory {
 
     private List<String> allowed(PublicKey host, List<IpAddress> addresses, int port, String name) {
         // The proxy refuses the machines behind its own host, which do not come through the mesh.
-        List<Prefix> behind = Stream.ofNullable(now.parties().member(host))
-                .flatMap(member -> member.networks().stream()).toList();
+        Party member = now.parties().member(host);
+        List<Prefix> behind = member == null ? List.of() : member.networks();
         // Only a host itself knows its peers outside the policy.
         Stream<String> outside = now.policy().exempt().stream().filter(_ -> addresses.equals(own))
                 .flatMap(key -> Stream.ofNullable(now.trust().peer(key)))

@@ -28,22 +28,33 @@ final class HostFacts {
 
     private final Map<PublicKey, Seen> peers = new ConcurrentHashMap<>();
     private volatile List<IpAddress> own = List.of();
+    private volatile AdvertisedSites ownSites = AdvertisedSites.NONE;
 
     /** Takes the addresses of this host's interfaces. */
     void own(List<IpAddress> addresses) {
         own = List.copyOf(addresses);
     }
 
-    void learned(NodeRecord record) {
-        peers.put(record.node(), new Seen(record.endpoints().stream().map(at -> IpAddress.of(at.getAddress())).toList(),
+    /** Takes the sites of this host, and returns whether they have changed. */
+    boolean own(AdvertisedSites sites) {
+        boolean isNews = !sites.equals(ownSites);
+        ownSites = sites;
+        return isNews;
+    }
+
+    /** Returns whether the sites of that host have changed. */
+    boolean learned(NodeRecord record) {
+        Seen now = new Seen(record.endpoints().stream().map(at -> IpAddress.of(at.getAddress())).toList(),
                 record.prefixes().stream().anyMatch(Prefix::isDefaultRoute), AdvertisedSites.of(record),
-                Advertisement.addressesIn(record) != null));
+                Advertisement.addressesIn(record) != null);
+        Seen before = peers.put(record.node(), now);
+        return !now.sites.equals(before == null ? AdvertisedSites.NONE : before.sites);
     }
 
     /** Gives the members their HTTPS ports, and those of their addresses to which the mesh leads. */
     Parties added(Parties parties, Snapshot now) {
         Seen self = new Seen(own, now.trust().ownPrefixes().stream().anyMatch(Prefix::isDefaultRoute),
-                now.config().services().advertised(_ -> false), true);
+                ownSites, true);
         Set<Integer> services = now.policy().policy().names().keySet().stream().map(AdvertisedSites::hash)
                 .collect(Collectors.toSet());
         List<Prefix> networks = parties.members().stream().flatMap(member -> member.networks().stream()).toList();

@@ -181,9 +181,12 @@ final class PolicyView {
                         reach.allowing(pair.getFirst(), pair.getLast(), ports).stream().filter(_ -> of.isClosed())
                                 .map(rule -> rule(rule, words)).toList()))
                 .toList();
-        Stream<String> elsewhere = reach.places(destination).stream().filter(
-                place -> !place.isOwnName() && !place.servedPorts().isEmpty() && !place.servedPorts().intersects(ports))
-                .map(place -> place.name() + " has its HTTPS site on " + place.servedPorts());
+        Stream<String> elsewhere = reach.places(destination).stream()
+                .filter(place -> !place.isOwnName() && !place.servedPorts().intersects(ports))
+                .filter(place -> !place.servedPorts().isEmpty() || place.httpsPorts().containsAll(ports))
+                .map(place -> place.name() + (place.servedPorts().isEmpty()
+                        ? " is not served: run `meshd expose --https` there"
+                        : " has its HTTPS site on " + place.servedPorts()));
         return new AccessReport(words.word(source), words.word(destination), ports.toString(), of.isClosed(), pairs,
                 obstacles, Stream.concat(elsewhere, notes.stream().filter(_ -> of.isClosed())).toList());
     }

@@ -35,6 +35,7 @@ import io.meshd.protocol.Introduction;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Warning;
+import io.meshd.protocol.services.AdvertisedSites;
 import io.meshd.trust.CertificateCommands;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.Facts;
@@ -261,6 +262,19 @@ public final class TrustService implements Part {
         return applied.await(patienceMillis, TimeUnit.MILLISECONDS);
     }
 
+    /** Takes the sites whose names this host checks. */
+    public void sites(AdvertisedSites sites) {
+        if (facts.own(sites)) {
+            testAgain();
+        }
+    }
+
+    private void testAgain() {
+        if (map.isAdministrator()) {
+            settleSoon();
+        }
+    }
+
     public void invitations(List<Invited> all) {
         invitations = List.copyOf(all);
     }
@@ -284,7 +298,9 @@ public final class TrustService implements Part {
         if (snapshot.get().isEphemeral(record.node())) {
             return;
         }
-        facts.learned(record);
+        if (facts.learned(record)) {
+            testAgain();
+        }
         long known = Capability.LOG | Capability.POLICY;
         long now = record.capabilities() & known;
         Long before = capabilities.put(record.node(), now);

@@ -2,7 +2,9 @@ package io.meshd.daemon.it;
 
 import static io.meshd.daemon.it.LabHome.CURL;
 import static io.meshd.daemon.it.LabHome.SOON;
+import static io.meshd.daemon.it.LabHome.attempt;
 import static io.meshd.daemon.it.LabHome.type;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -169,5 +171,30 @@ class ServiceOwnersIT {
         }
         await(SOON, () -> assertThat(Stream.of("0.log", "1.log", "2.log").map(alpha.host()::log).toList().toString())
                 .contains("wiki is online", "hello alpha", "hello None"));
+    }
+
+    @Test
+    void testsAndPreviewsFollowWhoReallyServesAName() {
+        MeshdHost alpha = mesh.found("alpha");
+        MeshdHost nas = host("nas", "[services]\nhttps = 'wiki=3000 vault=3000'\n");
+        nas.meshd("join", LabMesh.invite(alpha, "nas")).orThrow();
+        type(alpha, """
+                cat >policy.toml <<END
+                names = { wiki = "nas", vault = "nas" }
+                allow = [{ from = "alpha", to = "wiki", ports = "all" }, { from = "nas", to = "alpha", ports = "all" }]
+                test = [{ from = "alpha", to = "vault", deny = "tcp/443" }]
+                END
+                """);
+        await(SOON, () -> assertSucceeds(attempt(alpha, "meshd policy apply policy.toml --yes")));
+        assertThat(type(alpha, "meshd name add vault alpha --dry-run 2>&1"))
+                .contains("nas gains tcp/443 on vault at alpha");
+
+        type(nas, "meshd down");
+        Process other = nas.host().start("other.log", LabHome.shell(nas, "exec python3 -m http.server 443"));
+        await(SOON, () -> assertThat(type(nas, "ss -ltn")).contains(":443"));
+        nas.up();
+        await(SOON, () -> assertThat(LabMesh.warnings(alpha, "vault on tcp/443 fails")).hasSize(1));
+        other.destroy();
+        await(SOON.multipliedBy(2), () -> assertThat(LabMesh.warnings(alpha, "fails")).isEmpty());
     }
 }

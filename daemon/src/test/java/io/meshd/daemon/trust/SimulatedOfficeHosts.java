@@ -214,7 +214,7 @@ final class SimulatedOfficeHosts implements OfficeHosts, OfficeSites {
             machines.configure(machine, config.configuredPrefixes());
             Advertisement told = new Advertisement(null,
                     config.interfaceAddresses(key).stream().map(InterfaceAddress::address).toList(),
-                    config.services().advertised(_ -> false));
+                    config.services().advertised(_ -> true, _ -> false));
             NodeRecord record = NodeRecord.sign(machines.identity(machine), 1, 1, machine, machines.networkId(), 0,
                     1_420, List.of(), List.of(), told.after(Bytes.EMPTY));
             if (fault != Fault.IGNORES_NAMES) {

@@ -2,12 +2,15 @@ package io.meshd.trust.policy;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Some places gain or lose the same ports on some others, at one of their addresses or at all. Pairs of which the one
@@ -41,15 +44,27 @@ public record AccessChange(boolean isGain, List<Place> from, List<Place> to, Por
 
     private static List<AccessChange> withNames(Reach before, Reach after, List<Place> all) {
         Map<String, Place> names = new TreeMap<>();
-        Stream.concat(before.httpsNames(), after.httpsNames()).forEach(place -> names.put(place.name(), place));
-        return between(before, after, Stream.concat(all.stream(), names.values().stream()).toList());
+        Stream.concat(before.serviceNames(), after.serviceNames()).forEach(place -> names.put(place.name(), place));
+        // A site that moves is mostly set up on its new host afterwards, at the same port.
+        Map<@Nullable String, Ports> served = new HashMap<>();
+        names.values().forEach(place -> served.merge(place.https(), place.servedPorts(), Ports::or));
+        Function<Place, Ports> compared = place -> place.servedPorts().isEmpty()
+                ? served.getOrDefault(place.https(), Ports.NONE)
+                : place.servedPorts();
+        return between(before, after, Stream.concat(all.stream(), names.values().stream())
+                .filter(place -> !compared.apply(place).isEmpty()).toList(), compared);
+    }
+
+    static List<AccessChange> between(Reach before, Reach after, List<Place> all) {
+        return between(before, after, all, _ -> Ports.ALL);
     }
 
     /** Places with the same rules are compared once. */
-    static List<AccessChange> between(Reach before, Reach after, List<Place> all) {
-        Map<Rules, List<Place>> receivers = byRules(all.stream(), before, after, false);
+    private static List<AccessChange> between(Reach before, Reach after, List<Place> all,
+            Function<Place, Ports> compared) {
+        Map<Rules, List<Place>> receivers = byRules(all.stream(), before, after, false, compared);
         List<AccessChange> changes = new ArrayList<>();
-        byRules(all.stream().filter(place -> place.isSource() && place.https() == null), before, after, true)
+        byRules(all.stream().filter(place -> place.isSource() && place.https() == null), before, after, true, compared)
                 .forEach((from, senders) -> {
                     Map<Effect, List<Place>> effects = new LinkedHashMap<>();
                     receivers.forEach((to, places) -> effects(from, to, before, after).forEach(effect -> places.stream()
@@ -83,10 +98,11 @@ public record AccessChange(boolean isGain, List<Place> from, List<Place> to, Por
                 : Stream.of(new Effect(true, gained), new Effect(false, lost)).filter(one -> !one.ports.isEmpty());
     }
 
-    private static Map<Rules, List<Place>> byRules(Stream<Place> all, Reach before, Reach after, boolean isSource) {
+    private static Map<Rules, List<Place>> byRules(Stream<Place> all, Reach before, Reach after, boolean isSource,
+            Function<Place, Ports> compared) {
         return all.collect(Collectors.groupingBy(
                 place -> new Rules(before.rulesOf(place, isSource), after.rulesOf(place, isSource),
-                        place.servedPorts()),
+                        compared.apply(place)),
                 LinkedHashMap::new,
                 Collectors.toList()));
     }

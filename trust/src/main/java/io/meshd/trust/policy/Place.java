@@ -28,9 +28,13 @@ public record Place(String name, Party party, List<Prefix> prefixes, @Nullable P
 
     /** The same host under one of its names. That makes a difference only if it serves HTTPS. */
     Place named(String service) {
-        Place named = new Place(service.equals(OWN_NAME) ? "https://" + name : service + " at " + name, party, prefixes,
-                site, service);
+        Place named = withName(service);
         return named.httpsPorts().isEmpty() || isOtherAddress() ? this : named;
+    }
+
+    Place withName(String service) {
+        return new Place(service.equals(OWN_NAME) ? "https://" + name : service + " at " + name, party, prefixes, site,
+                service);
     }
 
     /** The host, whatever name a request has. */
@@ -39,7 +43,7 @@ public record Place(String name, Party party, List<Prefix> prefixes, @Nullable P
     }
 
     /** The ports on which this place can differ from the {@link #unnamed} one. */
-    Ports httpsPorts() {
+    public Ports httpsPorts() {
         return https == null ? Ports.NONE : isOwnName() ? party.https().own() : party.https().all();
     }
 

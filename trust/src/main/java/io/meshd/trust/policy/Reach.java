@@ -105,10 +105,10 @@ public final class Reach {
                         .collect(BitSet::new, BitSet::set, BitSet::or);
     }
 
-    /** The service names of the hosts that serve HTTPS. */
-    Stream<Place> httpsNames() {
-        return policy.names().keySet().stream().flatMap(name -> places(new Subject.Name(name)).stream())
-                .filter(place -> place.https() != null);
+    /** Each service name at each of its hosts. */
+    Stream<Place> serviceNames() {
+        return policy.all(Statement.Name.class).stream().filter(name -> name.target() instanceof Subject.Host)
+                .flatMap(name -> places(name.target()).stream().limit(1).map(host -> host.withName(name.name())));
     }
 
     Stream<Statement.Allow> common(BitSet from, BitSet to, Ports ports) {
