@@ -86,6 +86,11 @@ public record HttpsSite(String name, int port, SiteTarget target, Set<Option> op
         return options.contains(option);
     }
 
+    /** The Host header for the service. */
+    public String hostHeader(String asked) {
+        return has(Option.REWRITE_HOST) ? target.authority() : asked;
+    }
+
     public HttpsSite with(Option option) {
         return new HttpsSite(name, port, target,
                 Stream.concat(options.stream(), Stream.of(option)).collect(Collectors.toSet()));

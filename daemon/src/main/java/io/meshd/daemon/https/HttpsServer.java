@@ -354,7 +354,7 @@ final class HttpsServer implements AutoCloseable {
         limitBuffers();
         client.connecting++;
         whenStarted(site.config(), client, () -> {
-            Future<Channel> made = connector.connect(site.config());
+            Future<Channel> made = connector.connect(site.config(), site.config().hostHeader(site.host()));
             made.addListener(_ -> {
                 client.connecting--;
                 client.forgetIfDone();

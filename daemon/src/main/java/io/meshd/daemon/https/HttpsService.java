@@ -206,7 +206,7 @@ public final class HttpsService implements Part {
         now.config().services().https().forEach(site -> found.addAll(warnings(now, site)));
         working = served
                 .stream().map(ServedSite::config).filter(this::works).filter(site -> Stream
-                        .ofNullable(all.get(site.name())).anyMatch(named -> named.isValid(context.clock().instant())))
+                        .ofNullable(all.get(site.name())).anyMatch(named -> names.isValid(now, named)))
                 .collect(Collectors.toSet());
         advertise();
         try {

@@ -30,14 +30,7 @@ final class NameCertificates {
     private @Nullable WatchedCertificate own;
 
     /** A name of the configuration, with the certificate that it has now. */
-    record Named(String name, String host, @Nullable ServerCertificate certificate, @Nullable String problem) {
-        /** Whether clients would accept its certificate, if they trust the issuer. */
-        boolean isValid(Instant now) {
-            return certificate != null && WatchedCertificate.isForServers(certificate)
-                    && !now.isBefore(WatchedCertificate.begins(certificate))
-                    && now.isBefore(WatchedCertificate.expires(certificate));
-        }
-    }
+    record Named(String name, String host, @Nullable ServerCertificate certificate, @Nullable String problem) {}
 
     NameCertificates(InstantSource clock, HostCertificates certificates) {
         this.clock = clock;
@@ -50,6 +43,20 @@ final class NameCertificates {
         return own == null || own.problem() == null
                 ? null
                 : "cannot use services.tls_certificate and tls_key: " + own.problem();
+    }
+
+    /** Whether clients accept the certificate of a name, if they trust the present root or the operator's issuer. */
+    boolean isValid(Snapshot now, Named named) {
+        ServerCertificate certificate = named.certificate;
+        MeshRoot root = now.map().certificates().root();
+        boolean isOwn = own != null && Objects.equals(certificate, own.present());
+        return certificate != null && (isOwn || (root != null && certificates.files.expires(named.name, root) != null))
+                && WatchedCertificate.isForServers(certificate) && !isEarly(certificate)
+                && clock.instant().isBefore(WatchedCertificate.expires(certificate));
+    }
+
+    private boolean isEarly(ServerCertificate certificate) {
+        return clock.instant().isBefore(WatchedCertificate.begins(certificate));
     }
 
     /** Also renews what is due. */
@@ -95,7 +102,12 @@ final class NameCertificates {
         MeshRoot root = now.map().certificates().root();
         String host = name + "." + (root == null ? now.config().names().domain() : root.domain());
         if (isGranted) {
-            return new Named(name, host, certificates.files.read(name), certificates.problem(now, name));
+            ServerCertificate present = certificates.files.read(name);
+            return new Named(name, host, present,
+                    present != null && isEarly(present)
+                            ? "the certificate of " + name + " is not valid yet: check the clock of this host. "
+                                    + "If that is right, start an administrator, which replaces the certificate"
+                            : certificates.problem(now, name));
         }
         if (own != null && name.contains(".")) {
             ServerCertificate other = own.present();
@@ -136,7 +148,7 @@ final class NameCertificates {
         if (!WatchedCertificate.isForServers(certificate)) {
             return "the certificate in " + file + " is not for servers: get one with the key usage serverAuth";
         }
-        if (clock.instant().isBefore(WatchedCertificate.begins(certificate))) {
+        if (isEarly(certificate)) {
             return "the certificate in " + file + " is not valid yet: check the clock of this host";
         }
         return certificate.chain().size() > 1 || leaf.getIssuerX500Principal().equals(leaf.getSubjectX500Principal())

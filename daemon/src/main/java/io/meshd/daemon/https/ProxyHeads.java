@@ -111,7 +111,7 @@ final class ProxyHeads {
         String host = request.headers().get(HttpHeaderNames.HOST);
         HttpRequest passed = new DefaultHttpRequest(HttpVersion.HTTP_1_1, request.method(),
                 BEYOND_ASCII.matcher(request.uri()).replaceAll(one -> "%%%02X".formatted((int) one.group().charAt(0))));
-        String sent = site.has(HttpsSite.Option.REWRITE_HOST) ? site.target().authority() : host;
+        String sent = site.hostHeader(host);
         HttpHeaders headers = passed.headers().add("Host", sent);
         copy(request, headers, name -> !OWN.matcher(SIGN.matcher(name).replaceAll("-")).matches());
         // Services compare these with the URL at which they got the request; for WebDAV see RFC 4918 section 10.3.

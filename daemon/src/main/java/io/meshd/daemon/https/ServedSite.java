@@ -36,6 +36,11 @@ record ServedSite(String host, HttpsSite config, SslContext tls) {
     }
 
     boolean isSameService(ServedSite other) {
-        return host.equals(other.host) && config.equals(other.config);
+        return host.equals(other.host) && forRequests().equals(other.forRequests());
+    }
+
+    /** These options do not concern requests that run. */
+    private HttpsSite forRequests() {
+        return config.with(HttpsSite.Option.REDIRECT).with(HttpsSite.Option.ALLOW_BYPASS);
     }
 }

@@ -22,6 +22,7 @@ import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
@@ -42,12 +43,16 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /** Opens channels that carry one HTTP request to a service, whatever that speaks. Thread-safe. */
@@ -71,12 +76,16 @@ final class ServiceConnector {
         this.isOwnPort = isOwnPort;
     }
 
-    /** The channel does not read yet. A {@link ConnectException} means that nothing listens. */
-    Future<Channel> connect(HttpsSite site) {
+    /**
+    * The channel does not read yet. A {@link ConnectException} means that nothing listens.
+    *
+    * @param host the Host header of the request
+    */
+    Future<Channel> connect(HttpsSite site, String host) {
         Promise<Channel> result = loop.next().newPromise();
         Thread.startVirtualThread(() -> {
             try {
-                SslContext tls = site.target().scheme().hasTls() ? tls(site) : null;
+                SslHandler tls = site.target().scheme().hasTls() ? handler(site, host) : null;
                 Channel channel = dial(site.target());
                 channel.config().setAllocator(buffers).setAutoRead(false).setOption(ChannelOption.SO_SNDBUF,
                         SEND_BUFFER_BYTES);
@@ -114,9 +123,26 @@ final class ServiceConnector {
         }
     }
 
+    /** Caddy and others need a server name that fits the request, and the JDK would omit one without a dot. */
+    private SslHandler handler(HttpsSite site, String host) throws SSLException {
+        HostPort address = Objects.requireNonNull(site.target().address());
+        String name = verifies(site) ? address.host() : host.replaceFirst("\\.?(:[0-9]+)?$", "");
+        SslHandler handler = tls(site).newHandler(buffers, name, address.port());
+        if (name.matches("[a-z][a-z0-9-]*")) {
+            SSLParameters parameters = handler.engine().getSSLParameters();
+            parameters.setServerNames(List.of(new SNIHostName(name)));
+            handler.engine().setSSLParameters(parameters);
+        }
+        return handler;
+    }
+
     /** Nobody can intercept loopback, where nearly all certificates are self-signed. */
+    private static boolean verifies(HttpsSite site) {
+        return !site.target().isLocal() && !site.has(HttpsSite.Option.INSECURE);
+    }
+
     private SslContext tls(HttpsSite site) throws SSLException {
-        Tls kind = new Tls(!site.target().isLocal() && !site.has(HttpsSite.Option.INSECURE),
+        Tls kind = new Tls(verifies(site),
                 site.target().scheme().isHttp2());
         SslContext context = contexts.get(kind);
         if (context == null) {
@@ -130,10 +156,9 @@ final class ServiceConnector {
         return context;
     }
 
-    private void shakeHands(SiteTarget target, @Nullable SslContext tls, Channel channel, Promise<Channel> result) {
+    private void shakeHands(SiteTarget target, @Nullable SslHandler tls, Channel channel, Promise<Channel> result) {
         if (tls != null) {
-            HostPort address = Objects.requireNonNull(target.address());
-            channel.pipeline().addLast(tls.newHandler(buffers, address.host(), address.port()));
+            channel.pipeline().addLast(tls);
         }
         if (target.scheme().isHttp2()) {
             channel.pipeline().addLast(
@@ -213,7 +238,9 @@ final class ServiceConnector {
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
             result.tryFailure(cause.getCause() instanceof CertificateException
                     ? new CertificateException("its certificate is not trusted for that address", cause)
-                    : new ProtocolException("it does not answer with " + (isHttp2 ? "HTTP/2" : "TLS")));
+                    : new ProtocolException(cause instanceof SSLHandshakeException
+                            ? "its TLS handshake fails: " + cause.getMessage()
+                            : "it does not answer with " + (isHttp2 ? "HTTP/2" : "TLS")));
             context.close();
         }
     }

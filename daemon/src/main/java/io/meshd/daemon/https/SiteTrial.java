@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,7 +107,8 @@ final class SiteTrial {
                             ? "Start it, or correct the target" + (site.target().isLocal()
                                     ? ""
                                     : ". A firewall or the policy may also refuse this host")
-                            : "Start it, and let the daemon's user write to the socket, outside /home and /tmp",
+                            : "Start it, and let the daemon's user write to the socket. "
+                                    + "Under systemd, it must be outside /home and /tmp",
                     true);
             case CertificateException _ -> broken(what, "If you trust the network on the way there, run `"
                     + site.with(HttpsSite.Option.INSECURE).command() + "`", false);
@@ -117,6 +119,10 @@ final class SiteTrial {
                                 : "Check that it runs, and that no firewall blocks it",
                         false);
             default -> {
+                if (site.target().scheme().hasTls()
+                        && isAccepted(visit(site.with(HttpsSite.Option.REWRITE_HOST), "/"))) {
+                    yield broken(what, adviceAboutHeaders("/"), false);
+                }
                 // Docker accepts and closes connections for a container that still starts.
                 String advice = otherScheme();
                 yield broken(what, Objects.requireNonNullElse(advice, "Check that it runs, and that the port is right"),
@@ -173,7 +179,7 @@ final class SiteTrial {
             if (target.socket() != null && scheme.hasTls()) {
                 continue;
             }
-            if (visit(other.with(HttpsSite.Option.INSECURE), "/").failure() == null) {
+            if (answers(other.with(HttpsSite.Option.INSECURE))) {
                 return other.equals(site)
                         ? null
                         : "It speaks " + (scheme.isHttp2() ? "gRPC" : "HTTP") + (scheme.hasTls() ? " with TLS" : "")
@@ -182,6 +188,12 @@ final class SiteTrial {
             }
         }
         return null;
+    }
+
+    private boolean answers(HttpsSite as) {
+        return Stream.of(as, as.with(HttpsSite.Option.REWRITE_HOST)).map(one -> visit(one, "/"))
+                .anyMatch(answer -> answer.failure() == null
+                        && (answer.status() != BAD_REQUEST || as.target().scheme().hasTls()));
     }
 
     private Result broken(String what, String advice, boolean isDown) {

@@ -5,6 +5,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
@@ -42,7 +43,7 @@ final class TrialRequest extends SimpleChannelInboundHandler<HttpObject> {
     /** A service of gRPC has no page to ask for, so its handshake counts as 200. */
     static Answer send(ServiceConnector connector, HttpsSite site, HttpRequest request) {
         TrialRequest trial = new TrialRequest();
-        Future<Channel> made = connector.connect(site);
+        Future<Channel> made = connector.connect(site, request.headers().get(HttpHeaderNames.HOST));
         made.addListener(_ -> {
             if (!made.isSuccess()) {
                 trial.head.completeExceptionally(made.cause());

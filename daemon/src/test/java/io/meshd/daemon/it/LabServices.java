@@ -41,10 +41,13 @@ final class LabServices {
                 '<Directory /mnt>' 'Dav On' '</Directory>' >>apache.conf
             exec apache2 -DNO_DETACH -d $PWD -f apache.conf
             """;
-    /** The first server acts as Proxmox does, and the last as Home Assistant. */
+    /** The first server acts as Proxmox does, those at 9443 as Caddy, and the last as Home Assistant. */
     private static final String NGINX = """
             server { listen 127.0.0.1:8006 ssl; listen LAN:8007 ssl; ssl_certificate DIR/c; ssl_certificate_key DIR/k;
                      error_page 497 =301 https://$host$request_uri; root DIR; location = / { return 200 tls; } }
+            server { listen 127.0.0.1:9443 ssl; ssl_reject_handshake on; }
+            server { listen 127.0.0.1:9443 ssl; server_name localhost; ssl_certificate DIR/c; ssl_certificate_key DIR/k;
+                     return 200; }
             server { listen unix:DIR/http.sock; return 200 "socket $http_meshd_host"; }
             server { listen 127.0.0.1:8082; return 302 http://localhost/login; }
             server { listen 127.0.0.1:8123; if ($http_x_forwarded_for) { return 400; } return 200; }

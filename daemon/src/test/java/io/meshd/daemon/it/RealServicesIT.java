@@ -89,6 +89,8 @@ class RealServicesIT {
             50051                  | grpc://localhost:50051`
             grpc://localhost:8081  | speaks HTTP:
             8082                   | to http://localhost. Set its base URL
+            9443                   | https://localhost:9443`
+            https://localhost:9443 | handshake fails.*--rewrite-host`
             8123                   | trusted proxies
             3999                   | Connection refused
             https://LAN:8007       | not trusted.*--insecure`
