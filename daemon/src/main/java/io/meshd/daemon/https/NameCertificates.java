@@ -50,7 +50,9 @@ final class NameCertificates {
         ServerCertificate certificate = named.certificate;
         MeshRoot root = now.map().certificates().root();
         boolean isOwn = own != null && Objects.equals(certificate, own.present());
-        return certificate != null && (isOwn || (root != null && certificates.files.expires(named.name, root) != null))
+        return certificate != null
+                && (isOwn || (root != null && root.domain().equals(now.config().names().domain())
+                        && certificates.files.expires(named.name, root) != null))
                 && WatchedCertificate.isForServers(certificate) && !isEarly(certificate)
                 && clock.instant().isBefore(WatchedCertificate.expires(certificate));
     }

@@ -35,6 +35,7 @@ import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.channels.ClosedChannelException;
@@ -48,6 +49,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLException;
@@ -61,6 +63,7 @@ final class ServiceConnector {
     /** The kernel would keep 4 MiB of each upload that a service does not read. */
     private static final int SEND_BUFFER_BYTES = 256 << 10;
     private static final long HANDSHAKE_SECONDS = 10;
+    private static final long REDIAL_NANOS = 20_000_000;
 
     private final EventLoopGroup loop;
     private final ByteBufAllocator buffers;
@@ -105,7 +108,7 @@ final class ServiceConnector {
                 if (SiteTarget.isControlSocket(socket.toString())) {
                     throw new BindException("that is the control socket of meshd");
                 }
-                return new NioDomainSocketChannel(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
+                return new NioDomainSocketChannel(open(socket));
             }
             Socket socket = dialer.connect(address, () -> SocketChannel.open().socket());
             if (isOwnPort.test((InetSocketAddress) socket.getRemoteSocketAddress())) {
@@ -120,6 +123,22 @@ final class ServiceConnector {
                 case AccessDeniedException _ -> "Permission denied";
                 default -> String.valueOf(e.getMessage());
             }).initCause(e);
+        }
+    }
+
+    /** A full backlog fails at once with EAGAIN, where TCP would wait. The JDK has no exception of its own for that. */
+    private static SocketChannel open(Path socket) throws IOException {
+        long begunNanos = System.nanoTime();
+        while (true) {
+            try {
+                return SocketChannel.open(UnixDomainSocketAddress.of(socket));
+            } catch (SocketException e) {
+                if (e instanceof ConnectException || e instanceof BindException
+                        || System.nanoTime() - begunNanos > TimeUnit.SECONDS.toNanos(HANDSHAKE_SECONDS)) {
+                    throw e;
+                }
+                LockSupport.parkNanos(REDIAL_NANOS);
+            }
         }
     }
 

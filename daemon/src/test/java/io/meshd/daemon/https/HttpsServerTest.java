@@ -41,7 +41,11 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -63,6 +67,8 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 
@@ -498,5 +504,24 @@ class HttpsServerTest {
         caller.close();
 
         assertThat(failures.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(sites.getFirst().config());
+    }
+
+    @Test
+    @Timeout(60)
+    void requestsWaitForRoomInTheBacklogOfAUnixSocket(@TempDir Path folder) throws IOException {
+        Path socket = folder.resolve("http");
+        server.serve(List.of(
+                new ServedSite("wiki.mesh", HttpsSite.parse("wiki=unix:" + socket).orThrow(), sites.getFirst().tls())));
+        try (ServerSocketChannel slow = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            slow.bind(UnixDomainSocketAddress.of(socket), 1);
+            for (int i = 0; i < 5; i++) {
+                call(GET + "|");
+            }
+
+            assertThat(failures).isEmpty();
+            for (int i = 0; i < 5; i++) {
+                slow.accept().close();
+            }
+        }
     }
 }
