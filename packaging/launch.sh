@@ -98,6 +98,8 @@ start_java() {
     if [ "$cache" = "$caches/meshd.aot" ]; then
         # C2 needs up to 35 MB for a method, but on rare occasions more than a small host has. It then leaves it to C1.
         set -- -XX:CompileCommand=quiet '-XX:CompileCommand=MemLimit,*.*,48m~stop' "$@"
+        # glibc's initial value. Unless it is set, glibc raises it, and keeps megabytes that the compiler has freed.
+        export MALLOC_TRIM_THRESHOLD_="${MALLOC_TRIM_THRESHOLD_:-131072}"
     fi
     if [ -e "$cache" ]; then
         set -- "-XX:AOTCache=$cache" "$@"
