@@ -97,6 +97,8 @@ class ComingFromIT {
                     LabHost host = lab.host("gamma" + ++made);
                     Path home = fresh();
                     ended.add(daemons.submit(() -> join(host, home, line, words)));
+                } else if (words.getFirst().equals("wireguard-app")) {
+                    runInUserSpace(line, words);
                 } else if (!STOPS.contains(name)) {
                     run(line, words, MAKE.contains(name) ? fresh() : alpha.host().home());
                 }
@@ -141,6 +143,14 @@ class ComingFromIT {
             return;
         }
         note(line, call(real, home, words.contains("-") ? line("peer" + ++made) + "\n" : ""));
+    }
+
+    private void runInUserSpace(String line, List<String> words) {
+        MeshdHost host = new MeshdHost(lab.host("gamma" + ++made), "");
+        host.meshd("up", "--userspace", "--detach").orThrow();
+        note(line, host.host().run("env", "-C", lab.folder().toString(), "sh", "-c",
+                host.line(words.toArray(String[]::new))));
+        host.meshd("down").orThrow();
     }
 
     /** Runs and confirms a line that closes the mesh. The other lines need an open one. */
