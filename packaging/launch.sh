@@ -22,6 +22,9 @@ daemon_flags="-Xms16m -Xmn4m -Xmx256m -XX:MinHeapFreeRatio=5 -XX:MaxHeapFreeRati
 # at a method only after some thousand calls, or it would double the cost of a start.
 daemon_flags="$daemon_flags -XX:PerMethodTrapLimit=0 -XX:Tier3InvokeNotifyFreqLog=14 -XX:Tier2BackedgeNotifyFreqLog=18
     -XX:Tier3BackedgeNotifyFreqLog=18"
+# C2 inlines only small methods. Otherwise it compiles the whole path of a packet again for each caller, which takes three
+# times as long, and 25 MB more.
+daemon_flags="$daemon_flags -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000"
 # C1 waits ten times as long as usual, because the code for reloads and reports would take 15 MB. What ran often in the
 # training run is compiled within 64 calls, for the first packets, and profiled again after the usual 50,000.
 daemon_flags="$daemon_flags -XX:Tier3InvocationThreshold=2000 -XX:Tier3MinInvocationThreshold=1000
@@ -96,7 +99,7 @@ start_java() {
     done
     set -- io.meshd.daemon.Main "$@"
     if [ "$cache" = "$caches/meshd.aot" ]; then
-        # C2 needs up to 35 MB for a method, but on rare occasions more than a small host has. It then leaves it to C1.
+        # On rare occasions, C2 would take more memory for one method than a small host has. It then leaves it to C1.
         set -- -XX:CompileCommand=quiet '-XX:CompileCommand=MemLimit,*.*,48m~stop' "$@"
         # glibc's initial value. Unless it is set, glibc raises it, and keeps megabytes that the compiler has freed.
         export MALLOC_TRIM_THRESHOLD_="${MALLOC_TRIM_THRESHOLD_:-131072}"
