@@ -135,10 +135,13 @@ make_caches() (
 # network of its own, and the compiler that a daemon has. Notes without either would have it compile less than it should, so
 # where no such network can be made they tell of classes alone.
 daemon_notes() {
+    # Only the training run generates thousands of classes for lambdas. A daemon finds them in the cache, and would compile
+    # the generator in vain.
+    unrecorded='-XX:CompileCommand=exclude,jdk.internal.classfile.*::*'
     for within in "unshare --net" "unshare --map-root-user --net"; do
         # shellcheck disable=SC2086
         if $within ip tuntap add mode tun name mesh0 >/dev/null 2>&1 \
-            && take_notes "$1" $daemon_flags io.meshd.daemon.TrainingRun "$2" traffic; then
+            && take_notes "$1" $daemon_flags "$unrecorded" io.meshd.daemon.TrainingRun "$2" traffic; then
             return
         fi
     done
