@@ -55,6 +55,7 @@ section_pings() {
     peers_row 'UDP of 1,300 bytes, Mbit/s' figure -udp
     peers_row 'resident / private memory at the start, MB' memory_figures -start
     peers_row 'the same after the floods' memory_figures -end
+    peers_row 'most resident memory at any time, MB' peak_megabytes -1
     before=$(processor_seconds meshd)
     sleep $idle
     printf '\nIdle for the next %s s, a daemon uses %s %% of a core and %s MB.\n' $idle \
@@ -76,6 +77,8 @@ record_memory() {
 }
 
 memory_figures() { printf '%.0f / %.0f' "$(figure "$1-resident")" "$(figure "$1-private")"; }
+
+peak_megabytes() { awk '/^VmHWM:/ {print int($2 / 1024)}' "/proc/${daemons[$1]}/status"; }
 
 # peers_row TITLE FUNCTION SUFFIX: what the function prints for the series of each VPN.
 peers_row() { row "$1" "$("$2" "wireguard$3")" "$("$2" "nebula$3")" "$("$2" "meshd$3")"; }
