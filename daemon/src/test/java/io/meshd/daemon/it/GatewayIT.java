@@ -9,6 +9,7 @@ import io.meshd.operator.demo.SystemCommands;
 import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -39,7 +40,7 @@ class GatewayIT extends GatewayLab {
         assertThat(during).isNotEqualTo(before);
         if (!name.equals("none")) {
             shell(reload).orThrow();
-            await(SOON, "after " + reload, () -> assertThat(state()).isEqualTo(during));
+            await(SOON, "after " + reload, () -> assertRepaired(during));
             assertThat(alpha.pings(PRINTER)).isTrue();
         }
 
@@ -47,6 +48,22 @@ class GatewayIT extends GatewayLab {
 
         assertThat(state()).isEqualTo(before);
         assertThat(alpha.pings(PRINTER)).isFalse();
+    }
+
+    /**
+     * While ufw reloads, its own rule for replies is missing. A repair at that moment adds one, which stays until the claim
+     * ends.
+     */
+    private void assertRepaired(String beforeReload) {
+        List<String> added = new ArrayList<>(state().lines().toList());
+        List<String> missing = new ArrayList<>();
+        for (String line : beforeReload.lines().toList()) {
+            if (!added.remove(line)) {
+                missing.add(line);
+            }
+        }
+        assertThat(missing).as("missing").isEmpty();
+        assertThat(added).as("added").allSatisfy(line -> assertThat(line).containsPattern("(?i)mesh0.*established"));
     }
 
     @Test
@@ -88,7 +105,7 @@ class GatewayIT extends GatewayLab {
         assertThat(DeviceIT.pings(stranger, alpha.overlay(false))).as("from the phone\n" + state()).isTrue();
         String during = state();
         shell(reload).orThrow();
-        await(SOON, "after " + reload, () -> assertThat(state()).isEqualTo(during));
+        await(SOON, "after " + reload, () -> assertRepaired(during));
         office.meshd("untrust", "phone").orThrow();
         await(SOON, () -> assertThat(state()).isEqualTo(before));
         stranger.run("wg-quick", "down", DeviceIT.file(stranger).toString());
