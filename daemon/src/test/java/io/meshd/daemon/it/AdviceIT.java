@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @NeedsLab
 @Needs({"dbus-daemon", "firewalld", "iptables", "python3", "ufw"})
+@Tag("nightly")
 class AdviceIT {
     /** Separates the script from the expected output. */
     private static final String LINE = "\n---\n";

@@ -17,11 +17,13 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** With an exit node, no DNS query of the host leaves beside it, or {@code status} says so. */
 @NeedsLab
 @Needs({"dig", "dnsmasq"})
+@Tag("nightly")
 class ExitNamesIT {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final String BY_ROUTER = "192.0.2.1";

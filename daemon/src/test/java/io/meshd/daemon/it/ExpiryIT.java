@@ -8,10 +8,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An administrator admits hosts for some time. Each member ends that time by itself. */
 @NeedsLab
+@Tag("nightly")
 class ExpiryIT {
     private static final Duration BY_INVITATION = Duration.ofSeconds(20);
     private static final Duration BY_COMMAND = Duration.ofSeconds(10);

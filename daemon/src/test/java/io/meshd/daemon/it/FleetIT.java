@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Hosts join by reusable invitations. {@code -Dmeshd.fleet.hosts=20} lets twenty of them come at once. */
 @NeedsLab
+@Tag("nightly")
 class FleetIT {
     private static final int USES = Integer.getInteger("meshd.fleet.hosts", 3);
 
@@ -86,7 +87,6 @@ class FleetIT {
     }
 
     @Test
-    @Tag("nightly")
     void anOperatorCanRefuseAnEphemeralHostButAFileDoesNotFreeItFromThePolicy() {
         MeshdHost alpha = mesh.found("alpha");
         MeshdHost web = mesh.join(alpha, "web");
@@ -112,7 +112,6 @@ class FleetIT {
     }
 
     @Test
-    @Tag("nightly")
     void aStartRepeatsAJoinAfterWhichNoDaemonHasRun() {
         MeshdHost alpha = mesh.found("alpha");
         String token = alpha.json("invite", "--uses", "2").get("token").asText();
@@ -130,7 +129,6 @@ class FleetIT {
     }
 
     @Test
-    @Tag("nightly")
     void hostsJoinAtOnceAtTwoAdministratorsAndOneTooManyIsRefused() {
         MeshdHost alpha = mesh.found("alpha");
         MeshdHost beta = mesh.join(alpha, "beta");

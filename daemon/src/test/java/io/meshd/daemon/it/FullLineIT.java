@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Pings overtake an upload on a slow line with a large buffer. {@code LineTest} has the figures, in virtual time. */
 @NeedsLab
 @Needs({"iperf3", "wg", "wireguard-go"})
+@Tag("nightly")
 class FullLineIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final int BUFFER_MILLIS = 1_000;

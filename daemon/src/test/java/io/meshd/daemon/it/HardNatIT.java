@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** A host behind a router that uses another port for each destination must still be reached directly. */
 @NeedsLab
+@Tag("nightly")
 class HardNatIT {
     private static final Duration FORMATION = Duration.ofSeconds(20);
     /** First come rounds of signals, then a search that takes at most ten seconds. */
@@ -75,7 +76,6 @@ class HardNatIT {
     }
 
     @Test
-    @Tag("nightly")
     void randomPortsAreSearched() {
         startRelays();
         MeshdHost hard = new MeshdHost(lab.router("ra", NatKind.SYMMETRIC_RANDOM).host("hard"), "");

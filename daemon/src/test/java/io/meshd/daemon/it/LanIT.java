@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Hosts on one switch that know only each other's keys find each other: without seed, DNS or routes. */
 @NeedsLab
+@Tag("nightly")
 class LanIT {
     /** Time from the ready line of the second host to the first answer. */
     private static final Duration GOAL = Duration.ofSeconds(5);

@@ -12,10 +12,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code leave} on hosts that joined by invitation. */
 @NeedsLab
+@Tag("nightly")
 class LeaveIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 

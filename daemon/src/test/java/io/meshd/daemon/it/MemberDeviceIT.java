@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 /** Devices are members of the mesh. The phone is wireguard-go, set up by wg-quick from the printed configuration. */
 @NeedsLab
 @Needs({"dig", "wg", "wg-quick", "wireguard-go"})
+@Tag("nightly")
 class MemberDeviceIT {
     private static final Duration SOON = Duration.ofSeconds(15);
 
@@ -75,7 +76,6 @@ class MemberDeviceIT {
     }
 
     @Test
-    @Tag("nightly")
     void phoneOfAnAdministratorKeepsItsRightsWithANewKeyUntilItExpires() throws IOException {
         type(alpha, "peer add early");
         alpha.up();
@@ -119,7 +119,6 @@ class MemberDeviceIT {
     }
 
     @Test
-    @Tag("nightly")
     void administratorRenamesAndRemovesThePhoneOfAHostThatIsOff() throws IOException {
         alpha.up();
         join();
@@ -180,7 +179,6 @@ class MemberDeviceIT {
     }
 
     @Test
-    @Tag("nightly")
     void newMeshDoesNotTakeInTheDevicesOfALostOne() throws IOException {
         alpha.up();
         join();
@@ -197,7 +195,6 @@ class MemberDeviceIT {
     }
 
     @Test
-    @Tag("nightly")
     void testsGuardTheGroupsOfADeviceThatExistsOrHasExpired() throws IOException {
         alpha.up();
         type(alpha, "peer add phone --group guests");

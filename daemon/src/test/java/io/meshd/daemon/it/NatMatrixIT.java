@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * that both sides send.
  */
 @NeedsLab
+@Tag("nightly")
 class NatMatrixIT {
     private static final Duration FORMATION = Duration.ofSeconds(60);
     private static final Duration IMPROVEMENT = Duration.ofSeconds(60);
@@ -91,7 +92,6 @@ class NatMatrixIT {
     }
 
     @Test
-    @Tag("nightly")
     void everyPairTalksAndDirectlyWherePunchingSuffices() throws IOException {
         add(lab.host("relay"), "");
         add(lab.host("open"), "[relay]\nserve = false\n");

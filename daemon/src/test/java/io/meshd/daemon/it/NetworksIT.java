@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** A host in two networks that derive addresses from the same ranges, with one daemon and one port. */
 @NeedsLab
+@Tag("nightly")
 class NetworksIT {
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final String OFFICE = "--network=office";

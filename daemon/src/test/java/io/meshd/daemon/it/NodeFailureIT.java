@@ -13,11 +13,13 @@ import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.testing.Needs;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The nodes of all hosts fail and are replaced, while the features that give them state are in use. */
 @NeedsLab
 @Needs({"curl", "python3", "wg", "wireguard-go"})
+@Tag("nightly")
 class NodeFailureIT {
     @AutoClose
     private final LabHome home = new LabHome();

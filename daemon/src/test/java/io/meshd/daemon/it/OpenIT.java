@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests {@code up --open}: the node admits everybody who proves a key, under a free name that the newcomer keeps. */
 @NeedsLab
+@Tag("nightly")
 class OpenIT {
     private static final Duration SOON = Duration.ofSeconds(5);
 

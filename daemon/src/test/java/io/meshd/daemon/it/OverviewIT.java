@@ -9,10 +9,12 @@ import io.meshd.daemon.lab.MeshdHost;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the first lines of {@code status}: who is reached, who is not, offers, the exit node, and removed hosts. */
 @NeedsLab
+@Tag("nightly")
 class OverviewIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 

@@ -509,6 +509,7 @@ class PolicyIT {
     }
 
     @Test
+    @Tag("nightly")
     void commandsAtTheSameTimeAllTakeEffect() {
         MeshdHost user = office.machine("user");
         type(user, "join --userspace " + office.invite("--name user"));

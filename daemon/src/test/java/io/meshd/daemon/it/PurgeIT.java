@@ -22,6 +22,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 @NeedsLab
 @EnabledIf(value = "io.meshd.daemon.it.PackageIT#hasPackages", disabledReason = "needs Debian and the packages")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("nightly")
 class PurgeIT {
     private static final String INSTALL = "dpkg --force-unsafe-io -i /meshd.deb\n";
     private static final String FILES = """
@@ -108,7 +109,6 @@ class PurgeIT {
     }
 
     @Test
-    @Tag("nightly")
     void anotherInstallationKeepsItsDaemonAndItsFiles() {
         assertThat(shell(INSTALL + "other up --detach; dpkg -P meshd; other down"))
                 .contains("the daemon of another installation", "stopped meshd");

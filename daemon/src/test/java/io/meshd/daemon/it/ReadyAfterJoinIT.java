@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.daemon.lab.MeshdHost;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A host that has joined reaches its servers at the first attempt. {@code -Dmeshd.jobs=50} tries fifty CI jobs. */
 @NeedsLab
+@Tag("nightly")
 class ReadyAfterJoinIT {
     private static final int JOBS = Integer.getInteger("meshd.jobs", 2);
     private static final String BY_KERNEL = "bash -c ': >/dev/tcp/nas.mesh/22'";

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -153,6 +154,7 @@ class RoutesIT {
     }
 
     @Test
+    @Tag("nightly")
     void anotherDaemonOnThisHostLeavesTheDefaultRouteAlone() throws IOException {
         startWithDefaultRoute();
         LabHost host = a.host();

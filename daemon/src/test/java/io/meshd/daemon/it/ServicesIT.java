@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Types the page about HTTPS, and then what its owners do over the years. */
 @NeedsLab
 @Needs({"certutil", "curl", "nginx", "openssl", "python3"})
+@Tag("nightly")
 class ServicesIT {
 
     private final LabHome home = new LabHome();

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Somebody steals alpha, which has invited all hosts, and keeps it running. The owners keep the mesh. */
 @NeedsLab
+@Tag("nightly")
 class StolenAdministratorIT {
     private static final Duration OUT_WITHIN = Duration.ofSeconds(5);
 
@@ -48,7 +49,6 @@ class StolenAdministratorIT {
     }
 
     @Test
-    @Tag("nightly")
     void twoOtherAdministratorsUndoTheTheft() {
         LabMesh.type(alpha, recovery, "admin", "add", "gamma", "--recovery").orThrow();
         mesh.awaitAdministrators(List.of(beta, gamma, delta), alpha, beta, gamma);

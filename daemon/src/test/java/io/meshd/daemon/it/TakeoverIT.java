@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 /** The only administrator loses its files, and nobody has a backup. */
 @NeedsLab
 @Order(5)
+@Tag("nightly")
 class TakeoverIT {
     private static final String LAN = "192.168.77.0/24";
 
@@ -115,7 +116,6 @@ class TakeoverIT {
     }
 
     @Test
-    @Tag("nightly")
     void aHostThatWasOfflineLearnsTheSuccessorsNewKeyBeforeItMoves() {
         MeshdHost nas = office.member("nas");
         MeshdHost anna = office.member("anna");

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -58,6 +59,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Needs({"curl", "dig", "dnsmasq", "jq", "nginx", "nmap", "python3", "wg", "wireguard-go"})
+@Tag("nightly")
 class UserspaceGatewayIT {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final String PRINTER_V6 = "fd00:1::30";

@@ -15,12 +15,14 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** nas is off, but for a card that waits for its magic packet. */
 @NeedsLab
 @Needs({"curl", "dropbear", "python3", "ssh", "ssh-keygen"})
 @Order(2)
+@Tag("nightly")
 class WakeIT {
 
     static final String CARD = """

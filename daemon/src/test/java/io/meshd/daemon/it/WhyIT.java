@@ -14,12 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Hosts behind real routers report why they reach each other as they do, and what would change it. */
 @NeedsLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("nightly")
 class WhyIT {
     private static final Duration FORMATION = Duration.ofSeconds(20);
     private static final Duration INSIGHT = Duration.ofSeconds(40);

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @Needs({"curl", "dbus-daemon", "dig", "dnsmasq", "dropbear", "jq", "nginx", "nmap", "smbclient", "smbd", "ssh",
         "ssh-keygen",
         "systemd-resolved", "wg", "wg-quick", "wireguard-go"})
+@Tag("nightly")
 class WireGuardAppIT {
     private static final Duration SOON = Duration.ofSeconds(40);
     private static final Duration RETURN = Duration.ofSeconds(5);
