@@ -64,6 +64,39 @@ class MeshMasqueradeTest {
         });
     }
 
+    /** The router gives that member another port than the relay, as a symmetric NAT would. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("long")
+    void hostsMeetThoughAPublicMemberHasSentFirst(boolean toBoth) {
+        Simulation.run("masquerade-member-first-" + toBoth, 6, network -> {
+            SimulatedHost office = network.host("office");
+            RelayedMesh mesh = RelayedMesh.withDirectPath(network, 1);
+            NatBox left = router(network, "left");
+            NatBox right = router(network, "right");
+            mesh.alpha.roam(left.inside());
+            mesh.gamma.roam(right.inside());
+            office.seed(mesh.relays.getFirst());
+            office.seed(mesh.alpha.key, new InetSocketAddress(left.address(), SimulatedHost.PORT));
+            if (toBoth) {
+                office.seed(mesh.gamma.key, new InetSocketAddress(right.address(), SimulatedHost.PORT));
+            }
+            List.of(mesh.relays.getFirst(), office).forEach(SimulatedHost::start);
+            network.run(2 * SECOND);
+            mesh.alpha.start();
+            network.run(20 * SECOND);
+            assertThat(mesh.alpha.node().inspection().ownEndpoints().publicEndpoints(network.nowNanos())).hasSize(2);
+            mesh.gamma.start();
+            network.await(30 * SECOND, "the mesh", network::isWhole);
+
+            mesh.flow(90 * SECOND);
+
+            network.await(90 * SECOND, "a direct path",
+                    () -> mesh.alpha.view(mesh.gamma).endpoint() instanceof Endpoint.Direct
+                            && mesh.gamma.view(mesh.alpha).endpoint() instanceof Endpoint.Direct);
+        });
+    }
+
     private static NatBox router(SimulatedNetwork network, String name) {
         NatBoxBehaviour linux = NatBoxBehaviour.PORT_RESTRICTED
                 .with(NatBoxBehaviour.Dependence.ENDPOINT_INDEPENDENT, NatBoxBehaviour.Ports.PRESERVED);
