@@ -47,6 +47,7 @@ final class ExitRoutes {
     /** The key of a warning about the default route of a family. */
     private record About(Family family) {}
 
+    private final Netlink netlink;
     private final DefaultRoutes routes;
     private final ExitForwarding forwarding;
     private final ExitQueries queries;
@@ -62,6 +63,7 @@ final class ExitRoutes {
 
     /** {@code hadRoutes} tells whether a killed daemon may have left default routes. */
     ExitRoutes(Netlink netlink, EventLog log, StateFiles state, boolean hadRoutes) {
+        this.netlink = netlink;
         this.state = state;
         this.isSaved = state.hadExits();
         boolean mayBeLeft = isSaved || hadRoutes;
@@ -173,6 +175,7 @@ final class ExitRoutes {
             }
             setWarning.accept(new About(family), problem);
         }
+        setWarning.accept(ExitBypasses.class, isUsed() ? ExitBypasses.read(netlink, isLed(Family.V4)) : null);
         return changed;
     }
 

@@ -38,6 +38,18 @@ class ExitChoiceIT {
         return a.json("exit").get("exits").get(0);
     }
 
+    private void assertRouteOfTheNetworkIsAWarning() {
+        assertThat(a.json("status").get("warnings").toString()).doesNotContain("bypass the exit node");
+        String router = a.host().run("ip", "route", "show", "default").out().replaceAll("(?s).* via (\\S+).*", "$1");
+
+        a.host().run("ip", "route", "add", "11.22.33.0/24", "via", router, "proto", "dhcp").orThrow();
+
+        await(SOON, () -> assertThat(a.json("status").get("warnings").toString()).contains("11.22.33.0/24 bypass"));
+        assertThat(a.meshd("doctor").out()).contains("11.22.33.0/24");
+        a.host().run("ip", "route", "del", "11.22.33.0/24").orThrow();
+        await(SOON, () -> assertThat(a.json("status").get("warnings").toString()).doesNotContain("11.22.33.0/24"));
+    }
+
     @Test
     void choiceSurvivesRestartAndRenameAndEnds() throws IOException {
         gate.trust(a);
@@ -61,6 +73,8 @@ class ExitChoiceIT {
         String second = a.host().secondAddress();
         await(SOON, () -> assertThat(a.host().run("ip", "rule").out()).contains(second));
         assertThat(a.meshd("log").orThrow().out()).doesNotContain("no longer trusted", "another program");
+
+        assertRouteOfTheNetworkIsAWarning();
 
         a.meshd("trust", gate.publicKeyLine(), "--name", "way", "--add").orThrow();
         await(SOON, () -> {

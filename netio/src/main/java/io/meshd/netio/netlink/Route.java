@@ -22,6 +22,8 @@ public record Route(InetAddress destination, int length, int interfaceIndex, int
     public static final int MAIN_TABLE = 254;
     /** RTPROT_KERNEL: routes that the kernel adds with an address. */
     public static final int KERNEL_PROTOCOL = 2;
+    /** RTPROT_STATIC: routes from the operator's configuration. */
+    public static final int STATIC_PROTOCOL = 4;
     /** The protocol number of routes and rules of this program; no daemon in iproute2's rt_protos uses it. */
     public static final int OWN_PROTOCOL = 161;
     private static final int LOOPBACK_INDEX = 1;

@@ -1,0 +1,96 @@
+package io.meshd.daemon.host;
+
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.Prefix;
+import io.meshd.nat.AddressScope;
+import io.meshd.netio.dns.NameServerCheck;
+import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RouteFilter;
+import io.meshd.netio.netlink.RouteType;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds routes that lead to the internet beside an exit node. The main table comes first, except for its default routes,
+ * and a network can fill it by DHCP (option 121; CVE-2024-3661) or by router advertisements.
+ *
+ * <p>Only interfaces with a default route count. The others lead to containers and other VPNs.
+ */
+final class ExitBypasses {
+    /** No LAN has a wider range of public IPv4 addresses. */
+    private static final int LAN_V4_LENGTH_MIN = 16;
+    private static final int LAN_V6_LENGTH_MIN = 48;
+    /** Most routes that are kept of each interface, which may have routes for the whole internet. */
+    private static final int NAMED_MAX = 3;
+
+    private final Set<Prefix> nameServers;
+    private final Set<Integer> uplinks = new HashSet<>();
+    private final Map<Integer, List<Prefix>> found = new HashMap<>();
+
+    /** Routes to single name servers are usual, and {@link ExitQueries} redirects their queries. */
+    ExitBypasses(List<InetSocketAddress> nameServers) {
+        this.nameServers = nameServers.stream().map(server -> Prefix.host(IpAddress.of(server.getAddress())))
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns the warning about this host's routes; null if there is none. */
+    static @Nullable String read(Netlink netlink, boolean hasExitForV4) throws IOException {
+        ExitBypasses bypasses = new ExitBypasses(NameServerCheck.configured());
+        var _ = netlink.routes(RouteFilter.table(Route.MAIN_TABLE).where(route -> {
+            if (hasExitForV4 || IpAddress.of(route.destination()).isV6()) {
+                bypasses.add(route);
+            }
+            return false;
+        }));
+        return bypasses.warning();
+    }
+
+    void add(Route route) {
+        if (route.type() != RouteType.UNICAST || route.isOwn()) {
+            return;
+        }
+        Prefix prefix = Prefix.around(IpAddress.of(route.destination()), route.length());
+        if (route.isDefault()) {
+            uplinks.add(route.interfaceIndex());
+        } else if (route.protocol() != Route.STATIC_PROTOCOL && isPublic(prefix) && !nameServers.contains(prefix)
+                && (route.gateway() != null || isWiderThanALan(prefix))) {
+            List<Prefix> others = found.computeIfAbsent(route.interfaceIndex(), _ -> new ArrayList<>());
+            if (others.size() <= NAMED_MAX) {
+                others.add(prefix);
+            }
+        }
+    }
+
+    /** Both ends of 0.0.0.0/1 are reserved. */
+    private static boolean isPublic(Prefix prefix) {
+        return prefix.length() == 1 || AddressScope.of(prefix.address().toInetAddress()) == AddressScope.GLOBAL
+                || AddressScope.of(prefix.last().toInetAddress()) == AddressScope.GLOBAL;
+    }
+
+    private static boolean isWiderThanALan(Prefix prefix) {
+        return prefix.length() < (prefix.address().isV6() ? LAN_V6_LENGTH_MIN : LAN_V4_LENGTH_MIN);
+    }
+
+    @Nullable
+    String warning() {
+        List<Prefix> all = uplinks.stream().map(found::get).filter(Objects::nonNull).flatMap(List::stream).distinct()
+                .sorted().toList();
+        if (all.isEmpty()) {
+            return null;
+        }
+        return "packets to " + all.stream().limit(NAMED_MAX).map(Prefix::toString).collect(Collectors.joining(", "))
+                + (all.size() > NAMED_MAX ? " and others" : "")
+                + " bypass the exit node, because this host has its own routes there, perhaps from the network's DHCP "
+                + "server. Remove each with `ip route del`; to keep one, add it with `proto static`";
+    }
+}
