@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Names, certificates and waking on hosts that are set up otherwise than in the guides. */
@@ -55,6 +56,7 @@ class ServiceOwnersIT {
     }
 
     @Test
+    @Tag("nightly")
     void aLoneHostWithAPhoneServesAndABadFileCostsOnlyItsName() throws IOException {
         MeshdHost nas = mesh.found("nas");
         nas.host().start("service.log", "python3", "-c", LabHome.service(), "3000");
@@ -90,6 +92,7 @@ class ServiceOwnersIT {
     }
 
     @Test
+    @Tag("nightly")
     void aLoneHostThatJoinsIsToldWhatBecomesOfItsOwnMesh() {
         MeshdHost nas = mesh.found("nas");
         MeshdHost alpha = mesh.found("alpha");
@@ -107,6 +110,7 @@ class ServiceOwnersIT {
     }
 
     @Test
+    @Tag("nightly")
     void aRetiredAdministratorLeadsToANewRootAndNewKeys() {
         MeshdHost alpha = mesh.found("alpha");
         host("lost", "").meshd("join", LabMesh.invite(alpha, "lost")).orThrow();
@@ -174,6 +178,7 @@ class ServiceOwnersIT {
     }
 
     @Test
+    @Tag("nightly")
     void testsAndPreviewsFollowWhoReallyServesAName() {
         MeshdHost alpha = mesh.found("alpha");
         MeshdHost nas = host("nas", "[services]\nhttps = 'wiki=3000 vault=3000'\n");
@@ -199,6 +204,7 @@ class ServiceOwnersIT {
     }
 
     @Test
+    @Tag("nightly")
     void aTestForASiteLeavesItsPortAtTheLanAddressAlone() {
         MeshdHost nas = mesh.found("nas");
         type(nas,
@@ -216,6 +222,7 @@ class ServiceOwnersIT {
     }
 
     @Test
+    @Tag("nightly")
     void whyKnowsOwnDomainsPortRulesAndPeersOutsideThePolicy() {
         MeshdHost alpha = mesh.found("alpha");
         MeshdHost nas = host("nas", "[services]\nhttps = 'wiki=3000 a.test=3000'\n");
