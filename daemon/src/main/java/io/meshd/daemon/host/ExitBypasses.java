@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * Finds routes that lead to the internet beside an exit node. The main table comes first, except for its default routes,
  * and a network can fill it by DHCP (option 121; CVE-2024-3661) or by router advertisements.
  *
- * <p>Only interfaces with a default route count. The others lead to containers and other VPNs.
+ * <p>Only interfaces with a default route count, and network cards, whose DHCP server may give none. The others lead to
+ * containers and other VPNs.
  */
 final class ExitBypasses {
     /** No LAN has a wider range of public IPv4 addresses. */
@@ -38,14 +39,16 @@ final class ExitBypasses {
     private final Map<Integer, List<Prefix>> found = new HashMap<>();
 
     /** Routes to single name servers are usual, and {@link ExitQueries} redirects their queries. */
-    ExitBypasses(List<InetSocketAddress> nameServers) {
+    ExitBypasses(List<InetSocketAddress> nameServers, List<Integer> networkCards) {
+        uplinks.addAll(networkCards);
         this.nameServers = nameServers.stream().map(server -> Prefix.host(IpAddress.of(server.getAddress())))
                 .collect(Collectors.toSet());
     }
 
     /** Returns the warning about this host's routes; null if there is none. */
     static @Nullable String read(Netlink netlink, boolean hasExitForV4) throws IOException {
-        ExitBypasses bypasses = new ExitBypasses(NameServerCheck.configured());
+        ExitBypasses bypasses = new ExitBypasses(NameServerCheck.configured(),
+                ExitQueries.networkCards(netlink.links()));
         var _ = netlink.routes(RouteFilter.table(Route.MAIN_TABLE).where(route -> {
             if (hasExitForV4 || IpAddress.of(route.destination()).isV6()) {
                 bypasses.add(route);
@@ -91,6 +94,6 @@ final class ExitBypasses {
         return "packets to " + all.stream().limit(NAMED_MAX).map(Prefix::toString).collect(Collectors.joining(", "))
                 + (all.size() > NAMED_MAX ? " and others" : "")
                 + " bypass the exit node, because this host has its own routes there, perhaps from the network's DHCP "
-                + "server. Remove each with `ip route del`; to keep one, add it with `proto static`";
+                + "server. Remove each with `ip route del`; to keep one, add it again with `proto static`";
     }
 }

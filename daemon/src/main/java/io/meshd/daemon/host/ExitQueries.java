@@ -193,12 +193,16 @@ final class ExitQueries {
                 .where(route -> route.isDefault() && route.type() == RouteType.UNICAST))) {
             found.add(route.interfaceIndex());
         }
-        links.stream().filter(link -> Files.exists(Path.of("/sys/class/net", link.name(), "device")))
-                .forEach(link -> found.add(link.index()));
+        found.addAll(networkCards(links));
         found.remove(mesh);
         links.stream().filter(link -> found.contains(link.index())).map(Link::name)
                 .filter(Firewall::isPlain).forEach(uplinks::add);
         return found;
+    }
+
+    static List<Integer> networkCards(List<Link> links) {
+        return links.stream().filter(link -> Files.exists(Path.of("/sys/class/net", link.name(), "device")))
+                .map(Link::index).toList();
     }
 
     private synchronized void update(Situation next) {

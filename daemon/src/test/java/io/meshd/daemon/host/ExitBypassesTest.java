@@ -15,10 +15,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ExitBypassesTest {
     private static final int UPLINK = 2;
+    private static final int CARD = 5;
     private static final int DHCP = 16;
 
     private final ExitBypasses bypasses = new ExitBypasses(
-            List.of(new InetSocketAddress(InetAddress.ofLiteral("198.51.100.53"), 53)));
+            List.of(new InetSocketAddress(InetAddress.ofLiteral("198.51.100.53"), 53)), List.of(CARD));
 
     ExitBypassesTest() {
         add("0.0.0.0/0", true, UPLINK, DHCP);
@@ -55,6 +56,15 @@ class ExitBypassesTest {
         add("203.0.113.0/24", true, UPLINK, protocol);
 
         assertThat(bypasses.warning()).isNull();
+    }
+
+    /** A client ignores the router option beside option 121 (RFC 3442). */
+    @Test
+    void aNetworkNeedNotGiveADefaultRoute() {
+        add("0.0.0.0/1", true, CARD, DHCP);
+        add("128.0.0.0/1", true, CARD, DHCP);
+
+        assertThat(bypasses.warning()).startsWith("packets to 0.0.0.0/1, 128.0.0.0/1 bypass");
     }
 
     @Test

@@ -48,6 +48,13 @@ class ExitChoiceIT {
         assertThat(a.meshd("doctor").out()).contains("11.22.33.0/24");
         a.host().run("ip", "route", "del", "11.22.33.0/24").orThrow();
         await(SOON, () -> assertThat(a.json("status").get("warnings").toString()).doesNotContain("11.22.33.0/24"));
+
+        a.host().run("ip", "route", "add", "11.22.33.0/24", "via", router, "proto", "static").orThrow();
+        a.host().run("ip", "route", "add", "11.22.44.0/24", "via", router).orThrow();
+
+        await(SOON, () -> assertThat(a.json("status").get("warnings").toString())
+                .contains("packets to 11.22.44.0/24 bypass"));
+        a.host().run("ip", "route", "flush", "root", "11.22.0.0/16").orThrow();
     }
 
     @Test
