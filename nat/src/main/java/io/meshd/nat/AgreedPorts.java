@@ -9,7 +9,6 @@ import io.meshd.protocol.time.DeadlineMap;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -180,7 +179,7 @@ final class AgreedPorts {
         List<InetSocketAddress> known = peerPaths.unansweredAddresses().stream().filter(PortSearch::isPublicV4)
                 .toList();
         List<InetAddress> addresses = known.stream().map(InetSocketAddress::getAddress).distinct().toList();
-        if (addresses.isEmpty() || isSurelySymmetric() || hasPublicAddress()) {
+        if (addresses.isEmpty() || context.mapping().isDependent() || hasPublicAddress()) {
             return AGAIN_NANOS;
         }
         boolean isNew = one.sockets.isEmpty();
@@ -218,20 +217,6 @@ final class AgreedPorts {
             sockets.openNat(nowNanos, Endpoint.ONE_PORT, throughTwo, 2);
             sockets.openNat(nowNanos, one.sockets.getFirst(), throughTwo, 2);
         }
-    }
-
-    /**
-     * A Linux router looks like a symmetric NAT once a peer has sent first, because that peer gets another port. Earlier
-     * observers then still see the host's own port.
-     */
-    private boolean isSurelySymmetric() {
-        return context.mapping().isDependent()
-                && Collections.disjoint(ownPorts(SignalCandidate.Kind.LOCAL), ownPorts(SignalCandidate.Kind.REFLEXIVE));
-    }
-
-    private List<Integer> ownPorts(SignalCandidate.Kind kind) {
-        return context.ownCandidates().stream().filter(own -> own.kind() == kind).map(own -> own.address().getPort())
-                .toList();
     }
 
     /** Whether no NAT is between this host and the internet. Then the peer reaches it at its usual port. */

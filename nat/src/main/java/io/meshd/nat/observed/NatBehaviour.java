@@ -3,7 +3,6 @@ package io.meshd.nat.observed;
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.PortSequence;
 import io.meshd.protocol.MappingBehaviour;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.List;
@@ -74,14 +73,26 @@ final class NatBehaviour {
     }
 
     /**
-     * Leaves out other ports of an address at which somebody still sees the voted one. A Linux router makes such an
-     * exception for a peer whose packet came first, and is no symmetric NAT because of that.
+     * Leaves out the ports that may be exceptions. A Linux router gives another port to a peer whose packet came first,
+     * and is no symmetric NAT because of that.
      */
-    private List<Observation> typical(List<Observation> all) {
-        List<InetAddress> addresses = all.stream().filter(this::hasVotedPort).map(seen -> seen.self().getAddress())
-                .toList();
-        return all.stream().filter(seen -> hasVotedPort(seen) || !addresses.contains(seen.self().getAddress()))
-                .toList();
+    private List<Observation> typical(List<Observation> all, Collection<InetSocketAddress> local) {
+        return all.stream().filter(seen -> !mayBeException(seen.self(), all, local)).toList();
+    }
+
+    /**
+     * Whether somebody still sees the usual port at this address. That is the voted port, or else the host's own. Some
+     * symmetric NATs keep the host's port for the first destination, so it excuses only one other port.
+     */
+    private boolean mayBeException(InetSocketAddress self, List<Observation> all, Collection<InetSocketAddress> local) {
+        List<Integer> seenPorts = all.stream().map(Observation::self)
+                .filter(other -> other.getAddress().equals(self.getAddress())).map(InetSocketAddress::getPort)
+                .distinct().toList();
+        if (seenPorts.contains(votedPort)) {
+            return self.getPort() != votedPort;
+        }
+        return seenPorts.size() == 2
+                && local.stream().anyMatch(own -> own.getPort() != self.getPort() && seenPorts.contains(own.getPort()));
     }
 
     void port(long question, int port) {
@@ -104,7 +115,7 @@ final class NatBehaviour {
             mapping = current.isEmpty() ? mapping : MappingBehaviour.NONE;
             return;
         }
-        mapping = switch (new MappingComparison(typical(outermost)).finding()) {
+        mapping = switch (new MappingComparison(typical(outermost, local)).finding()) {
             // One observer alone proves only that there is a NAT.
             case NOTHING -> mapping == MappingBehaviour.NONE ? MappingBehaviour.UNKNOWN : mapping;
             case INDEPENDENT -> MappingBehaviour.ENDPOINT_INDEPENDENT;

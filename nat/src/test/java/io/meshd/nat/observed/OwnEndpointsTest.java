@@ -107,6 +107,29 @@ class OwnEndpointsTest {
         assertThat(mapping()).isEqualTo(MappingBehaviour.ADDRESS_AND_PORT_DEPENDENT);
     }
 
+    /** A Linux router gives another port to a peer that has sent first, and may use it for later flows too. */
+    @Test
+    void oneOtherPortBesideTheHostsOwnProvesNoDependence() {
+        InetSocketAddress kept = address("192.0.2.1", HOME.getPort());
+        local(HOME);
+        peer("203.0.113.1", 51_821, OUTSIDE);
+        peer("203.0.113.2", 51_821, kept);
+        assertThat(mapping()).isEqualTo(MappingBehaviour.UNKNOWN);
+        peer("203.0.113.3", 51_821, OUTSIDE);
+        assertThat(mapping()).isEqualTo(MappingBehaviour.UNKNOWN);
+        peer("203.0.113.4", 51_821, kept);
+        assertThat(mapping()).isEqualTo(MappingBehaviour.ENDPOINT_INDEPENDENT);
+    }
+
+    @Test
+    void symmetricNatThatKeepsThePortOnceShowsWithTheThirdObserver() {
+        local(HOME);
+        peer("203.0.113.1", 51_821, address("192.0.2.1", HOME.getPort()));
+        peer("203.0.113.2", 51_821, OUTSIDE);
+        peer("203.0.113.3", 51_821, OUTSIDE_2);
+        assertThat(mapping()).isEqualTo(MappingBehaviour.ADDRESS_AND_PORT_DEPENDENT);
+    }
+
     @Test
     void whatANatGaveForOneDestinationIsNotTold() {
         local(HOME);
