@@ -155,7 +155,15 @@ public final class OwnEndpoints {
                         && !(seen.self().getAddress().equals(outside.address())
                                 && seen.self().getPort() == outside.port()))));
         nat(v6).voted(outside.port());
-        outside.witnesses().forEach(one -> observed(nowNanos, new Observer.OfDht(one.node()), one.self()));
+        outside.witnesses().stream().filter(one -> !isOutdated(one))
+                .forEach(one -> observed(nowNanos, new Observer.OfDht(one.node()), one.self()));
+    }
+
+    /** A vote lasts for minutes, so a peer may have seen the router's next address since. */
+    private boolean isOutdated(AddressVote.Sighting sighting) {
+        return ofFamily(isV6(sighting.self())).stream().anyMatch(seen -> seen.firstNanos() - sighting.atNanos() > 0
+                && AddressScope.of(seen.self()) == AddressScope.GLOBAL
+                && !seen.self().getAddress().equals(sighting.self().getAddress()));
     }
 
     private Collection<Observation> ofFamily(boolean v6) {

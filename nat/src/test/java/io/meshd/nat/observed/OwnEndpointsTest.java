@@ -339,10 +339,31 @@ class OwnEndpointsTest {
     }
 
     private void vote(InetSocketAddress first, InetSocketAddress second) {
-        own.voted(now, new AddressVote.Majority(first.getAddress(), first.equals(second) ? first.getPort() : 0,
+        own.voted(now, majority(first, second), true);
+    }
+
+    private AddressVote.Majority majority(InetSocketAddress first, InetSocketAddress second) {
+        return new AddressVote.Majority(first.getAddress(), first.equals(second) ? first.getPort() : 0,
                 List.of(new AddressVote.Sighting(address("11.0.1.1", 6_881), first, now, now),
                         new AddressVote.Sighting(address("11.0.2.1", 6_881), second, now, now)),
-                now), true);
+                now);
+    }
+
+    @Test
+    void voteFromBeforeTheRoutersNewAddressCountsNoMore() {
+        InetSocketAddress next = address("192.0.2.9", 40_000);
+        AddressVote.Majority before = majority(OUTSIDE, OUTSIDE);
+        local(HOME);
+        own.voted(now, before, true);
+        peer("203.0.113.1", 51_821, OUTSIDE);
+        now += 30 * SECOND;
+        peer("203.0.113.1", 51_821, next);
+        now += 30 * SECOND;
+
+        own.voted(now, before, false);
+
+        assertThat(mapping()).isEqualTo(MappingBehaviour.ENDPOINT_INDEPENDENT);
+        assertThat(seen()).containsExactly(next);
     }
 
     @Test
