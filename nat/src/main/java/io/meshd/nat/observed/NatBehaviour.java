@@ -6,6 +6,14 @@ import io.meshd.protocol.MappingBehaviour;
 import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.List;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.net.InetAddress;
 
 /**
  * How the NAT in front of this node behaves in one address family. Belongs to {@link OwnEndpoints}.
@@ -77,22 +85,33 @@ final class NatBehaviour {
      * and is no symmetric NAT because of that.
      */
     private List<Observation> typical(List<Observation> all, Collection<InetSocketAddress> local) {
-        return all.stream().filter(seen -> !mayBeException(seen.self(), all, local)).toList();
+        Map<InetAddress, Optional<Integer>> usual = new HashMap<>();
+        return all.stream().filter(seen -> usual
+                .computeIfAbsent(seen.self().getAddress(), outside -> usualPort(outside, all, local))
+                .map(port -> port == seen.self().getPort()).orElse(true)).toList();
     }
 
     /**
-     * Whether somebody still sees the usual port at this address. That is the voted port, or else the host's own. Some
-     * symmetric NATs keep the host's port for the first destination, so it excuses only one other port.
+     * Returns the port that the NAT usually gives at this address, if somebody still sees it. That is the voted port, or
+     * one that is seen from more addresses than there are other ports, or else the host's own. Some symmetric NATs keep
+     * the host's port for the first destination, so it excuses only one other port.
      */
-    private boolean mayBeException(InetSocketAddress self, List<Observation> all, Collection<InetSocketAddress> local) {
-        List<Integer> seenPorts = all.stream().map(Observation::self)
-                .filter(other -> other.getAddress().equals(self.getAddress())).map(InetSocketAddress::getPort)
-                .distinct().toList();
-        if (seenPorts.contains(votedPort)) {
-            return self.getPort() != votedPort;
+    private Optional<Integer> usualPort(InetAddress outside, List<Observation> all,
+            Collection<InetSocketAddress> local) {
+        Map<Integer, Set<InetAddress>> seenFrom = new TreeMap<>();
+        all.stream().filter(seen -> seen.self().getAddress().equals(outside)).forEach(seen -> seenFrom
+                .computeIfAbsent(seen.self().getPort(), _ -> new HashSet<>()).add(seen.observer().at().getAddress()));
+        if (seenFrom.containsKey(votedPort)) {
+            return Optional.of(votedPort);
         }
-        return seenPorts.size() == 2
-                && local.stream().anyMatch(own -> own.getPort() != self.getPort() && seenPorts.contains(own.getPort()));
+        if (votedPort == 0 && all.stream().anyMatch(seen -> seen.observer() instanceof Observer.OfDht)) {
+            // These few stand for many nodes, which all saw different ports.
+            return Optional.empty();
+        }
+        return seenFrom.entrySet().stream().filter(port -> port.getValue().size() >= seenFrom.size())
+                .max(Comparator.comparingInt(port -> port.getValue().size())).map(Map.Entry::getKey)
+                .or(() -> local.stream().map(InetSocketAddress::getPort)
+                        .filter(port -> seenFrom.size() == 2 && seenFrom.containsKey(port)).findFirst());
     }
 
     void port(long question, int port) {

@@ -115,10 +115,31 @@ class OwnEndpointsTest {
         peer("203.0.113.1", 51_821, OUTSIDE);
         peer("203.0.113.2", 51_821, kept);
         assertThat(mapping()).isEqualTo(MappingBehaviour.UNKNOWN);
-        peer("203.0.113.3", 51_821, OUTSIDE);
-        assertThat(mapping()).isEqualTo(MappingBehaviour.UNKNOWN);
-        peer("203.0.113.4", 51_821, kept);
+        peer("203.0.113.3", 51_821, kept);
         assertThat(mapping()).isEqualTo(MappingBehaviour.ENDPOINT_INDEPENDENT);
+    }
+
+    /** The usual port is not the host's own if another host behind the router has taken that. */
+    @Test
+    void portThatMostObserversSeeExcusesOthers() {
+        local(HOME);
+        peer("203.0.113.1", 51_821, OUTSIDE);
+        peer("203.0.113.2", 51_821, OUTSIDE);
+        peer("203.0.113.3", 51_821, OUTSIDE_2);
+        assertThat(mapping()).isEqualTo(MappingBehaviour.ENDPOINT_INDEPENDENT);
+        peer("203.0.113.4", 51_821, OUTSIDE_2);
+        assertThat(mapping()).isEqualTo(MappingBehaviour.ENDPOINT_INDEPENDENT);
+    }
+
+    @Test
+    void forwardedPortDoesNotHideASymmetricNat() {
+        InetSocketAddress forwarded = address("192.0.2.1", HOME.getPort());
+        local(HOME);
+        peer("203.0.113.1", 51_821, OUTSIDE);
+        peer("203.0.113.2", 51_821, OUTSIDE_2);
+        peer("203.0.113.3", 51_821, forwarded);
+        peer("203.0.113.4", 51_821, forwarded);
+        assertThat(mapping()).isEqualTo(MappingBehaviour.ADDRESS_AND_PORT_DEPENDENT);
     }
 
     @Test
