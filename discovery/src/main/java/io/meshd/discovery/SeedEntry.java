@@ -18,6 +18,8 @@ final class SeedEntry {
     private List<InetSocketAddress> addresses = List.of();
     private @Nullable Long resolvedNanos;
     boolean unresolved;
+    /** The addresses of the last attempt. */
+    List<InetSocketAddress> tried = List.of();
     /** The peer that answered there, if the seed itself does not name one. */
     @Nullable
     PublicKey answeringPeer;

@@ -349,7 +349,13 @@ public final class Seeds {
         PublicKey peer = entry.peer();
         boolean isNeedless = entry.seed.source() == SeedSource.DISK && MeshSize.isCrowd(lastSeen.size())
                 && sessions.size() >= DISK_SESSIONS;
-        if (isNeedless || (peer != null && sessions.containsKey(peer))) {
+        if (peer != null && sessions.containsKey(peer)) {
+            // The session may use a relay. Its paths go on trying an address once they know it.
+            if (entry.seed.source() != SeedSource.DISK && !entry.tried.containsAll(entry.addresses())) {
+                connect(entry, peer, nowNanos, outbox);
+            }
+            entry.nextNanos = nowNanos + IN_COMPANY_NANOS;
+        } else if (isNeedless) {
             entry.nextNanos = nowNanos + IN_COMPANY_NANOS;
         } else if (entry.addresses().isEmpty()) {
             entry.nextNanos = Deadlines.NEVER;
@@ -411,6 +417,7 @@ public final class Seeds {
 
     private static void connect(SeedEntry entry, PublicKey peer, long nowNanos, Outbox outbox) {
         entry.lastAttemptNanos = nowNanos;
+        entry.tried = entry.addresses();
         entry.addresses().forEach(address -> outbox.connect(peer, new Endpoint.Direct(address)));
     }
 

@@ -206,6 +206,19 @@ class SeedsTest {
     }
 
     @Test
+    void peerWithASessionIsTriedOnceAtEachNewAddress() {
+        Seeds seeds = new Seeds(now, trusted(), List.of());
+        seeds.sessionUp(now, keys.getFirst(), new Endpoint.Relayed(keys.get(1), keys.getFirst()));
+        seeds.replace(now, SeedSource.TRUST,
+                List.of(new Seed(SeedSource.TRUST, at("home.example:51821"), keys.getFirst())));
+
+        for (String address : List.of("192.0.2.7", "192.0.2.8")) {
+            seeds.resolved(now, "home.example", List.of(InetAddress.ofLiteral(address)));
+            assertThat(run(seeds, 600)).extracting(Knock::at).containsExactly(address + ":51821");
+        }
+    }
+
+    @Test
     void whoMovedIsSoughtAtTheNewAddressAtOnceAlsoInCompany() {
         Seeds seeds = new Seeds(now, trusted(), List.of());
         seeds.replace(now, SeedSource.COMMAND_LINE,

@@ -351,7 +351,7 @@ public final class PortSearch {
      * Returns the single public address at which others see a peer. Null if that is private, or if there are several,
      * because a whole pool of addresses would have to be searched.
      */
-    private static @Nullable InetAddress outside(Frame.Signal signal) {
+    static @Nullable InetAddress outside(Frame.Signal signal) {
         List<InetAddress> seen = publicV4(signal, SignalCandidate.Kind.REFLEXIVE).map(InetSocketAddress::getAddress)
                 .distinct().toList();
         return seen.size() == 1 ? seen.getFirst() : null;

@@ -16,6 +16,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -254,7 +257,7 @@ public final class Signalling {
                 "addresses: " + signal.candidates().size() + ", mapping of its NAT: "
                         + signal.mapping().label().replace('_', ' '),
                 signaler);
-        for (SignalCandidate candidate : signal.candidates()) {
+        for (SignalCandidate candidate : withForwardedPort(signal)) {
             Endpoint endpoint = new Endpoint.Direct(candidate.address());
             // A signal that comes by a punched path does not show that the path needed no third peer.
             PublicKey helper = signaler == null ? peerPaths.signalerOf(endpoint) : signaler;
@@ -263,6 +266,19 @@ public final class Signalling {
         if (!context.hasSession(signal.from())) {
             out.connect(signal.from(), null);
         }
+    }
+
+    /** A port that the owner forwards by hand is usually the listen port. A symmetric NAT shows it to no observer. */
+    private static List<SignalCandidate> withForwardedPort(Frame.Signal signal) {
+        InetAddress outside = signal.mapping().isDependent() ? PortSearch.outside(signal) : null;
+        if (outside == null) {
+            return signal.candidates();
+        }
+        Stream<SignalCandidate> forwarded = signal.candidates().stream()
+                .filter(own -> own.kind() == SignalCandidate.Kind.LOCAL).limit(1)
+                .map(own -> new SignalCandidate(SignalCandidate.Kind.REFLEXIVE,
+                        new InetSocketAddress(outside, own.address().getPort())));
+        return Stream.concat(signal.candidates().stream(), forwarded).toList();
     }
 
     private static CandidateKind kind(SignalCandidate.Kind kind) {

@@ -9,6 +9,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.PathClass;
 import io.meshd.testing.SuccessRate;
 import io.meshd.testing.TestSeeds;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -107,6 +108,33 @@ class MeshSearchTest {
         PathCounters counters(SimulatedHost host) {
             return host.node().inspection().pathCounters();
         }
+    }
+
+    @Test
+    void portForwardedLaterEndsTheUseOfTheRelay() {
+        Simulation.run("forwarded later", SEEDS, network -> {
+            Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.SYMMETRIC_RANDOM);
+            meeting.start();
+            Invariants.require(!meeting.findsADirectPath(FIND_NANOS), "a direct path between symmetric NATs");
+
+            InetSocketAddress inner = meeting.beta.addresses().getFirst();
+            meeting.boxOfBeta.open(inner, inner.getPort());
+
+            Invariants.require(meeting.findsADirectPath(2 * FIND_NANOS), "no direct path by the forwarded port");
+        });
+    }
+
+    @Test
+    void seedThatIsAddedLaterEndsTheUseOfTheRelay() {
+        Simulation.run("seed added later", SEEDS, network -> {
+            Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.SYMMETRIC_RANDOM);
+            meeting.start();
+            Invariants.require(!meeting.findsADirectPath(FIND_NANOS), "a direct path between symmetric NATs");
+
+            meeting.alpha.seed(meeting.beta.key, meeting.boxOfBeta.open(meeting.beta.addresses().getFirst(), 443));
+
+            Invariants.require(meeting.findsADirectPath(10 * SECOND), "no direct path by the seed");
+        });
     }
 
     @Test
