@@ -51,7 +51,7 @@ public final class NetcheckCommand implements Command {
         text.append(title("SEEN FROM OUTSIDE", paint));
         TextTable seen = new TextTable();
         report.publicEndpoints().forEach(endpoint -> seen.row("  " + endpoint.endpoint(), endpoint.kind(), "by "
-                + Texts.list(endpoint.seenBy().stream().map(NetcheckReport.Observer::name).toList()),
+                + Texts.list(endpoint.seenBy().stream().map(NetcheckReport.Observer::name).distinct().toList()),
                 Texts.duration(endpoint.ageSeconds()) + " ago"));
         text.append(orNobody(seen, report.publicEndpoints().isEmpty(), "nobody has seen this host yet"));
         text.append(title("PORT MAPPING", paint)).append(portMapping(report.portMapping()));
