@@ -4,6 +4,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.nat.AddressScope;
 import io.meshd.netio.dns.NameServerCheck;
+import io.meshd.netio.netlink.LocalAddress;
 import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * and a network can fill it by DHCP (option 121; CVE-2024-3661) or by router advertisements.
  *
  * <p>Only interfaces with a default route count, and network cards, whose DHCP server may give none. The others lead to
- * containers and other VPNs.
+ * containers and other VPNs, and count only where they replace the default route.
  */
 final class ExitBypasses {
     /** No LAN has a wider range of public IPv4 addresses. */
@@ -35,22 +36,25 @@ final class ExitBypasses {
     private static final int NAMED_MAX = 3;
 
     private final Set<Prefix> nameServers;
+    private final List<LocalAddress> addresses;
+    private final Set<Prefix> routers = new HashSet<>();
     private final Set<Integer> uplinks = new HashSet<>();
     private final Map<Integer, List<Prefix>> found = new HashMap<>();
 
     /** Routes to single name servers are usual, and {@link ExitQueries} redirects their queries. */
-    ExitBypasses(List<InetSocketAddress> nameServers, List<Integer> networkCards) {
+    ExitBypasses(List<InetSocketAddress> nameServers, List<Integer> networkCards, List<LocalAddress> addresses) {
+        this.addresses = addresses;
         uplinks.addAll(networkCards);
         this.nameServers = nameServers.stream().map(server -> Prefix.host(IpAddress.of(server.getAddress())))
                 .collect(Collectors.toSet());
     }
 
     /** Returns the warning about this host's routes; null if there is none. */
-    static @Nullable String read(Netlink netlink, boolean hasExitForV4) throws IOException {
+    static @Nullable String read(Netlink netlink, int meshIndex, boolean hasExitForV4) throws IOException {
         ExitBypasses bypasses = new ExitBypasses(NameServerCheck.configured(),
-                ExitQueries.networkCards(netlink.links()));
+                ExitQueries.networkCards(netlink.links()), netlink.addresses());
         var _ = netlink.routes(RouteFilter.table(Route.MAIN_TABLE).where(route -> {
-            if (hasExitForV4 || IpAddress.of(route.destination()).isV6()) {
+            if (route.interfaceIndex() != meshIndex && (hasExitForV4 || IpAddress.of(route.destination()).isV6())) {
                 bypasses.add(route);
             }
             return false;
@@ -65,8 +69,14 @@ final class ExitBypasses {
         Prefix prefix = Prefix.around(IpAddress.of(route.destination()), route.length());
         if (route.isDefault()) {
             uplinks.add(route.interfaceIndex());
+            if (route.gateway() != null) {
+                routers.add(Prefix.host(IpAddress.of(route.gateway())));
+            }
         } else if (route.protocol() != Route.STATIC_PROTOCOL && isPublic(prefix) && !nameServers.contains(prefix)
-                && (route.gateway() != null || isWiderThanALan(prefix))) {
+                && !isLan(route, prefix)) {
+            if (route.isPartOfDefault()) {
+                uplinks.add(route.interfaceIndex());
+            }
             List<Prefix> others = found.computeIfAbsent(route.interfaceIndex(), _ -> new ArrayList<>());
             if (others.size() <= NAMED_MAX) {
                 others.add(prefix);
@@ -80,8 +90,18 @@ final class ExitBypasses {
                 || AddressScope.of(prefix.last().toInetAddress()) == AddressScope.GLOBAL;
     }
 
-    private static boolean isWiderThanALan(Prefix prefix) {
-        return prefix.length() < (prefix.address().isV6() ? LAN_V6_LENGTH_MIN : LAN_V4_LENGTH_MIN);
+    /**
+     * DHCP can also give routes without a gateway. So a LAN must have an address of this host, or be its router or the
+     * other end of its line. The kernel lists IPv4's default routes first.
+     */
+    private boolean isLan(Route route, Prefix prefix) {
+        if (route.gateway() != null
+                || prefix.length() < (prefix.address().isV6() ? LAN_V6_LENGTH_MIN : LAN_V4_LENGTH_MIN)) {
+            return false;
+        }
+        return route.protocol() == Route.KERNEL_PROTOCOL || routers.contains(prefix)
+                || addresses.stream().anyMatch(own -> own.interfaceIndex() == route.interfaceIndex()
+                        && prefix.contains(IpAddress.of(own.address())));
     }
 
     @Nullable
@@ -93,7 +113,7 @@ final class ExitBypasses {
         }
         return "packets to " + all.stream().limit(NAMED_MAX).map(Prefix::toString).collect(Collectors.joining(", "))
                 + (all.size() > NAMED_MAX ? " and others" : "")
-                + " bypass the exit node, because this host has its own routes there, perhaps from the network's DHCP "
-                + "server. Remove each with `ip route del`; to keep one, add it again with `proto static`";
+                + " bypass the exit node, because this host has its own routes there, perhaps from another VPN or the "
+                + "network's DHCP server. Remove each with `ip route del`; to keep one, add it again with `proto static`";
     }
 }

@@ -175,7 +175,8 @@ final class ExitRoutes {
             }
             setWarning.accept(new About(family), problem);
         }
-        setWarning.accept(ExitBypasses.class, isUsed() ? ExitBypasses.read(netlink, isLed(Family.V4)) : null);
+        setWarning.accept(ExitBypasses.class,
+                isUsed() ? ExitBypasses.read(netlink, interfaceIndex, isLed(Family.V4)) : null);
         return changed;
     }
 

@@ -3,6 +3,7 @@ package io.meshd.daemon.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Prefix;
+import io.meshd.netio.netlink.LocalAddress;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteType;
 import java.net.InetAddress;
@@ -19,10 +20,15 @@ class ExitBypassesTest {
     private static final int DHCP = 16;
 
     private final ExitBypasses bypasses = new ExitBypasses(
-            List.of(new InetSocketAddress(InetAddress.ofLiteral("198.51.100.53"), 53)), List.of(CARD));
+            List.of(new InetSocketAddress(InetAddress.ofLiteral("198.51.100.53"), 53)), List.of(CARD),
+            List.of(own("198.51.100.7"), own("2001:db8:1::7")));
 
     ExitBypassesTest() {
         add("0.0.0.0/0", true, UPLINK, DHCP);
+    }
+
+    private static LocalAddress own(String address) {
+        return new LocalAddress(InetAddress.ofLiteral(address), 0, UPLINK, 0);
     }
 
     private void add(String text, boolean hasGateway, int index, int protocol) {
@@ -34,7 +40,8 @@ class ExitBypassesTest {
 
     @ParameterizedTest
     @CsvSource({"203.0.113.0/24, true", "203.0.113.80/32, true", "0.0.0.0/1, true", "128.0.0.0/1, false",
-            "10.0.0.0/7, false", "2000::/3, true", "2001:db8::/32, false", "198.51.100.52/31, true"})
+            "10.0.0.0/7, false", "2000::/3, true", "2001:db8::/32, false", "198.51.100.52/31, true",
+            "203.0.113.0/24, false", "203.0.113.80/32, false", "2001:db8:2::/64, false"})
     void aRouteToTheInternetIsNamed(String prefix, boolean hasGateway) {
         add(prefix, hasGateway, UPLINK, DHCP);
 
@@ -70,6 +77,24 @@ class ExitBypassesTest {
     @Test
     void routesOfAnotherVpnAreWanted() {
         add("203.0.113.0/24", true, UPLINK + 1, DHCP);
+
+        assertThat(bypasses.warning()).isNull();
+    }
+
+    @Test
+    void anotherVpnThatTakesAllPacketsIsNamed() {
+        add("0.0.0.0/1", false, UPLINK + 1, DHCP);
+
+        assertThat(bypasses.warning()).startsWith("packets to 0.0.0.0/1 bypass");
+    }
+
+    @Test
+    void aPublicRouterOutsideTheHostsPrefixIsNoBypass() {
+        bypasses.add(
+                new Route(InetAddress.ofLiteral("0.0.0.0"), 0, UPLINK, 0, Route.MAIN_TABLE, RouteType.UNICAST, DHCP,
+                        InetAddress.ofLiteral("203.0.113.1")));
+        add("203.0.113.1/32", false, UPLINK, DHCP);
+        add("203.0.113.2/32", false, UPLINK, Route.KERNEL_PROTOCOL);
 
         assertThat(bypasses.warning()).isNull();
     }

@@ -50,7 +50,7 @@ class ExitChoiceIT {
         await(SOON, () -> assertThat(a.json("status").get("warnings").toString()).doesNotContain("11.22.33.0/24"));
 
         a.host().run("ip", "route", "add", "11.22.33.0/24", "via", router, "proto", "static").orThrow();
-        a.host().run("ip", "route", "add", "11.22.44.0/24", "via", router).orThrow();
+        a.host().run("sh", "-c", "ip route add 11.22.44.0/24 $(ip route show default | grep -o 'dev [^ ]*')").orThrow();
 
         await(SOON, () -> assertThat(a.json("status").get("warnings").toString())
                 .contains("packets to 11.22.44.0/24 bypass"));

@@ -27,6 +27,8 @@ public record Route(InetAddress destination, int length, int interfaceIndex, int
     /** The protocol number of routes and rules of this program; no daemon in iproute2's rt_protos uses it. */
     public static final int OWN_PROTOCOL = 161;
     private static final int LOOPBACK_INDEX = 1;
+    /** 2000::/3 has all public IPv6 addresses. */
+    private static final int PART_OF_DEFAULT_LENGTH_MAX = 3;
 
     public Route {
         if (length < 0 || length > destination.getAddress().length * 8) {
@@ -62,6 +64,11 @@ public record Route(InetAddress destination, int length, int interfaceIndex, int
 
     public boolean isDefault() {
         return length == 0;
+    }
+
+    /** Whether it is one of the few wide routes by which VPNs replace the default route, such as 0.0.0.0/1. */
+    public boolean isPartOfDefault() {
+        return length > 0 && length <= PART_OF_DEFAULT_LENGTH_MAX;
     }
 
     @Override

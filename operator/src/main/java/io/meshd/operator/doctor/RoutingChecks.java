@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -162,13 +163,13 @@ final class RoutingChecks {
         boolean any = false;
         for (boolean v6 : new boolean[]{false, true}) {
             Route main = network.defaultRoute(v6);
-            Link link = main == null ? null : network.link(main.interfaceIndex());
-            any |= main != null;
-            if (link != null && link.isTunnel() && !link.name().equals(subject.device())) {
-                findings.warn(Topic.DEFAULT_ROUTE, "the default route leads into " + link.name() + ", so the mesh "
-                        + "travels inside that tunnel",
-                        "ip route add ADDRESS via ROUTER, for the public address of each peer");
-            }
+            List<Route> ways = Stream.concat(Stream.ofNullable(main), partsOfDefault(v6)).toList();
+            any |= !ways.isEmpty();
+            ways.stream().map(way -> network.link(way.interfaceIndex())).filter(Objects::nonNull)
+                    .filter(link -> link.isTunnel() && !link.name().equals(subject.device())).findFirst()
+                    .ifPresent(link -> findings.warn(Topic.DEFAULT_ROUTE,
+                            "the default route leads into " + link.name() + ", so the mesh travels inside that tunnel",
+                            "ip route add ADDRESS via ROUTER, for the public address of each peer"));
             captured(v6);
         }
         if (!any) {
@@ -176,6 +177,11 @@ final class RoutingChecks {
                     + "reached", "ip route add default via ROUTER, unless all peers are in this network");
         }
         findings.passUnlessFound(Topic.DEFAULT_ROUTE, "it does not lead into a tunnel");
+    }
+
+    private Stream<Route> partsOfDefault(boolean v6) {
+        return network.routes().stream().filter(route -> route.isPartOfDefault() && route.table() == Route.MAIN_TABLE
+                && route.type() == RouteType.UNICAST && isV6(route) == v6);
     }
 
     /**

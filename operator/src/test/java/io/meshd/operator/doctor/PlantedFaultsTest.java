@@ -232,6 +232,11 @@ final class PlantedFaultsTest {
                     p.host.link(5, "wg0", "wireguard", FakeHost.NO_LINK_LAYER);
                     p.host.routes.set(0, FakeHost.route("0.0.0.0", 0, 5, Route.MAIN_TABLE, null));
                 }),
+                warns(Topic.DEFAULT_ROUTE, "leads into tun0", "ip route add ADDRESS via", p -> {
+                    p.host.link(5, "tun0", "tun", FakeHost.NO_LINK_LAYER);
+                    p.host.routes.add(FakeHost.route("0.0.0.0", 1, 5, Route.MAIN_TABLE, null));
+                    p.host.routes.add(FakeHost.route("128.0.0.0", 1, 5, Route.MAIN_TABLE, null));
+                }),
                 warns(Topic.DEFAULT_ROUTE, "wg0 has taken the default route", "ip rule add fwmark 0x6d", p -> {
                     p.host.link(5, "wg0", "wireguard", FakeHost.NO_LINK_LAYER);
                     p.host.routes.add(FakeHost.route("0.0.0.0", 0, 5, 51_820, null));
