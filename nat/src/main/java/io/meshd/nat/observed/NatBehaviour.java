@@ -134,9 +134,12 @@ final class NatBehaviour {
             mapping = current.isEmpty() ? mapping : MappingBehaviour.NONE;
             return;
         }
-        mapping = switch (new MappingComparison(typical(outermost, local)).finding()) {
+        List<Observation> typical = typical(outermost, local);
+        boolean isInDoubt = mapping == MappingBehaviour.NONE
+                || (mapping.isDependent() && typical.size() < outermost.size());
+        mapping = switch (new MappingComparison(typical).finding()) {
             // One observer alone proves only that there is a NAT.
-            case NOTHING -> mapping == MappingBehaviour.NONE ? MappingBehaviour.UNKNOWN : mapping;
+            case NOTHING -> isInDoubt ? MappingBehaviour.UNKNOWN : mapping;
             case INDEPENDENT -> MappingBehaviour.ENDPOINT_INDEPENDENT;
             case BY_ADDRESS -> MappingBehaviour.ADDRESS_DEPENDENT;
             case BY_ADDRESS_AND_PORT -> MappingBehaviour.ADDRESS_AND_PORT_DEPENDENT;

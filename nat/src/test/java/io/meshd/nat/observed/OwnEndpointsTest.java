@@ -119,6 +119,18 @@ class OwnEndpointsTest {
         assertThat(mapping()).isEqualTo(MappingBehaviour.ENDPOINT_INDEPENDENT);
     }
 
+    @Test
+    void verdictEndsWhenTheHostsOwnPortReturns() {
+        local(HOME);
+        peer("203.0.113.1", 51_821, OUTSIDE);
+        peer("203.0.113.2", 51_821, OUTSIDE_2);
+        assertThat(mapping().isDependent()).isTrue();
+
+        peer("203.0.113.2", 51_821, address("192.0.2.1", HOME.getPort()));
+
+        assertThat(mapping()).isEqualTo(MappingBehaviour.UNKNOWN);
+    }
+
     /** The usual port is not the host's own if another host behind the router has taken that. */
     @Test
     void portThatMostObserversSeeExcusesOthers() {
