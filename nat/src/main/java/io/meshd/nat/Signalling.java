@@ -4,6 +4,7 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
+import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.PortSearchMessage;
 import io.meshd.protocol.SignalCandidate;
@@ -268,9 +269,12 @@ public final class Signalling {
         }
     }
 
-    /** A port that the owner forwards by hand is usually the listen port. A symmetric NAT shows it to no observer. */
+    /** A port that the owner forwards by hand is usually the listen port. A symmetric NAT shows it to no observer,
+    and one observer alone cannot tell such a NAT. */
     private static List<SignalCandidate> withForwardedPort(Frame.Signal signal) {
-        InetAddress outside = signal.mapping().isDependent() ? PortSearch.outside(signal) : null;
+        InetAddress outside = signal.mapping().isDependent() || signal.mapping() == MappingBehaviour.UNKNOWN
+                ? PortSearch.outside(signal)
+                : null;
         if (outside == null) {
             return signal.candidates();
         }
@@ -278,7 +282,7 @@ public final class Signalling {
                 .filter(own -> own.kind() == SignalCandidate.Kind.LOCAL).limit(1)
                 .map(own -> new SignalCandidate(SignalCandidate.Kind.REFLEXIVE,
                         new InetSocketAddress(outside, own.address().getPort())));
-        return Stream.concat(signal.candidates().stream(), forwarded).toList();
+        return Stream.concat(signal.candidates().stream(), forwarded).distinct().toList();
     }
 
     private static CandidateKind kind(SignalCandidate.Kind kind) {

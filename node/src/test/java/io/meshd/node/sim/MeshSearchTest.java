@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests direct paths through NATs that use another port for each destination. The port is predicted, or searched within
@@ -40,7 +42,7 @@ class MeshSearchTest {
     /** Flows to measure ports, to predicted ports, and of the hosts' usual traffic. */
     private static final int GUESSING_FLOWS_MAX = 60;
 
-    /** Two hosts behind NATs, and two relays outside. */
+    /** Two hosts behind NATs, and relays outside. */
     private static final class Meeting {
         final SimulatedNetwork network;
         final NatBox boxOfAlpha;
@@ -50,17 +52,21 @@ class MeshSearchTest {
         final List<SimulatedHost> relays = new ArrayList<>();
 
         Meeting(SimulatedNetwork network, NatBoxBehaviour ofAlpha, NatBoxBehaviour ofBeta) {
+            this(network, ofAlpha, ofBeta, 2);
+        }
+
+        Meeting(SimulatedNetwork network, NatBoxBehaviour ofAlpha, NatBoxBehaviour ofBeta, int relayCount) {
             this.network = network;
             this.boxOfAlpha = network.nat("box of alpha", ofAlpha);
             this.boxOfBeta = network.nat("box of beta", ofBeta);
             this.alpha = network.host("alpha", boxOfAlpha.inside());
             this.beta = network.host("beta", boxOfBeta.inside());
-            for (int i = 1; i <= 2; i++) {
+            for (int i = 1; i <= relayCount; i++) {
                 relays.add(network.host("relay" + i));
             }
             network.trustAll();
             relays.forEach(relay -> RelayedMesh.serve(relay, alpha, beta));
-            relays.getLast().seed(relays.getFirst());
+            relays.stream().skip(1).forEach(relay -> relay.seed(relays.getFirst()));
             network.conditions(LinkConditions.CLEAN.withDelay(20 * MILLI, 10 * MILLI));
         }
 
@@ -110,10 +116,13 @@ class MeshSearchTest {
         }
     }
 
-    @Test
-    void portForwardedLaterEndsTheUseOfTheRelay() {
+    /** With one relay, the hosts cannot learn that their NATs are symmetric. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void portForwardedLaterEndsTheUseOfTheRelay(int relays) {
         Simulation.run("forwarded later", SEEDS, network -> {
-            Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.SYMMETRIC_RANDOM);
+            Meeting meeting = new Meeting(network, NatBoxBehaviour.SYMMETRIC_RANDOM, NatBoxBehaviour.SYMMETRIC_RANDOM,
+                    relays);
             meeting.start();
             Invariants.require(!meeting.findsADirectPath(FIND_NANOS), "a direct path between symmetric NATs");
 
