@@ -49,17 +49,26 @@ final class ExitBypasses {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the warning about this host's routes; null if there is none. */
+    /** Returns the warning about this host's rules, or else about its routes; null if there is none. */
     static @Nullable String read(Netlink netlink, int meshIndex, boolean hasExitForV4) throws IOException {
         ExitBypasses bypasses = new ExitBypasses(NameServerCheck.configured(),
                 ExitQueries.networkCards(netlink.links()), netlink.addresses());
-        var _ = netlink.routes(RouteFilter.table(Route.MAIN_TABLE).where(route -> {
-            if (route.interfaceIndex() != meshIndex && (hasExitForV4 || IpAddress.of(route.destination()).isV6())) {
-                bypasses.add(route);
-            }
-            return false;
-        }));
-        return bypasses.warning();
+        EarlierRules rules = new EarlierRules(netlink.rules(), bypasses::isBypass);
+        Set<Integer> tables = new HashSet<>(rules.tables());
+        tables.add(Route.MAIN_TABLE);
+        for (int table : tables) {
+            var _ = netlink.routes(RouteFilter.table(table).where(route -> {
+                if (route.interfaceIndex() != meshIndex && (hasExitForV4 || IpAddress.of(route.destination()).isV6())) {
+                    rules.add(route);
+                    if (table == Route.MAIN_TABLE) {
+                        bypasses.add(route);
+                    }
+                }
+                return false;
+            }));
+        }
+        String ofRules = rules.warning();
+        return ofRules == null ? bypasses.warning() : ofRules;
     }
 
     void add(Route route) {
@@ -72,8 +81,7 @@ final class ExitBypasses {
             if (route.gateway() != null) {
                 routers.add(Prefix.host(IpAddress.of(route.gateway())));
             }
-        } else if (route.protocol() != Route.STATIC_PROTOCOL && isPublic(prefix) && !nameServers.contains(prefix)
-                && !isLan(route, prefix)) {
+        } else if (route.protocol() != Route.STATIC_PROTOCOL && isBypass(route, prefix)) {
             if (route.isPartOfDefault()) {
                 uplinks.add(route.interfaceIndex());
             }
@@ -84,22 +92,26 @@ final class ExitBypasses {
         }
     }
 
+    private boolean isBypass(Route route, Prefix prefix) {
+        return route.type() == RouteType.UNICAST && !route.isOwn() && isPublic(prefix) && !nameServers.contains(prefix)
+                && !isLan(route, prefix);
+    }
+
     /** Both ends of 0.0.0.0/1 are reserved. */
-    private static boolean isPublic(Prefix prefix) {
-        return prefix.length() == 1 || AddressScope.of(prefix.address().toInetAddress()) == AddressScope.GLOBAL
+    static boolean isPublic(Prefix prefix) {
+        return prefix.length() <= 1 || AddressScope.of(prefix.address().toInetAddress()) == AddressScope.GLOBAL
                 || AddressScope.of(prefix.last().toInetAddress()) == AddressScope.GLOBAL;
     }
 
     /**
      * DHCP can also give routes without a gateway. So a LAN must have an address of this host, or be its router or the
-     * other end of its line. The kernel lists IPv4's default routes first.
+     * other end of its line. A home's router may advertise a route for its whole IPv6 prefix. The kernel lists IPv4's default routes first.
      */
     private boolean isLan(Route route, Prefix prefix) {
-        if (route.gateway() != null
-                || prefix.length() < (prefix.address().isV6() ? LAN_V6_LENGTH_MIN : LAN_V4_LENGTH_MIN)) {
+        if (prefix.length() < (prefix.address().isV6() ? LAN_V6_LENGTH_MIN : LAN_V4_LENGTH_MIN)) {
             return false;
         }
-        return route.protocol() == Route.KERNEL_PROTOCOL || routers.contains(prefix)
+        return (route.gateway() == null && (route.protocol() == Route.KERNEL_PROTOCOL || routers.contains(prefix)))
                 || addresses.stream().anyMatch(own -> own.interfaceIndex() == route.interfaceIndex()
                         && prefix.contains(IpAddress.of(own.address())));
     }
@@ -113,7 +125,7 @@ final class ExitBypasses {
         }
         return "packets to " + all.stream().limit(NAMED_MAX).map(Prefix::toString).collect(Collectors.joining(", "))
                 + (all.size() > NAMED_MAX ? " and others" : "")
-                + " bypass the exit node, because this host has its own routes there, perhaps from another VPN or the "
-                + "network's DHCP server. Remove each with `ip route del`; to keep one, add it again with `proto static`";
+                + " bypass the exit node, because this host has its own routes there, perhaps from another VPN, a DHCP "
+                + "server or a router. Remove each with `ip route del`; to keep one, add it again with `proto static`";
     }
 }

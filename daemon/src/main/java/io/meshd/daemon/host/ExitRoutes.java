@@ -220,8 +220,8 @@ final class ExitRoutes {
                 ? null
                 : "no connection to the internet, because the exit node " + way.peer() + " is not available ("
                         + way.prefix() + ": " + Objects.requireNonNull(way.reason()).text()
-                        + "). Nothing bypasses it; to use this host's own "
-                        + "connection, run `meshd exit off`";
+                        + "). To use this host's own connection instead, "
+                        + "run `meshd exit off`";
     }
 
     /** The problem of a family without an exit node. */
@@ -233,8 +233,8 @@ final class ExitRoutes {
         return source == null
                 ? closedV6(plan, interfaceIndex)
                 : "no connection to the internet, because the exit node in " + source + " is no longer trusted: it "
-                        + "was removed or has expired, or its trust file is not valid. Nothing bypasses the exit node; to "
-                        + "use this host's own connection, run `meshd exit off`, and correct or delete an invalid "
+                        + "was removed or has expired, or its trust file is not valid. To "
+                        + "use this host's own connection instead, run `meshd exit off`, and correct or delete an invalid "
                         + "trust file";
     }
 

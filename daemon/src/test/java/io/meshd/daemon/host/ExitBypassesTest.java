@@ -50,7 +50,8 @@ class ExitBypassesTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.0/8, true", "100.64.0.0/10, true", "169.254.169.254/32, true", "224.0.0.0/4, false",
-            "198.51.100.0/24, false", "198.51.100.53/32, true", "2001:db8:1::/64, false", "fd00::/8, true"})
+            "198.51.100.0/24, false", "198.51.100.53/32, true", "2001:db8:1::/64, false", "fd00::/8, true",
+            "2001:db8:1::/56, true"})
     void ordinaryRoutesAreNoBypass(String prefix, boolean hasGateway) {
         add(prefix, hasGateway, UPLINK, DHCP);
 

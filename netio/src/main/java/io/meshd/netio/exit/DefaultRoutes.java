@@ -62,7 +62,8 @@ public final class DefaultRoutes {
     private static final int LOCAL = INTO_MESH + 1;
     private static final int SOURCES = LOCAL + 1;
     private static final int MAIN = SOURCES + 1;
-    private static final int MESH = MAIN + 1;
+    /** The priority of the rule that leads to {@link #TABLE}. */
+    public static final int MESH = MAIN + 1;
     private static final int END = MESH + 1;
     /** Stops the packets that skip {@link #MESH} if the mesh has lost its interface. */
     private static final int CLOSED = END + 1;
