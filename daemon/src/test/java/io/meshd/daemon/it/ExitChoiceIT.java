@@ -62,10 +62,13 @@ class ExitChoiceIT {
 
         await(SOON, () -> assertThat(a.json("status").get("warnings").toString())
                 .contains("packets to 0.0.0.0/0 bypass the exit node", "(table 51820)"));
+        await(SOON, () -> assertThat(a.host().run("ip", "route", "get", "11.22.33.44", "mark", "51820").out())
+                .as("the other VPN's datagrams").contains("via " + router));
         a.host().run("ip", "rule", "del", "table", "51820").orThrow();
         a.host().run("ip", "rule", "add", "to", "11.22.55.0/24", "table", "51820", "protocol", "static").orThrow();
         await(SOON,
                 () -> assertThat(a.json("status").get("warnings").toString()).doesNotContain("bypass the exit node"));
+        await(SOON, () -> assertThat(a.host().run("ip", "rule").out()).doesNotContain("fwmark 0xca6c"));
         a.host().run("ip", "rule", "del", "table", "51820").orThrow();
     }
 

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Installs a default route over the mesh in a table of its own, as wg-quick(8) does, for a host that may also be a
@@ -32,7 +33,7 @@ import java.util.stream.IntStream;
  * <li>Packets from an address that the host has outside the mesh skip the next two rules. Replies of the host's
  * services therefore leave the way that the requests came. Reverse path filters need the same: the kernel's
  * {@code fib_validate_source}, nftables' {@code fib saddr} and iptables' {@code rpfilter} look up the way back from the
- * address to which a packet came.
+ * address to which a packet came. The datagrams of another VPN that takes all packets skip them too.
  * <li>All packets use the main table without its default route, so that local networks and peers' prefixes come first.
  * <li>All packets without this program's mark use the table of the mesh.
  * <li>A rule at which the packets of the first rule continue: the host's own rules behind it still apply to them. In
@@ -120,7 +121,10 @@ public final class DefaultRoutes {
                 changed = true;
             }
         }
-        changed |= installRules(running(isV6, sources(isV6, interfaceIndex, present)), isV6);
+        changed |= installRules(
+                Stream.concat(ofOtherVpns(isV6, netlink.rules()).stream(),
+                        running(isV6, sources(isV6, interfaceIndex, present)).stream()).toList(),
+                isV6);
         removeOlder();
         return changed;
     }
@@ -233,6 +237,17 @@ public final class DefaultRoutes {
         rules.add(RoutingRule.mainWithoutDefault(isV6).at(MAIN));
         rules.add(RoutingRule.unmarked(isV6, RoutingRule.OWN_MARK, TABLE).at(MESH));
         return rules;
+    }
+
+    /**
+     * The rules for the datagrams of VPNs that take all packets without their mark, as wg-quick(8) does. They take the
+     * mesh's datagrams too, so each tunnel would carry the other. Their server may be of either family.
+     */
+    static List<RoutingRule> ofOtherVpns(boolean isV6, List<RoutingRule> present) {
+        return present.stream()
+                .filter(rule -> rule.inverted() && rule.mask() == -1 && rule.mark() != 0 && !rule.isOwn())
+                .map(RoutingRule::mark).distinct().limit(SOURCES_MAX)
+                .map(mark -> RoutingRule.skipMarked(isV6, mark, END).at(SOURCES)).toList();
     }
 
     /**

@@ -104,6 +104,12 @@ public record RoutingRule(boolean isV6, int priority, int mark, int mask, boolea
         return skip(source, source.getAddress().length * 8, false, target);
     }
 
+    /** Packets with this mark skip all rules before the one with the priority {@code target}. */
+    public static RoutingRule skipMarked(boolean isV6, int mark, int target) {
+        return new RoutingRule(isV6, -1, mark, -1, false, 0, -1, PROTOCOL, GO_TO, null, 0, target, null, 0, false,
+                false, 0);
+    }
+
     /** A rule without effect, as the target of {@link #skip}. */
     public static RoutingRule landing(boolean isV6) {
         return new RoutingRule(isV6, -1, 0, 0, false, 0, -1, PROTOCOL, NOP);
