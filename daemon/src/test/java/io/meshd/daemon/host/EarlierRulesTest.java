@@ -32,7 +32,8 @@ class EarlierRulesTest {
     void aRuleThatLeadsToTheInternetIsNamed() {
         assertThat(warning(FOR_ALL, "0.0.0.0/0"))
                 .startsWith("packets to 0.0.0.0/0 bypass the exit node, because routing rule 5270 (table 52)");
-        assertThat(warning(RoutingRule.unmarked(false, 51_820, TABLE).at(31_791), "0.0.0.0/0")).contains("rule 31791");
+        RoutingRule ofWgQuick = new RoutingRule(false, 31_791, 51_820, -1, true, TABLE, -1, 0, 1);
+        assertThat(warning(ofWgQuick, "0.0.0.0/0")).contains("rule 31791");
         assertThat(warning(to("198.51.100.0"), "0.0.0.0/0")).startsWith("packets to 198.51.100.0/24 bypass");
     }
 
