@@ -12,14 +12,14 @@ import io.meshd.protocol.SignalStatement;
 import io.meshd.protocol.time.DeadlineMap;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.protocol.time.TokenBucket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -269,8 +269,10 @@ public final class Signalling {
         }
     }
 
-    /** A port that the owner forwards by hand is usually the listen port. A symmetric NAT shows it to no observer,
-    and one observer alone cannot tell such a NAT. */
+    /**
+     * A port that the owner forwards by hand is usually the listen port. A symmetric NAT shows it to no observer, and
+     * one observer alone cannot tell such a NAT.
+     */
     private static List<SignalCandidate> withForwardedPort(Frame.Signal signal) {
         InetAddress outside = signal.mapping().isDependent() || signal.mapping() == MappingBehaviour.UNKNOWN
                 ? PortSearch.outside(signal)

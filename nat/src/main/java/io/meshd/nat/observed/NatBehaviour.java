@@ -3,17 +3,17 @@ package io.meshd.nat.observed;
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.PortSequence;
 import io.meshd.protocol.MappingBehaviour;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Collection;
-import java.util.List;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.net.InetAddress;
 
 /**
  * How the NAT in front of this node behaves in one address family. Belongs to {@link OwnEndpoints}.
