@@ -49,8 +49,12 @@ final class ExitBypasses {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the warning about this host's rules, or else about its routes; null if there is none. */
-    static @Nullable String read(Netlink netlink, int meshIndex, boolean hasExitForV4) throws IOException {
+    /** The warnings about a host's routing rules and about its routes. Each is null if nothing is wrong. */
+    record Warnings(@Nullable String ofRules, @Nullable String ofRoutes) {
+        static final Warnings NONE = new Warnings(null, null);
+    }
+
+    static Warnings read(Netlink netlink, int meshIndex, boolean hasExitForV4) throws IOException {
         ExitBypasses bypasses = new ExitBypasses(NameServerCheck.configured(),
                 ExitQueries.networkCards(netlink.links()), netlink.addresses());
         EarlierRules rules = new EarlierRules(netlink.rules(), bypasses::isBypass);
@@ -67,8 +71,7 @@ final class ExitBypasses {
                 return false;
             }));
         }
-        String ofRules = rules.warning();
-        return ofRules == null ? bypasses.warning() : ofRules;
+        return new Warnings(rules.warning(), bypasses.warning());
     }
 
     void add(Route route) {

@@ -175,8 +175,11 @@ final class ExitRoutes {
             }
             setWarning.accept(new About(family), problem);
         }
-        setWarning.accept(ExitBypasses.class,
-                isUsed() ? ExitBypasses.read(netlink, interfaceIndex, isLed(Family.V4)) : null);
+        ExitBypasses.Warnings bypasses = isUsed()
+                ? ExitBypasses.read(netlink, interfaceIndex, isLed(Family.V4))
+                : ExitBypasses.Warnings.NONE;
+        setWarning.accept(EarlierRules.class, bypasses.ofRules());
+        setWarning.accept(ExitBypasses.class, bypasses.ofRoutes());
         return changed;
     }
 
