@@ -132,7 +132,7 @@ export const approve = (session, { name, offered }) =>
 export const useExit = (session, { name }) =>
   ask(session, {
     title: `Use ${name} as exit`,
-    text: `All internet traffic of this host will go through ${name}. Nothing bypasses it, also while it is down.`,
+    text: `This host's internet traffic will go through ${name}, and will be blocked while that peer is down.`,
     confirm: 'Use as exit',
     request: () => ({ action: 'exit', name }),
     words: () => ['exit', name],

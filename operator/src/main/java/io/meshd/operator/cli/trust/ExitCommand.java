@@ -43,8 +43,9 @@ public final class ExitCommand implements Command {
         return CommandSpec.of("exit", "Send this host's internet traffic through a peer.")
                 .taking("[PEER|off]", 0, 1)
                 .saying("Without PEER, the command shows the peers that offer the internet, because `meshd claim",
-                        "0.0.0.0/0` was run there. Nothing bypasses the chosen peer, also while it is down, until",
-                        "you choose another one or run `meshd exit off`.",
+                        "0.0.0.0/0` was run there. While the chosen peer is down, internet traffic is blocked,",
+                        "until you choose another one or run `meshd exit off`. The host's own routes and earlier",
+                        "routing rules, such as another VPN's, come first; `meshd status` warns of them.",
                         "",
                         "The command changes gateway.exit in the configuration, and reloads a running daemon. With",
                         "off, it also removes default routes from trust files.")
