@@ -129,7 +129,9 @@ class ExitNamesIT {
         a.trust(exit, "--prefix", "10.42.0.2/32", "--seed", exit.seed());
 
         await(SOON, "after the end of the grant", () -> assertThat(dig("bank.example")).isEqualTo(BY_ROUTER));
-        assertThat(a.host().run("nft", "list", "tables").out().replace("meshd_names_", "")).doesNotContain("meshd");
+        await(SOON, "the tables go one by one",
+                () -> assertThat(a.host().run("nft", "list", "tables").out().replace("meshd_names_", ""))
+                        .doesNotContain("meshd"));
 
         a.host().nft("flush ruleset\n" + saved);
         await(SOON, "after saved rules were loaded", () -> assertThat(dig("bank.example")).isEqualTo(BY_ROUTER));
