@@ -2,6 +2,7 @@ package io.meshd.operator.doctor;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.netio.dns.DnsServer;
+import io.meshd.netio.netlink.RoutingRule;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,14 @@ record InspectedPacket(boolean isV6, String in, String out, String protocol, int
     /** Whether the daemon has changed its destination, as for the queries of devices. */
     boolean isRedirected() {
         return dport == DnsServer.OWN_PORT;
+    }
+
+    /**
+     * Whether it surely lacks this mark, by which another VPN knows its own datagrams. Earlier rules often mark packets
+     * that arrive, so only those of this host count.
+     */
+    boolean lacksMark(long mark) {
+        return in.isEmpty() && mark != 0 && mark != RoutingRule.OWN_MARK;
     }
 
     /** The name of the protocol in firewall rules. */

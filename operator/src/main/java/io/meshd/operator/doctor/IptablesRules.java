@@ -25,6 +25,8 @@ final class IptablesRules {
     private static final Map<String, Integer> PRIORITIES = Map.of("raw", -300, "mangle", -150, "filter", 0, "security",
             50);
     private static final Pattern WORD = Pattern.compile("\"((?:[^\"\\\\]|\\\\.)*)\"|(\\S+)");
+    /** A mark without a mask. */
+    private static final Pattern MARK = Pattern.compile("0x\\p{XDigit}{1,8}");
     private static final String NOT = "!";
 
     private IptablesRules() {}
@@ -121,11 +123,19 @@ final class IptablesRules {
             case "--dport", "--dports" -> isPort(value, packet.dport());
             case "--sport", "--sports" -> isPort(value, packet.sport());
             case "--dst-type" -> value.equals(packet.destinationType().toUpperCase(Locale.ROOT));
+            case "--mark" -> hasMark(value, packet);
             case "--pkt-type" -> value.equals("unicast");
             case "--icmp-type" -> value.equals(packet.isEchoRequest() ? "8" : "0");
             case "--icmpv6-type" -> value.equals(packet.isEchoRequest() ? "128" : "129");
             default -> null;
         };
+    }
+
+    private static @Nullable Boolean hasMark(String mark, InspectedPacket packet) {
+        if (MARK.matcher(mark).matches() && packet.lacksMark(Long.decode(mark))) {
+            return false;
+        }
+        return null;
     }
 
     private static @Nullable Boolean isWithin(@Nullable IpAddress address, String network) {

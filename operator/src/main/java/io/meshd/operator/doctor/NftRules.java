@@ -138,11 +138,15 @@ final class NftRules {
     }
 
     private static boolean matches(JsonNode match, InspectedPacket packet) {
+        JsonNode right = match.path("right");
+        if (match.path("left").path("meta").path("key").asText().equals("mark")) {
+            return match.path("op").asText().equals("!=") && right.isIntegralNumber()
+                    && packet.lacksMark(right.asLong());
+        }
         String value = value(match.path("left"), packet);
         if (value == null) {
             return false;
         }
-        JsonNode right = match.path("right");
         if (right.isTextual() && right.asText().startsWith("@")) {
             return false;
         }

@@ -26,6 +26,7 @@ final class RoutingChecks {
     private static final Set<Integer> USUAL_TABLES = Set.of(255, Route.MAIN_TABLE, 253);
     private static final int RULES_MAX = 16;
     private static final int STRICT = 1;
+    private static final int LOOSE = 2;
     /** The priority of the rule for the main table, which every host has. */
     private static final int FIRST_RULE = 32_766;
     private static final String FORGOTTEN = ", and the same in the host's network configuration, to keep it after a "
@@ -50,26 +51,39 @@ final class RoutingChecks {
     /**
      * A strict reverse-path filter drops packets that arrive on another interface than the one on which an answer would
      * leave (RFC 3704 section 2.2). With a default route over the mesh, these are all packets, unless answers leave on
-     * the interface on which the request arrived.
+     * the interface on which the request arrived. The same holds for the mesh's datagrams beside another VPN.
      */
     private void reversePath() {
         Route way = network.defaultRoute(false);
         Link uplink = way == null ? null : network.link(way.interfaceIndex());
-        if (uplink != null && subject.hasDefaultOverMesh(false) && isStrict(uplink)) {
+        if (uplink != null && isStrict(uplink)) {
             network.localsBeside(subject.device()).stream()
                     .filter(local -> local.link().equals(uplink) && !local.address().isV6()).findFirst()
-                    .filter(local -> subject.host().outgoingInterface(local.address().toString())
-                            .equals(subject.device()))
-                    .ifPresent(local -> findings.fail(Topic.REVERSE_PATH,
-                            "the kernel drops packets that arrive on " + uplink.name()
-                                    + ", because the default route leads into the mesh (rp_filter)",
-                            "ip rule add from " + local.address()
-                                    + " lookup main priority " + beforeMesh() + FORGOTTEN));
+                    .ifPresent(local -> wayBack(uplink, local.address()));
         }
         findings.passUnlessFound(Topic.REVERSE_PATH, "the kernel does not drop packets of the mesh");
     }
 
-    /** The larger of the two settings applies (ip-sysctl), and 2 is the loose filter. */
+    private void wayBack(Link uplink, IpAddress own) {
+        String back = subject.host().outgoingInterface(own.toString());
+        Link other = network.link(back);
+        String dropped = "the kernel drops packets that arrive on " + uplink.name()
+                + ", because the default route leads into ";
+        if (back.equals(subject.device()) && subject.hasDefaultOverMesh(false)) {
+            findings.fail(Topic.REVERSE_PATH, dropped + "the mesh (rp_filter)",
+                    "ip rule add from " + own + " lookup main priority " + beforeMesh() + FORGOTTEN);
+        } else if (uplink.equals(network.wayOut(false)) && other != null && other.isTunnel()
+                && !back.equals(subject.device()) && !other.equals(uplink)) {
+            findings.fail(Topic.REVERSE_PATH, dropped + back + " (rp_filter)",
+                    loosen(uplink) + KernelSettings.where(subject.host()));
+        }
+    }
+
+    private static String loosen(Link uplink) {
+        return KernelSettings.lasting(List.of("net/ipv4/conf/" + uplink.name() + "/rp_filter"), LOOSE);
+    }
+
+    /** The larger of the two settings applies (ip-sysctl). */
     private boolean isStrict(Link uplink) {
         return Stream.of("all", uplink.name()).mapToLong(name -> subject.host().number("net/ipv4/conf/" + name
                 + "/rp_filter")).max().orElse(0) == STRICT;
@@ -208,12 +222,19 @@ final class RoutingChecks {
                             + rule.priority()
                             + "), so the mesh travels inside that tunnel. Before you change that, "
                             + "let the mesh's UDP port pass that VPN's kill switch, if it has one",
-                            "ip " + (v6 ? "-6 " : "") + "rule add fwmark 0x"
-                                    + Integer.toHexString(RoutingRule.OWN_MARK) + " lookup main priority "
-                                    + before(rule) + FORGOTTEN);
+                            exception(rule) + FORGOTTEN);
                 }
             }
         }
+    }
+
+    /** The commands that let meshd's datagrams pass beside the VPN that has this rule, and their answers arrive. */
+    private String exception(RoutingRule rule) {
+        Route main = network.defaultRoute(false);
+        Link uplink = main == null || rule.isV6() ? null : network.link(main.interfaceIndex());
+        return (uplink != null && isStrict(uplink) ? loosen(uplink) + " && " : "") + "ip " + (rule.isV6() ? "-6 " : "")
+                + "rule add fwmark 0x" + Integer.toHexString(RoutingRule.OWN_MARK) + " lookup main priority "
+                + before(rule);
     }
 
     /** Whether the firewall drops datagrams beside another VPN, as the kill switches of many do. */

@@ -6,6 +6,8 @@ import io.meshd.identity.IpAddress;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class RulesetTest {
     /** The port is always dropped, whichever side began. */
@@ -210,6 +212,35 @@ final class RulesetTest {
                 "{'accept':null}"));
 
         assertThat(stops(local, datagram(51821, true))).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0xca6c, true", "0xffffffff, true", "0x6d, false", "0x0, false"})
+    void killSwitchStopsWhatLacksTheMarkOfAnotherVpn(String mark, boolean isStopped) {
+        String nft = rules(chain("inet", "out", "output", "accept"), rule("inet", "out", 4,
+                "{'match':{'op':'!=','left':{'meta':{'key':'mark'}},'right':" + Long.decode(mark) + "}}",
+                "{'drop':null}"));
+        String tables = "*filter\n:OUTPUT ACCEPT [0:0]\n-A OUTPUT -m mark ! --mark " + mark + " -j REJECT\n";
+
+        for (Ruleset rules : List.of(Ruleset.parse(nft, "", ""), Ruleset.parse("", tables, ""))) {
+            assertThat(rules.stops("output", new InspectedPacket(false, "", "mesh0", "icmp", 0, 0, true)))
+                    .hasSize(isStopped ? 1 : 0);
+        }
+    }
+
+    /** Calico and kube-proxy set marks in one rule, and look at them in another. */
+    @Test
+    void marksUnderAMaskAndOfArrivingPacketsAreUnknown() {
+        Ruleset rules = Ruleset.parse("", """
+                *filter
+                :INPUT ACCEPT [0:0]
+                :OUTPUT ACCEPT [0:0]
+                -A INPUT -m mark ! --mark 0xca6c -j DROP
+                -A OUTPUT -m mark ! --mark 0x10000/0x10000 -j DROP
+                """, "");
+
+        assertThat(rules.stops("input", datagram(51821, true))).isEmpty();
+        assertThat(rules.stops("output", new InspectedPacket(false, "", "mesh0", "icmp", 0, 0, true))).isEmpty();
     }
 
     @Test
