@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds routing rules of other programs that lead to the internet before the rules of an exit node. Tailscale's have
- * such a priority, and so has each rule that is added later without one, such as wg-quick's.
+ * such a priority, and so has each rule that is added later without one, such as wg-quick's after a boot.
  */
 final class EarlierRules {
     /** The table of the host's own addresses. */
@@ -73,7 +73,7 @@ final class EarlierRules {
                 ? null
                 : "packets to " + taken + " bypass the exit node, because routing rule " + first.priority()
                         + " (table " + Integer.toUnsignedString(first.table()) + ") comes first. If it belongs to "
-                        + "another VPN, stop that VPN, or run `meshd exit off`. To keep a rule of your own, add it again "
-                        + "with `protocol static`";
+                        + "another VPN, give it the priority 32765, stop that VPN, or run `meshd exit off`. To keep a "
+                        + "rule of your own, add it again with `protocol static`";
     }
 }

@@ -1,0 +1,155 @@
+package io.meshd.daemon.it;
+
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
+import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.daemon.lab.MeshdHost;
+import io.meshd.daemon.lab.NatKind;
+import io.meshd.testing.Needs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A host sends all its packets to another VPN's server by wg-quick. The manual's and the doctor's advice must work. */
+@NeedsLab
+@Needs({"iptables", "wg", "wg-quick", "wireguard-go"})
+@Tag("nightly")
+class WgQuickIT {
+    private static final Duration SOON = Duration.ofSeconds(40);
+    /** The example in wg-quick(8). */
+    private static final String KILL_SWITCH = "PostUp = iptables -I OUTPUT ! -o %i -m mark ! --mark $(wg show %i fwmark)"
+            + " -m addrtype ! --dst-type LOCAL -j REJECT\n";
+
+    private final Lab lab = Lab.open();
+    private final MeshdHost a = new MeshdHost(lab.router("home", NatKind.NONE).host("a"), "");
+    private final MeshdHost gate = new MeshdHost(lab.host("gate"), "");
+    private final LabHost server = lab.host("server");
+    private final LabHost world = lab.host("world");
+    private final String serverKey = shell(server, "wg genkey");
+    private final String clientKey = shell(server, "wg genkey");
+
+    private static String shell(LabHost host, String script) {
+        return host.run("sh", "-ec", script).orThrow().out().strip();
+    }
+
+    private String publicKey(String key) {
+        return shell(server, "echo " + key + " | wg pubkey");
+    }
+
+    @BeforeEach
+    void begin() throws IOException {
+        shell(server, "sysctl -qw net.ipv4.ip_forward=1; iptables -t nat -A POSTROUTING -o eth0 -j MASQUERADE");
+        DeviceIT.startWireGuard(server, """
+                [Interface]
+                PrivateKey = %s
+                Address = 10.64.0.1/24
+                ListenPort = 51820
+                [Peer]
+                PublicKey = %s
+                AllowedIPs = 10.64.0.2/32
+                """.formatted(serverKey, publicKey(clientKey)));
+        gate.trust(a);
+        a.trust(gate, "--seed", gate.seed());
+        gate.up();
+        a.up();
+        awaitMesh();
+    }
+
+    @AfterEach
+    void end() {
+        a.host().run("wg-quick", "down", DeviceIT.file(a.host()).toString());
+        server.run("wg-quick", "down", DeviceIT.file(server).toString());
+        lab.close();
+    }
+
+    private void startVpn(String hooks) throws IOException {
+        DeviceIT.startWireGuard(a.host(), """
+                [Interface]
+                PrivateKey = %s
+                Address = 10.64.0.2/32
+                %s
+                [Peer]
+                PublicKey = %s
+                AllowedIPs = 0.0.0.0/0
+                Endpoint = %s:51820
+                """.formatted(clientKey, hooks, publicKey(serverKey), server.address()));
+    }
+
+    private void awaitMesh() {
+        await(SOON, () -> assertSucceeds(a.ping(gate.overlay(false))));
+    }
+
+    private JsonNode check(String id) throws IOException {
+        return new ObjectMapper().readTree(a.meshd("doctor", "--json").out()).get("checks").valueStream()
+                .filter(check -> check.get("id").asText().equals(id)).findFirst().orElseThrow();
+    }
+
+    private void cure(String id, String message) throws IOException {
+        JsonNode check = check(id);
+        assertThat(check.get("message").asText()).contains(message);
+        try (OwnEtc _ = new OwnEtc(a.host())) {
+            shell(a.host(), check.get("remedy").asText().split(", ", 2)[0]);
+        }
+        awaitMesh();
+        assertThat(check(id).get("result").asText()).isEqualTo("pass");
+    }
+
+    @Test
+    void theManualsLinesPutTheExitNodeInsideTheVpn() throws IOException {
+        String hooks = Files.readAllLines(Path.of(System.getProperty("meshd.root", ".."), "docs/reference/gateways.md"))
+                .stream().filter(line -> line.matches("(PostUp|PreDown) = .*")).collect(Collectors.joining("\n"));
+        gate.meshd("claim", "0.0.0.0/0").orThrow();
+        await(SOON, () -> assertSucceeds(a.meshd("exit", "gate")));
+        await(SOON, () -> assertThat(shell(a.host(), "ip route get " + world.address())).contains("mesh0"));
+        world.nft("add table ip only; add chain ip only in { type filter hook input priority 0; }; "
+                + "add rule ip only in ip saddr != " + gate.host().address() + " drop");
+        // The rules of the exit node stay, so this is the order of a boot.
+        a.meshd("down").orThrow();
+
+        startVpn(KILL_SWITCH + hooks);
+        a.up();
+
+        await(SOON, () -> assertSucceeds(a.ping(world.address())));
+        assertThat(a.json("status").get("warnings").toString()).doesNotContain("bypass the exit node");
+        a.meshd("exit", "off").orThrow();
+        await(SOON, () -> assertSucceeds(a.ping("10.64.0.1")));
+        assertFails(a.ping(world.address()));
+        a.host().run("wg-quick", "down", DeviceIT.file(a.host()).toString()).orThrow();
+        assertThat(shell(a.host(), "ip rule")).doesNotContain("51820");
+    }
+
+    @Test
+    void doctorFindsTheKillSwitch() throws IOException {
+        startVpn(KILL_SWITCH);
+        assertFails(a.ping(gate.overlay(false)));
+
+        cure("firewall", "packets of this host to the mesh are dropped by rule 1 of chain OUTPUT");
+    }
+
+    @Test
+    void meshPassesBesideTheVpnDespiteAStrictReversePathFilter() throws IOException {
+        String strict = "sysctl -qw net.ipv4.conf.all.rp_filter=1 net.ipv4.conf.eth0.rp_filter=0";
+        shell(a.host(), strict);
+        startVpn("");
+        awaitMesh();
+        assertThat(check("reverse-path").get("result").asText()).isEqualTo("pass");
+
+        cure("default-route", "has taken the default route");
+
+        shell(a.host(), strict);
+        assertFails(a.ping(gate.overlay(false)));
+        cure("reverse-path", "the kernel drops packets that arrive on eth0");
+    }
+}
