@@ -228,15 +228,25 @@ public final class DefaultRoutes {
     static List<RoutingRule> running(boolean isV6, List<InetAddress> sources) {
         List<RoutingRule> rules = new ArrayList<>();
         if (isV6) {
-            rules.add(RoutingRule.mainWithoutDefault(true).at(END));
+            rules.addAll(localNetworks(true, END));
             rules.add(RoutingRule.unmarked(true, RoutingRule.OWN_MARK, TABLE).withoutDefault().at(CLOSED));
         } else {
             rules.add(RoutingRule.landing(false).at(END));
         }
         sources.forEach(source -> rules.add(RoutingRule.skip(source, END).at(SOURCES)));
-        rules.add(RoutingRule.mainWithoutDefault(isV6).at(MAIN));
+        rules.addAll(localNetworks(isV6, MAIN));
         rules.add(RoutingRule.unmarked(isV6, RoutingRule.OWN_MARK, TABLE).at(MESH));
         return rules;
+    }
+
+    /**
+     * The rules for the main table without its default route. {@code wg-quick down} deletes every rule with
+     * {@code suppress_prefixlength 0} for that table. The one with length 1 stays then, so that local networks still work
+     * and other rules keep their target: the kernel ignores a {@code goto} without one.
+     */
+    private static List<RoutingRule> localNetworks(boolean isV6, int priority) {
+        RoutingRule rule = RoutingRule.mainWithoutDefault(isV6).at(priority);
+        return List.of(rule.suppressing(1), rule);
     }
 
     /**

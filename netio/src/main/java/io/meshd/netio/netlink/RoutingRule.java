@@ -117,7 +117,13 @@ public record RoutingRule(boolean isV6, int priority, int mark, int mask, boolea
 
     /** The same rule, which ignores a default route of its table unless that rejects packets. */
     public RoutingRule withoutDefault() {
-        return new RoutingRule(isV6, priority, mark, mask, inverted, table, 0, protocol, action, source, sourceLength,
+        return suppressing(0);
+    }
+
+    /** The same rule, which ignores routes with at most this prefix length unless they reject packets. */
+    public RoutingRule suppressing(int length) {
+        return new RoutingRule(isV6, priority, mark, mask, inverted, table, length, protocol, action, source,
+                sourceLength,
                 target, destination, destinationLength, isForSome, isLocal, port);
     }
 

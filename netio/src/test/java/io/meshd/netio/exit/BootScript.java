@@ -191,10 +191,8 @@ final class BootScript {
                         rule = RoutingRule.unmarked(isV6, rule.mark(), Integer.parseInt(table));
                     }
                 }
-                case "suppress_prefixlength" -> {
-                    String _ = words.next();
-                    rule = rule.table() == 0 ? RoutingRule.mainWithoutDefault(isV6) : rule.withoutDefault();
-                }
+                case "suppress_prefixlength" -> rule = (rule.table() == 0 ? RoutingRule.mainWithoutDefault(isV6) : rule)
+                        .suppressing(Integer.parseInt(words.next()));
                 case "fwmark" -> rule = RoutingRule.unmarked(isV6, Integer.decode(words.next()), 0);
                 case "nop", "not" -> {
                     // The default, and a part of "not fwmark".

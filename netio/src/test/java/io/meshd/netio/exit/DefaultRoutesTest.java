@@ -80,8 +80,8 @@ final class DefaultRoutesTest {
         List<InetAddress> sources = List.of(InetAddress.ofLiteral("192.0.2.5"));
 
         assertThat(DefaultRoutes.running(false, sources)).extracting(RoutingRule::toString).containsExactly(
-                "-4 nop", "-4 from 192.0.2.5/32 goto 31795", "-4 table 254 suppress_prefixlength 0",
-                "-4 not fwmark 0x6d table 31790");
+                "-4 nop", "-4 from 192.0.2.5/32 goto 31795", "-4 table 254 suppress_prefixlength 1",
+                "-4 table 254 suppress_prefixlength 0", "-4 not fwmark 0x6d table 31790");
     }
 
     /**

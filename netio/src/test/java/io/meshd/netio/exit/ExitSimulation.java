@@ -322,7 +322,7 @@ final class ExitSimulation implements RoutingModel.Observer {
     }
 
     private void act(Daemon daemon) throws IOException {
-        int kind = random.nextInt(20);
+        int kind = random.nextInt(21);
         if (kind == 0) {
             events.add("the uplink has other addresses");
             renumber();
@@ -330,6 +330,8 @@ final class ExitSimulation implements RoutingModel.Observer {
             change(daemon, kind);
         } else if (kind == 4) {
             open();
+        } else if (kind == 20) {
+            stopWgQuick();
         } else if (!daemon.isRunning()) {
             events.add("start of " + daemon.device);
             daemon.start();
@@ -354,6 +356,14 @@ final class ExitSimulation implements RoutingModel.Observer {
         if (!isUsed) {
             INTERNET.forEach(internet -> leaves(RoutingModel.Packet.to(internet)));
         }
+    }
+
+    /** {@code wg-quick down} deletes each rule that looks like its own for the main table ({@code del_if}). */
+    private void stopWgQuick() {
+        events.add("wg-quick down");
+        left = -1;
+        host.rules().stream().filter(rule -> rule.table() == Route.MAIN_TABLE && rule.suppressPrefixLength() == 0)
+                .forEach(host::deleteRule);
     }
 
     /** Somebody changes the interface of a daemon. */

@@ -167,7 +167,7 @@ class RoutingModelIT {
         InetAddress zero = InetAddress.ofLiteral(isV6 ? "::" : "0.0.0.0");
         RoutingRule rule = switch (random.nextInt(8)) {
             case 0 -> RoutingRule.landing(isV6);
-            case 1 -> RoutingRule.mainWithoutDefault(isV6);
+            case 1 -> RoutingRule.mainWithoutDefault(isV6).suppressing(random.nextInt(2));
             case 2 -> RoutingRule.skip(zero, isV6 ? 128 : 32, true, target);
             case 3 ->
                 RoutingRule.skip(any(List.of(zero, InetAddress.ofLiteral(isV6 ? "8000::" : "128.0.0.0"))), 1, true,
