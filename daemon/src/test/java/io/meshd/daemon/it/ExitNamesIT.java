@@ -4,6 +4,7 @@ import static io.meshd.daemon.lab.Waits.assertStays;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -135,6 +136,24 @@ class ExitNamesIT {
 
         a.host().nft("flush ruleset\n" + saved);
         await(SOON, "after saved rules were loaded", () -> assertThat(dig("bank.example")).isEqualTo(BY_ROUTER));
+    }
+
+    @Test
+    void doctorFindsAFirewallThatDropsTheRedirectedQueries() throws IOException {
+        useExit();
+        await(SOON, () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
+        a.host().nft("add table inet own; add chain inet own out { type filter hook output priority 0; policy drop; };"
+                + " add rule inet own out oifname { lo, mesh0 } accept; add rule inet own out udp dport 53 accept;"
+                + " add rule inet own out udp sport 51821 accept");
+        assertThat(finds(BY_EXIT)).isFalse();
+
+        JsonNode found = a.check("firewall");
+        assertThat(found.get("message").asText()).startsWith("programs of this host find no names");
+        a.host().run("sh", "-ec", found.get("remedy").asText().split(", ", 2)[0]).orThrow();
+
+        assertThat(dig("bank.example")).isEqualTo(BY_EXIT);
+        assertThat(dig("+tcp", "bank.example")).isEqualTo(BY_EXIT);
+        assertThat(a.check("firewall").get("result").asText()).isEqualTo("pass");
     }
 
     @Test

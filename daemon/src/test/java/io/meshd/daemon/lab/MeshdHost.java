@@ -142,6 +142,12 @@ public final class MeshdHost {
         }
     }
 
+    /** Returns the first finding of {@code doctor} with this id. */
+    public JsonNode check(String id) throws IOException {
+        return JSON.readTree(meshd("doctor", "--json").out()).get("checks").valueStream()
+                .filter(check -> check.get("id").asText().equals(id)).findFirst().orElseThrow();
+    }
+
     /** Returns the public key as the line that other hosts trust. */
     public String publicKeyLine() {
         return meshd("export").orThrow().out().strip();

@@ -1,5 +1,6 @@
 package io.meshd.operator.doctor;
 
+import io.meshd.identity.IpAddress;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.operator.doctor.Ruleset.Stop;
 import java.io.IOException;
@@ -9,8 +10,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Says that the host's firewall drops the DNS queries of devices or of an exit node's peers, which then find no name. */
+/** Says that the host's firewall drops DNS queries: those of devices, of an exit node's peers, or its own. */
 public record DroppedQueries(String problem, String remedy) {
+    private static final List<String> PROTOCOLS = List.of("udp", "tcp");
 
     /** For the interface of this mesh. Null if they pass, or if the rules cannot be read. */
     public static @Nullable DroppedQueries obstacle(String device) {
@@ -30,16 +32,34 @@ public record DroppedQueries(String problem, String remedy) {
         return obstacle(rules, device, host, "peers that use this exit node", DnsServer.EXIT_PORT);
     }
 
+    /**
+     * For queries to a name server behind {@code uplink}, which the daemon redirects to {@code exit} in the mesh. The
+     * output hook still shows them with the interface of their first route.
+     */
+    static @Nullable DroppedQueries toExit(Ruleset rules, String uplink, IpAddress exit, HostView host) {
+        int port = DnsServer.EXIT_PORT;
+        Map<FirewallOpening, List<Stop>> stopped = new LinkedHashMap<>();
+        for (String protocol : PROTOCOLS) {
+            stopped.put(FirewallOpening.serviceOutward(uplink, protocol, port),
+                    rules.stops("output", new InspectedPacket(exit.isV6(), "", uplink, protocol, port, 0, true, exit)));
+        }
+        return of(stopped, host, "programs of this host", port);
+    }
+
     private static @Nullable DroppedQueries obstacle(Ruleset rules, String device, HostView host, String who,
             int port) {
         Map<FirewallOpening, List<Stop>> stopped = new LinkedHashMap<>();
-        for (String protocol : List.of("udp", "tcp")) {
+        for (String protocol : PROTOCOLS) {
             List<Stop> stops = (host.hasIpv6() ? Stream.of(false, true) : Stream.of(false)).flatMap(isV6 -> rules
                     .stops("input", new InspectedPacket(isV6, device, "", protocol, port, 0, true)).stream()).toList();
-            if (!stops.isEmpty()) {
-                stopped.put(FirewallOpening.service(device, protocol, port), stops);
-            }
+            stopped.put(FirewallOpening.service(device, protocol, port), stops);
         }
+        return of(stopped, host, who, port);
+    }
+
+    private static @Nullable DroppedQueries of(Map<FirewallOpening, List<Stop>> stopped, HostView host, String who,
+            int port) {
+        stopped.values().removeIf(List::isEmpty);
         return stopped.isEmpty()
                 ? null
                 : new DroppedQueries(who + " find no names, because their queries to port " + port + " are dropped by "

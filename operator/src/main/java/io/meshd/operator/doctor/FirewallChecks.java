@@ -4,6 +4,7 @@ import io.meshd.control.StatusReport;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
+import io.meshd.netio.exit.DefaultRoutes;
 import io.meshd.netio.netlink.KernelWireGuard;
 import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Route;
@@ -62,6 +63,8 @@ final class FirewallChecks {
         devices.forEach(device -> overlay(rules, device));
         deviceNames(rules, devices);
         exitNames(rules, devices);
+        ownNames(rules, false);
+        ownNames(rules, true);
         passedOn(rules, devices);
         measured();
         findings.passUnlessFound(Topic.FIREWALL, "no rule blocks the mesh" + closed(rules, devices));
@@ -82,6 +85,22 @@ final class FirewallChecks {
                     .filter(Objects::nonNull)
                     .forEach(found -> findings.fail(Topic.FIREWALL, found.problem(), found.remedy()));
         }
+    }
+
+    /** With an exit node, the daemon redirects the queries for a name server in the host's LAN. */
+    private void ownNames(Ruleset rules, boolean isV6) {
+        Route way = network.defaultRoute(isV6);
+        IpAddress exit = inMesh(isV6);
+        if (way == null || exit == null || !subject.config().names().throughExit()
+                || network.rules().stream().noneMatch(rule -> rule.isOwn() && rule.table() == DefaultRoutes.TABLE)) {
+            return;
+        }
+        List<IpAddress> servers = subject.host().nameServers();
+        network.localsBeside(subject.device()).stream()
+                .filter(local -> local.link().index() == way.interfaceIndex() && local.address().isV6() == isV6
+                        && servers.stream().anyMatch(local.network()::contains))
+                .findFirst().map(local -> DroppedQueries.toExit(rules, local.link().name(), exit, subject.host()))
+                .ifPresent(found -> findings.fail(Topic.FIREWALL, found.problem(), found.remedy()));
     }
 
     /** The daemon counts forwarded packets, and so also finds rules that these checks do not understand. */

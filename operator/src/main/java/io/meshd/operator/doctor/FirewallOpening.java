@@ -87,6 +87,10 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
         return new FirewallOpening(device, "", protocol, port, 0, List.of());
     }
 
+    static FirewallOpening serviceOutward(String device, String protocol, int port) {
+        return new FirewallOpening("", device, protocol, port, 0, List.of());
+    }
+
     static FirewallOpening portOutward(int port) {
         return new FirewallOpening("", "", 0, port);
     }
@@ -157,7 +161,14 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
         return "for the next boot write `" + (isNft ? nftRule() : "-A " + made + " " + iptablesRule()) + "` "
                 + (stop.handle() < 0 ? "at the end of" : "before the dropping rule of") + " the chain "
                 + stop.chain().name() + " in "
-                + Objects.requireNonNullElse(file, "the file from which " + program(stop) + " reads its rules at boot");
+                + Objects.requireNonNullElse(file, "the file from which " + program(stop) + " reads its rules at boot")
+                + (!isNft && !stop.isPolicy() && made.equals("OUTPUT") ? afterKillSwitch(stop) : "");
+    }
+
+    /** The kill switch in wg-quick(8) is inserted before all other rules at each start of its tunnel. */
+    private String afterKillSwitch(Stop stop) {
+        return " (if that rule is the kill switch of wg-quick, write `PostUp = " + program(stop) + " -I OUTPUT "
+                + iptablesRule() + "` after it instead, and the same with `PreDown` and `-D`)";
     }
 
     private static String program(Stop stop) {
@@ -250,6 +261,9 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
         if (stop.seenBy().getFirst().equals("FORWARD")) {
             return "ufw route " + verb + " in on " + in + " out on " + out;
         }
+        if (dport > 0 && !out.isEmpty()) {
+            return "ufw " + verb + " out on " + out + " to any port " + dport;
+        }
         if (dport > 0) {
             return "ufw " + verb
                     + (in.isEmpty() ? " " + dport + "/" + protocol : " in on " + in + " to any port " + dport);
@@ -278,7 +292,9 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
                     + " && firewall-cmd --reload";
         }
         String words;
-        if (dport > 0) {
+        if (dport > 0 && !out.isEmpty()) {
+            words = "--policy=" + policy(stop) + " --add-port=" + dport + "/" + protocol;
+        } else if (dport > 0) {
             String zone = zone(stop);
             words = (zone.isEmpty() ? "" : "--zone=" + zone + " ") + "--add-port=" + dport + "/" + protocol;
         } else if (sport > 0) {

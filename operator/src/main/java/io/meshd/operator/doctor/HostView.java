@@ -3,9 +3,11 @@ package io.meshd.operator.doctor;
 import io.meshd.netio.tun.TunException;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Owner;
+import io.meshd.identity.IpAddress;
 import io.meshd.netio.NativeAccess;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.dns.Nat64Prefix;
+import io.meshd.netio.dns.NameServerCheck;
 import io.meshd.netio.dns.ResolverProgram;
 import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.LocalAddress;
@@ -449,6 +451,11 @@ public class HostView {
     /** The program on this host that configures which name servers are used. */
     ResolverProgram resolver() {
         return ResolverProgram.ofThisHost();
+    }
+
+    /** The name servers that programs ask, directly or through a resolver on this host. */
+    List<IpAddress> nameServers() {
+        return NameServerCheck.configured().stream().map(server -> IpAddress.of(server.getAddress())).toList();
     }
 
     /**

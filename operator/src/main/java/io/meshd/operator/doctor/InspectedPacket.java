@@ -38,9 +38,9 @@ record InspectedPacket(boolean isV6, String in, String out, String protocol, int
         return isNew ? "new" : "established";
     }
 
-    /** Whether the daemon has changed its destination, as for the queries of devices. */
+    /** Whether the daemon has changed its destination, as for the queries of devices and those for an exit node. */
     boolean isRedirected() {
-        return dport == DnsServer.OWN_PORT;
+        return dport == DnsServer.OWN_PORT || (in.isEmpty() && dport == DnsServer.EXIT_PORT);
     }
 
     /**

@@ -222,7 +222,7 @@ final class RoutingChecks {
                             + rule.priority()
                             + "), so the mesh travels inside that tunnel. Before you change that, "
                             + "let the mesh's UDP port pass that VPN's kill switch, if it has one",
-                            exception(rule) + FORGOTTEN);
+                            exception(rule) + FORGOTTEN + forWgQuick(rule));
                 }
             }
         }
@@ -232,9 +232,21 @@ final class RoutingChecks {
     private String exception(RoutingRule rule) {
         Route main = network.defaultRoute(false);
         Link uplink = main == null || rule.isV6() ? null : network.link(main.interfaceIndex());
-        return (uplink != null && isStrict(uplink) ? loosen(uplink) + " && " : "") + "ip " + (rule.isV6() ? "-6 " : "")
-                + "rule add fwmark 0x" + Integer.toHexString(RoutingRule.OWN_MARK) + " lookup main priority "
-                + before(rule);
+        return (uplink != null && isStrict(uplink) ? loosen(uplink) + " && " : "") + ownDatagrams(rule, "add")
+                + " priority " + before(rule);
+    }
+
+    /** wg-quick gives its mark and its table the same number. A rule without a priority comes before all others. */
+    private static String forWgQuick(RoutingRule rule) {
+        return rule.inverted() && rule.mark() == rule.table()
+                ? ". wg-quick puts its rule first at each start, so its configuration needs `PostUp = "
+                        + ownDatagrams(rule, "add") + "` and `PreDown = " + ownDatagrams(rule, "del") + " || true`"
+                : "";
+    }
+
+    private static String ownDatagrams(RoutingRule rule, String verb) {
+        return "ip " + (rule.isV6() ? "-6 " : "") + "rule " + verb + " fwmark 0x"
+                + Integer.toHexString(RoutingRule.OWN_MARK) + " lookup main";
     }
 
     /** Whether the firewall drops datagrams beside another VPN, as the kill switches of many do. */

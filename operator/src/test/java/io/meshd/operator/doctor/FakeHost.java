@@ -1,6 +1,7 @@
 package io.meshd.operator.doctor;
 
 import io.meshd.config.files.Owner;
+import io.meshd.identity.IpAddress;
 import io.meshd.netio.dns.ResolverProgram;
 import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.LocalAddress;
@@ -224,6 +225,11 @@ final class FakeHost extends HostView {
     @Override
     ResolverProgram resolver() {
         return resolver;
+    }
+
+    @Override
+    List<IpAddress> nameServers() {
+        return List.of();
     }
 
     @Override

@@ -2,7 +2,9 @@ package io.meshd.operator.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.identity.IpAddress;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -94,9 +96,15 @@ final class FirewallOpeningTest {
     }
 
     @Test
-    void ufwKeepsWhatItIsTold() {
+    void ufwKeepsWhatItIsTold() throws IOException {
         assertThat(remedy(FirewallOpening.port(PORT), iptables(Firewalls.UFW), "input", CALL))
                 .isEqualTo("ufw allow 51821/udp");
+        Ruleset closed = iptables(Firewalls.UFW.replace(":OUTPUT ACCEPT", ":OUTPUT DROP")
+                .replaceAll("-A ufw-track-output .*\n", ""));
+        assertThat(
+                DroppedQueries.toExit(closed, "eth0", IpAddress.of(InetAddress.ofLiteral("10.99.0.1")), new FakeHost())
+                        .remedy())
+                .isEqualTo("ufw allow out on eth0 to any port 21853");
         assertThat(remedy(FirewallOpening.between("mesh0", "lan0", List.of()), iptables(Firewalls.UFW), "forward",
                 PASSED_ON))
                 .isEqualTo("ufw route allow in on mesh0 out on lan0");
