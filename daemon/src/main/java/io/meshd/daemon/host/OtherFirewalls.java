@@ -110,7 +110,11 @@ final class OtherFirewalls {
         return "meshd_counters_" + device;
     }
 
-    /** For each way, the packets of peers and then those to peers. */
+    /**
+     * For each way, the packets of peers and then those to peers. The former may leave by any way to their network: a
+     * mark can change the route later, and for IPv6, the {@code fib} of newer kernels ignores
+     * {@code suppress_prefixlength}.
+     */
     private List<DropMeter.Kind> kinds(GatewayPlan plan) {
         String mesh = Firewall.names(plan.mesh());
         List<DropMeter.Kind> kinds = new ArrayList<>();
@@ -118,15 +122,20 @@ final class OtherFirewalls {
             boolean isV6 = way.network().address().isV6();
             String ip = isV6 ? "ip6" : "ip";
             String out = '"' + way.device() + '"';
+            String anyOut = Firewall.names(devicesTo(way.network(), measured));
             String to = "iifname " + mesh + " " + ip + " daddr " + way.network();
             // The kernel itself ends packets of traceroute, and joins fragments.
             String whole = isV6 ? "ip6 hoplimit > 1 exthdr frag missing" : "ip ttl > 1 ip frag-off & 0x1fff == 0";
-            kinds.add(new DropMeter.Kind(to + " " + whole + " fib daddr type unicast fib daddr oifname " + out,
-                    to + " oifname " + out));
+            kinds.add(new DropMeter.Kind(to + " " + whole + " fib daddr type unicast fib daddr oifname " + anyOut,
+                    to + " oifname " + anyOut));
             kinds.add(new DropMeter.Kind(null, "iifname " + out + " oifname " + mesh + " " + ip + " saddr "
                     + way.network() + (way.network().isDefaultRoute() ? " ct state established" : "")));
         }
         return kinds;
+    }
+
+    private static List<String> devicesTo(Prefix network, List<Way> ways) {
+        return ways.stream().filter(way -> way.network().equals(network)).map(Way::device).toList();
     }
 
     /** The advice if no rule is known that drops the packets. */
@@ -137,7 +146,8 @@ final class OtherFirewalls {
         }
         return (isHidden
                 ? "run `sudo meshd doctor`, because only root can read the rules of iptables-legacy"
-                : "let it forward between " + device + " and " + dropped.getFirst().device()
+                : "let it forward between " + device + " and "
+                        + String.join(" or ", devicesTo(dropped.getFirst().network(), dropped))
                         + "; `nft list ruleset` shows its rules");
     }
 

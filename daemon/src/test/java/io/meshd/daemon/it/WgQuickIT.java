@@ -6,7 +6,6 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -17,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 @Tag("nightly")
 class WgQuickIT {
     private static final Duration SOON = Duration.ofSeconds(40);
+    private static final String BEHIND_VPN = "11.22.33.44";
     /** The example in wg-quick(8). */
     private static final String KILL_SWITCH = "PostUp = iptables -I OUTPUT ! -o %i -m mark ! --mark $(wg show %i fwmark)"
             + " -m addrtype ! --dst-type LOCAL -j REJECT\n";
@@ -91,28 +92,46 @@ class WgQuickIT {
         await(SOON, () -> assertSucceeds(a.ping(gate.overlay(false))));
     }
 
-    private JsonNode check(String id) throws IOException {
-        return new ObjectMapper().readTree(a.meshd("doctor", "--json").out()).get("checks").valueStream()
-                .filter(check -> check.get("id").asText().equals(id)).findFirst().orElseThrow();
+    private void stopVpn() {
+        a.host().run("wg-quick", "down", DeviceIT.file(a.host()).toString()).orThrow();
     }
 
-    private void cure(String id, String message) throws IOException {
-        JsonNode check = check(id);
+    private void useExitNode() {
+        gate.meshd("claim", "0.0.0.0/0").orThrow();
+        await(SOON, () -> assertSucceeds(a.meshd("exit", "gate")));
+        await(SOON, () -> assertThat(shell(a.host(), "ip route get " + world.address())).contains("mesh0"));
+    }
+
+    /** Returns the lines that the remedy has for wg-quick's configuration. */
+    private String cure(String id, String message) throws IOException {
+        JsonNode check = a.check(id);
         assertThat(check.get("message").asText()).contains(message);
         try (OwnEtc _ = new OwnEtc(a.host())) {
             shell(a.host(), check.get("remedy").asText().split(", ", 2)[0]);
         }
         awaitMesh();
-        assertThat(check(id).get("result").asText()).isEqualTo("pass");
+        assertThat(a.check(id).get("result").asText()).isEqualTo("pass");
+        return Stream.of(check.get("remedy").asText().split("`")).filter(part -> part.matches("(PostUp|PreDown) = .*"))
+                .collect(Collectors.joining("\n"));
+    }
+
+    @Test
+    void theKillSwitchOfAnExitNodeOutlastsTheVpn() throws IOException {
+        useExitNode();
+        startVpn("");
+        a.meshd("down").orThrow();
+
+        stopVpn();
+
+        assertFails(a.ping(world.address()));
+        assertSucceeds(a.ping(shell(a.host(), "ip route show default | cut -d ' ' -f 3")));
     }
 
     @Test
     void theManualsLinesPutTheExitNodeInsideTheVpn() throws IOException {
         String hooks = Files.readAllLines(Path.of(System.getProperty("meshd.root", ".."), "docs/reference/gateways.md"))
-                .stream().filter(line -> line.matches("(PostUp|PreDown) = .*")).collect(Collectors.joining("\n"));
-        gate.meshd("claim", "0.0.0.0/0").orThrow();
-        await(SOON, () -> assertSucceeds(a.meshd("exit", "gate")));
-        await(SOON, () -> assertThat(shell(a.host(), "ip route get " + world.address())).contains("mesh0"));
+                .stream().filter(line -> line.matches("(MTU|PostUp|PreDown) = .*")).collect(Collectors.joining("\n"));
+        useExitNode();
         world.nft("add table ip only; add chain ip only in { type filter hook input priority 0; }; "
                 + "add rule ip only in ip saddr != " + gate.host().address() + " drop");
         // The rules of the exit node stay, so this is the order of a boot.
@@ -126,8 +145,25 @@ class WgQuickIT {
         a.meshd("exit", "off").orThrow();
         await(SOON, () -> assertSucceeds(a.ping("10.64.0.1")));
         assertFails(a.ping(world.address()));
-        a.host().run("wg-quick", "down", DeviceIT.file(a.host()).toString()).orThrow();
+        stopVpn();
         assertThat(shell(a.host(), "ip rule")).doesNotContain("51820");
+    }
+
+    @Test
+    void anExitNodeThatMarksPacketsForTheVpnReportsNoLoss() throws IOException {
+        shell(server, "ip address add " + BEHIND_VPN + " dev lo");
+        startVpn("""
+                Table = 9
+                PostUp = ip rule add fwmark 9 table 9
+                PostUp = iptables -t mangle -A PREROUTING -i mesh0 -j MARK --set-mark 9
+                """);
+        a.meshd("claim", "0.0.0.0/0").orThrow();
+        await(SOON, () -> assertSucceeds(gate.meshd("exit", "a")));
+        await(SOON, () -> assertSucceeds(gate.ping(BEHIND_VPN)));
+
+        assertSucceeds(gate.host().run("ping", "-c", "15", "-i", "0.3", BEHIND_VPN));
+
+        assertThat(a.json("status").get("warnings").toString()).doesNotContain("peers cannot reach");
     }
 
     @Test
@@ -135,7 +171,11 @@ class WgQuickIT {
         startVpn(KILL_SWITCH);
         assertFails(a.ping(gate.overlay(false)));
 
-        cure("firewall", "packets of this host to the mesh are dropped by rule 1 of chain OUTPUT");
+        String hooks = cure("firewall", "packets of this host to the mesh are dropped by rule 1 of chain OUTPUT");
+
+        stopVpn();
+        startVpn(KILL_SWITCH + hooks);
+        awaitMesh();
     }
 
     @Test
@@ -144,12 +184,15 @@ class WgQuickIT {
         shell(a.host(), strict);
         startVpn("");
         awaitMesh();
-        assertThat(check("reverse-path").get("result").asText()).isEqualTo("pass");
+        assertThat(a.check("reverse-path").get("result").asText()).isEqualTo("pass");
 
-        cure("default-route", "has taken the default route");
+        String hooks = cure("default-route", "has taken the default route");
+        stopVpn();
+        startVpn(hooks);
+        assertThat(a.check("default-route").get("result").asText()).isEqualTo("pass");
 
         shell(a.host(), strict);
         assertFails(a.ping(gate.overlay(false)));
-        cure("reverse-path", "the kernel drops packets that arrive on eth0");
+        String _ = cure("reverse-path", "the kernel drops packets that arrive on eth0");
     }
 }
