@@ -370,8 +370,13 @@ final class Sessions {
     }
 
     void gaveUp(long nowNanos, TunnelKey peer) {
-        counters.sessionFailures.increment();
         Neighbour neighbour = neighbours.of(peer);
+        if (neighbour != null && neighbour.isPresent() && !neighbour.wantsSession() && discovery.sparesSessions()
+                && neighbour.paths != null && neighbour.paths.isSparing(nowNanos)) {
+            // The tunnel tried to renew an idle session, without signals or relays, after the NATs had forgotten it.
+            return;
+        }
+        counters.sessionFailures.increment();
         if (neighbour != null) {
             neighbour.gaveUpNanos = nowNanos;
             if (neighbour.paths != null) {

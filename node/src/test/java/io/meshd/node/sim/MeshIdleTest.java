@@ -7,8 +7,10 @@ import io.meshd.node.diagnosis.Cause;
 import io.meshd.protocol.MemberState;
 import io.meshd.testing.TestSeeds;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A mesh so large that idle members keep few sessions. A quarter of them are behind symmetric NATs. */
 @Tag("slow")
@@ -17,29 +19,35 @@ import org.junit.jupiter.api.Test;
 class MeshIdleTest {
     private static final int HOSTS = 36;
 
-    private final SimulatedNetwork network = new SimulatedNetwork(TestSeeds.varied(1), false);
-    private final IdleMesh mesh = new IdleMesh(network, HOSTS,
-            i -> isHard(i) ? NatBoxBehaviour.SYMMETRIC_RANDOM : NatBoxBehaviour.PORT_RESTRICTED);
+    /** With the last seed, the renewal of an idle session gets no answer. */
+    static LongStream seeds() {
+        return TestSeeds.of(1, 265_663_982_000_001L);
+    }
 
     private static boolean isHard(int host) {
         return host > HOSTS * 3 / 4;
     }
 
-    private void assertReaches(SimulatedHost from, List<SimulatedHost> others, long seconds) {
+    private static void assertReaches(SimulatedNetwork network, SimulatedHost from, List<SimulatedHost> others,
+            long seconds) {
         List<SentPacket> packets = others.stream().filter(to -> to != from && !from.hasSession(to)).map(from::send)
                 .toList();
         assertThat(packets).hasSizeGreaterThan(4);
         network.await(seconds * SECOND, "all arrive", () -> packets.stream().allMatch(SentPacket::hasArrived));
     }
 
-    @Test
-    void membersCostLittleAndConnectOnDemandAlsoWithoutTheRelay() {
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void membersCostLittleAndConnectOnDemandAlsoWithoutTheRelay(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed, false);
+        IdleMesh mesh = new IdleMesh(network, HOSTS,
+                i -> isHard(i) ? NatBoxBehaviour.SYMMETRIC_RANDOM : NatBoxBehaviour.PORT_RESTRICTED);
         assertThat(mesh.count(5).ofMember()).isLessThan(50);
         assertThat(network.firstDoubt()).isNull();
 
         SimulatedHost user = mesh.members.getFirst();
-        assertReaches(user, mesh.members, 2);
-        assertReaches(mesh.members.getLast(), mesh.members, 2);
+        assertReaches(network, user, mesh.members, 2);
+        assertReaches(network, mesh.members.getLast(), mesh.members, 2);
 
         SimulatedHost server = mesh.members.get(1);
         SimulatedFlow.between(network, user, server, 3 * SECOND, SECOND / 2);
@@ -60,6 +68,6 @@ class MeshIdleTest {
         }
 
         mesh.relay.crash();
-        assertReaches(mesh.members.get(2), mesh.members.subList(0, HOSTS * 3 / 4), 120);
+        assertReaches(network, mesh.members.get(2), mesh.members.subList(0, HOSTS * 3 / 4), 120);
     }
 }
