@@ -47,7 +47,7 @@ class BesideDnsmasqIT {
     private final ServerSocket streams = new ServerSocket(0, 50, LOOPBACK);
     private final DatagramSocket datagrams = new DatagramSocket(streams.getLocalSocketAddress());
     private final Set<String> lost = ConcurrentHashMap.newKeySet();
-    private final DnsServer meshd = DnsServer.start(new InetSocketAddress(LOOPBACK, 0), loop,
+    private final DnsServer meshd = LoopbackServer.start(loop,
             new ExitAnswers(_ -> true, _ -> true, () -> null, new QueryForwarder(MeshAnswersTest.closed(),
                     _ -> List.of((InetSocketAddress) streams.getLocalSocketAddress()))));
     private Process dnsmasq;

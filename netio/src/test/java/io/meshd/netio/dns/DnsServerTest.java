@@ -13,8 +13,6 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +25,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class DnsServerTest {
-    private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     private static final int A = 1;
     private static final int PATIENCE_MILLIS = 10_000;
     private static final byte[] BETA = {10, 99, 0, 2};
@@ -36,7 +33,7 @@ final class DnsServerTest {
     private final DnsServer server;
 
     DnsServerTest() throws IOException {
-        server = DnsServer.start(ANY_PORT, loop,
+        server = LoopbackServer.start(loop,
                 new MeshAnswers(() -> MeshZoneTest.zone("mesh"), _ -> false, new QueryForwarder()));
     }
 

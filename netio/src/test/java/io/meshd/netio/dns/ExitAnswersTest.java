@@ -45,7 +45,7 @@ final class ExitAnswersTest {
     ExitAnswersTest() throws IOException {}
 
     private DnsServer start(Predicate<IpAddress> isPeer, Supplier<List<InetSocketAddress>> servers) throws IOException {
-        return DnsServer.start(ANY_PORT, loop,
+        return LoopbackServer.start(loop,
                 new ExitAnswers(isPeer, isPeer, () -> null, new QueryForwarder(ANY_PORT, _ -> servers.get())));
     }
 
@@ -128,7 +128,7 @@ final class ExitAnswersTest {
             return List.of(next.get());
         };
         QueryForwarder forwarder = new QueryForwarder(ANY_PORT, _ -> round.get(), MeshAnswersTest.SHORT_TIMEOUT);
-        try (DnsServer itself = DnsServer.start(ANY_PORT, loop,
+        try (DnsServer itself = LoopbackServer.start(loop,
                 new ExitAnswers(PEER::equals, PEER::equals, () -> null, forwarder))) {
             next.set(itself.address());
             RawQuery query = parsed("bank.example");

@@ -122,7 +122,7 @@ final class MeshAnswersTest {
     void aDomainThatLeadsBackFailsAlone() throws Exception {
         MeshAnswers host = withShortTimeout(closed());
         EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
-        try (DnsServer server = DnsServer.start(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), loop,
+        try (DnsServer server = LoopbackServer.start(loop,
                 host)) {
             zone = zone(Map.of("loop.example", List.of(server.address()), "corp.example", List.of(office.at())));
 
