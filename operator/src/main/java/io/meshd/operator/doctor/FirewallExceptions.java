@@ -28,6 +28,9 @@ public final class FirewallExceptions {
     /** Interfaces that no rule names. */
     private static final String ANY_IN = "?in";
     private static final String ANY_OUT = "?out";
+    /** Addresses of no network of the host (RFC 5737, RFC 3849). */
+    private static final IpAddress STRANGER_V4 = IpAddress.parse("203.0.113.255").orThrow();
+    private static final IpAddress STRANGER_V6 = IpAddress.parse("2001:db8:ffff::").orThrow();
 
     private final FirewallListing listing;
     private final Ruleset rules;
@@ -124,26 +127,38 @@ public final class FirewallExceptions {
     }
 
     private List<Stop> stops(Passage passage) {
-        return rules.stops("forward", packet(passage, passage.in(), passage.out()));
+        return rules.stops("forward", packet(passage));
     }
 
     /** The end that a passage leaves open is a peer. */
-    private InspectedPacket packet(Passage passage, String in, String out) {
+    private InspectedPacket packet(Passage passage) {
         IpAddress peer = passage.isReply()
                 ? null
                 : peers.stream().map(Prefix::address).filter(address -> address.isV6() == passage.isV6()).findFirst()
                         .orElse(null);
         Prefix from = passage.from();
         Prefix to = passage.to();
-        return new InspectedPacket(passage.isV6(), in, out, "tcp", 0, 0, !passage.isReply(),
+        return new InspectedPacket(passage.isV6(), passage.in(), passage.out(), "tcp", 0, 0, !passage.isReply(),
                 from == null ? peer : from.address(), to != null ? to.address() : from == null ? null : peer);
     }
 
-    /** Whether packets between any interfaces are dropped at the same place, or Docker drops all to its bridge. */
+    /**
+     * Whether packets with other interfaces and addresses are dropped at the same place, or Docker drops all to its
+     * bridge. An unknown address meets no condition, and a stranger's meets those that exclude the host's networks. UDP
+     * may have a rule of its own, for another kind of rejection.
+     */
     private boolean isGeneral(Stop stop, Passage passage) {
-        return FirewallOpening.isOfDocker(stop) || rules.stops("forward", packet(passage, ANY_IN, ANY_OUT)).stream()
-                .anyMatch(other -> other.chain().path().equals(stop.chain().path())
-                        && other.isPolicy() == stop.isPolicy() && (stop.isPolicy() || other.handle() == stop.handle()));
+        return FirewallOpening.isOfDocker(stop) || Stream.of(null, passage.isV6() ? STRANGER_V6 : STRANGER_V4)
+                .anyMatch(address -> inChain(stop, passage, "udp", address).findAny().isPresent()
+                        && inChain(stop, passage, "tcp", address).anyMatch(other -> other.isPolicy() == stop.isPolicy()
+                                && (stop.isPolicy() || other.handle() == stop.handle())));
+    }
+
+    /** Where the chain of {@code stop} drops an unrelated packet from and to this address. */
+    private Stream<Stop> inChain(Stop stop, Passage passage, String protocol, @Nullable IpAddress address) {
+        return rules.stops("forward", new InspectedPacket(passage.isV6(), ANY_IN, ANY_OUT, protocol, 0, 0,
+                !passage.isReply(), address, address)).stream()
+                .filter(other -> other.chain().path().equals(stop.chain().path()));
     }
 
     private List<String> nft(Stop stop, Passage passage) {

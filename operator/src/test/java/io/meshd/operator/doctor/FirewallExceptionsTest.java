@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.identity.Prefix;
 import io.meshd.operator.doctor.FirewallExceptions.Passage;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class FirewallExceptionsTest {
     private static final String OWNER = "meshd-mesh0";
@@ -38,6 +42,30 @@ final class FirewallExceptionsTest {
         assertThat(additions("", tables)).isEmpty();
         assertThat(new FirewallExceptions(new FirewallListing("", tables, ""), OWNER, List.of()).removals()).hasSize(2)
                 .first().asString().contains("-D, DOCKER-USER, -d, 192.168.50.0/24");
+    }
+
+    private static List<String> additionsBefore(String... rules) {
+        String tables = Stream.of(rules).map(rule -> "-A FORWARD " + rule + "\n")
+                .collect(Collectors.joining("", "*filter\n:FORWARD ACCEPT [0:0]\n", "COMMIT\n"));
+        return new FirewallExceptions(new FirewallListing("", tables, ""), OWNER,
+                List.of(Prefix.parse("10.99.0.0/16").orThrow())).additions(WANTED).stream()
+                .map(command -> String.join(" ", command)).toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-d 192.168.50.0/24", "-d 192.168.0.0/16", "-s 10.99.0.0/16",
+            "-s 10.99.0.0/16 -d 192.168.50.0/24", "-p tcp"})
+    void ruleAgainstTheirAddressesOrProtocolStaysInForce(String condition) {
+        assertThat(additionsBefore(condition + " -j DROP")).isEmpty();
+    }
+
+    @Test
+    void rulesAgainstAllOtherPacketsGetExceptions() {
+        assertThat(additionsBefore("-p tcp -j REJECT --reject-with tcp-reset", "-j DROP")).hasSize(2)
+                .allMatch(command -> command.contains("-I FORWARD 1 "));
+        assertThat(additionsBefore("! -s 192.168.50.0/24 -j DROP")).first().asString().contains("-i mesh0 -o lan0");
+        assertThat(additionsBefore("! -d 192.168.0.0/16 -j ACCEPT", "-j DROP")).first().asString()
+                .contains("-I FORWARD 2 -i mesh0 -o lan0");
     }
 
     @Test
