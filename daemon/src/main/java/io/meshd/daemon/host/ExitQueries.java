@@ -240,7 +240,7 @@ final class ExitQueries {
             }
         }
         String text = here.isThere()
-                ? new ExitQueryAdvice(here.name(), here.isWanted(), exit, nftProblem, here.beside(),
+                ? new ExitQueryAdvice(here.name(), here.isWanted(), exit, nftProblem, here.beside(), here.through(),
                         here.through().stream().filter(refused::contains).toList()).text()
                 : null;
         log.replace(warning, text);

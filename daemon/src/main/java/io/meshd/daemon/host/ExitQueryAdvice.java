@@ -15,10 +15,11 @@ import org.jspecify.annotations.Nullable;
  * @param exit     what the exit node does with queries
  * @param problem  why the rules that redirect queries cannot be loaded; empty if they can
  * @param beside   configured name servers that are reached beside the exit node
- * @param refused  configured name servers that do not answer through the exit node
+ * @param through  configured name servers that are reached through it
+ * @param refused  those of them that do not answer
  */
 record ExitQueryAdvice(String name, boolean isWanted, Exit exit, String problem, List<IpAddress> beside,
-        List<IpAddress> refused) {
+        List<IpAddress> through, List<IpAddress> refused) {
     private static final String PUBLIC = "use a public name server such as 9.9.9.9, which is reached through it";
 
     /** What an exit node does with queries of its peers. */
@@ -60,6 +61,12 @@ record ExitQueryAdvice(String name, boolean isWanted, Exit exit, String problem,
             return refused.isEmpty() ? null : notFound() + ": " + PUBLIC;
         }
         if (problem.isEmpty() && exit.mayForward()) {
+            if (hasOnlyLinkLocal()) {
+                return "names are not found, because queries to the link-local address " + list(beside)
+                        + " cannot go through the exit node " + name
+                        + ": add the router's IPv4 address as name server, or "
+                        + PUBLIC;
+            }
             return exit != Exit.LOST
                     ? null
                     : "names are not found, because the exit node " + name
@@ -74,6 +81,12 @@ record ExitQueryAdvice(String name, boolean isWanted, Exit exit, String problem,
                 : "DNS queries to " + list(beside) + " leave beside the exit node " + name + ", " + reason() + ": "
                         + cure() + ", or " + PUBLIC + ". To ask these servers on purpose, set names.through_exit = "
                         + "false";
+    }
+
+    /** Programs bind their sockets to an interface for such a server, so {@link ExitQueryRules} rejects the queries. */
+    private boolean hasOnlyLinkLocal() {
+        return through.isEmpty() && !beside.isEmpty()
+                && beside.stream().allMatch(server -> server.isV6() && server.toInetAddress().isLinkLocalAddress());
     }
 
     private String notFound() {

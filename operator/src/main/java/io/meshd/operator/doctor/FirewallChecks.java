@@ -96,11 +96,21 @@ final class FirewallChecks {
             return;
         }
         List<IpAddress> servers = subject.host().nameServers();
-        network.localsBeside(subject.device()).stream()
-                .filter(local -> local.link().index() == way.interfaceIndex() && local.address().isV6() == isV6
-                        && servers.stream().anyMatch(local.network()::contains))
-                .findFirst().map(local -> DroppedQueries.toExit(rules, local.link().name(), exit, subject.host()))
-                .ifPresent(found -> findings.fail(Topic.FIREWALL, found.problem(), found.remedy()));
+        List<NetworkView.Local> lans = network.localsBeside(subject.device()).stream()
+                .filter(local -> local.link().index() == way.interfaceIndex() && local.address().isV6() == isV6)
+                .toList();
+        DroppedQueries found = lans.isEmpty()
+                ? null
+                : DroppedQueries.toExit(rules, lans.getFirst().link().name(), exit, subject.host());
+        if (found == null) {
+            return;
+        }
+        if (lans.stream().anyMatch(lan -> servers.stream().anyMatch(lan.network()::contains))) {
+            findings.fail(Topic.FIREWALL, found.problem(), found.remedy());
+        } else if (!isV6 && servers.stream().anyMatch(server -> server.toInetAddress().isLoopbackAddress())) {
+            findings.warn(Topic.FIREWALL, "if this host's resolver asks a name server in the LAN, " + found.problem(),
+                    found.remedy());
+        }
     }
 
     /** The daemon counts forwarded packets, and so also finds rules that these checks do not understand. */
