@@ -166,7 +166,7 @@ final class FirewallChecks {
                 uplink -> new InspectedPacket(uplink.isV6, "", uplink.name, "udp", 0, port, true));
         if (!answers.isEmpty()) {
             findings.fail(Topic.FIREWALL, "packets to UDP port " + port + " are dropped by "
-                    + answers.getFirst().where(), remedy(FirewallOpening.port(port), merged(answers, calls)));
+                    + answers.getFirst().where(), remedy(FirewallOpening.port(port), Stop.merged(answers, calls)));
         } else if (!calls.isEmpty()) {
             findings.warn(Topic.FIREWALL,
                     "new connections to UDP port " + port + " are dropped by " + calls.getFirst().where()
@@ -182,14 +182,6 @@ final class FirewallChecks {
     private static List<Stop> stops(Ruleset rules, String hook, List<Uplink> uplinks,
             Function<Uplink, InspectedPacket> packet) {
         return uplinks.stream().flatMap(uplink -> rules.stops(hook, packet.apply(uplink)).stream()).toList();
-    }
-
-    private static List<Stop> merged(List<Stop> some, List<Stop> others) {
-        List<Stop> all = new ArrayList<>(some);
-        // A chain that drops answers needs only one rule for both.
-        others.stream().filter(other -> some.stream().noneMatch(one -> one.chain().isIn(other.chain())))
-                .forEach(all::add);
-        return all;
     }
 
     private String remedy(FirewallOpening opening, List<Stop> stops) {
@@ -246,7 +238,7 @@ final class FirewallChecks {
                 family -> new InspectedPacket(family.isV6, device, "", "icmp", 0, 0, true));
         if (!answers.isEmpty()) {
             findings.fail(Topic.FIREWALL, "packets from " + device + " are dropped by "
-                    + answers.getFirst().where(), remedy(FirewallOpening.from(device), merged(answers, calls)));
+                    + answers.getFirst().where(), remedy(FirewallOpening.from(device), Stop.merged(answers, calls)));
         } else if (!calls.isEmpty()) {
             findings.warn(Topic.FIREWALL,
                     "new connections from " + device + " are dropped by " + calls.getFirst().where()
@@ -271,7 +263,7 @@ final class FirewallChecks {
             Map<FirewallOpening, List<Stop>> here = stopped(rules, devices, prefix);
             // The daemon lets the packets pass when it starts.
             if (!here.isEmpty() && (subject.running() != null || !subject.isKeptByDaemon(prefix))) {
-                here.forEach((opening, stops) -> stopped.merge(opening, stops, FirewallChecks::merged));
+                here.forEach((opening, stops) -> stopped.merge(opening, stops, Stop::merged));
                 if (!subject.isOfDevice(prefix) && !subject.isKeptByDaemon(prefix)) {
                     unkept.add(prefix);
                 }
@@ -323,7 +315,7 @@ final class FirewallChecks {
         if (!stops.isEmpty()) {
             List<Prefix> peers = FirewallExceptions.ranges(subject.config(), subject.peers());
             stopped.merge(FirewallOpening.between(in, out, FirewallOpening.Flow.of(behind, peers)), stops,
-                    FirewallChecks::merged);
+                    Stop::merged);
         }
     }
 }

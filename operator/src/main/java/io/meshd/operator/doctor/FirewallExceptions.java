@@ -110,7 +110,9 @@ public final class FirewallExceptions {
         wanted.forEach(passage -> {
             List<Stop> stops = stops(passage);
             if (!stops.isEmpty()) {
-                stopped.putIfAbsent(FirewallOpening.between(passage.in(), passage.out(), flows(wanted)), stops);
+                // Each family has its own chains in iptables.
+                stopped.merge(FirewallOpening.between(passage.in(), passage.out(), flows(wanted)), stops,
+                        Stop::merged);
             }
         });
         return stopped.isEmpty()

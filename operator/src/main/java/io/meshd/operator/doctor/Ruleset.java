@@ -98,6 +98,14 @@ final class Ruleset {
             seenBy = List.copyOf(seenBy);
         }
 
+        /** Returns the stops of two kinds of packets. A chain that drops the first needs only one rule for both. */
+        static List<Stop> merged(List<Stop> some, List<Stop> others) {
+            List<Stop> all = new ArrayList<>(some);
+            others.stream().filter(other -> some.stream().noneMatch(one -> one.chain().isIn(other.chain())))
+                    .forEach(all::add);
+            return all;
+        }
+
         String where() {
             String name = chain.program == Program.IPTABLES
                     ? chain.name + " of " + (chain.family.equals("ip6") ? "ip6tables" : "iptables")

@@ -69,6 +69,15 @@ final class FirewallExceptionsTest {
     }
 
     @Test
+    void theRemedyCoversBothFamilies() {
+        String tables = "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -o wg0 -j DROP\nCOMMIT\n";
+
+        assertThat(new FirewallExceptions(new FirewallListing("", tables, tables), OWNER, List.of()).obstacle(List.of(
+                new Passage(false, "mesh0", "wg0", null, false), new Passage(true, "mesh0", "wg0", null, false))))
+                .contains("iptables -I FORWARD 1 -i mesh0 -o wg0", "ip6tables -I FORWARD 1 -i mesh0 -o wg0");
+    }
+
+    @Test
     void ruleAgainstJustThesePacketsStaysInForce() {
         String tables = "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -i mesh0 -j DROP\nCOMMIT\n";
 
