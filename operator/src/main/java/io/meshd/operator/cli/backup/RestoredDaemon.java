@@ -121,7 +121,8 @@ final class RestoredDaemon {
             if (!found.answered()) {
                 invocation.warn(
                         where + "no member has answered yet, so this host may lack later decisions. Members can take a "
-                                + "minute to accept a restored host: see `meshd peers`, and then `meshd doctor`");
+                                + "minute to accept a restored host: see `meshd peers`, and then `meshd doctor`. If they "
+                                + "know only its former address, run `meshd trust NAME --add --seed ADDRESS:PORT` on one");
             } else if (found.decisions() && !found.member()) {
                 invocation
                         .warn(where + "the mesh no longer admits this host: ask an administrator for a new invitation");
