@@ -316,8 +316,14 @@ class HttpsServerTest {
     @ResourceLock(Resources.GLOBAL)
     void tinyFramesCannotFillTheHeap() throws IOException, InterruptedException {
         Socket caller = postByHttp2(1, 3, 5);
-        assertEndedAlone(() -> caller.getOutputStream().write((frame(DATA, 0, 1, "x") + frame(DATA, 0, 3, "x")
-                + frame(DATA, 0, 5, "x")).repeat(500_000).getBytes(ISO_8859_1)));
+        byte[] frames = (frame(DATA, 0, 1, "x") + frame(DATA, 0, 3, "x") + frame(DATA, 0, 5, "x")).repeat(100_000)
+                .getBytes(ISO_8859_1);
+        assertEndedAlone(() -> {
+            // More than the kernel's buffers can take, before and behind the server.
+            for (int i = 0; i < 40; i++) {
+                caller.getOutputStream().write(frames);
+            }
+        });
     }
 
     @Test
@@ -334,9 +340,10 @@ class HttpsServerTest {
         Socket other = call("GET / HTTP/1.1|");
         peer.set(ANNA.toInetAddress());
 
-        Throwable _ = catchThrowable(flood);
+        Throwable end = catchThrowable(flood);
 
-        assertThat(warnings.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).contains("anna were ended");
+        assertThat(warnings.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).as("the warning after %s", end)
+                .contains("anna were ended");
         assertThat(read(send(other, "|"), "||")).startsWith("HTTP/1.1 400");
     }
 
