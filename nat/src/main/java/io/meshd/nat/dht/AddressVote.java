@@ -99,6 +99,9 @@ public final class AddressVote {
             return null;
         }
         InetAddress address = ofAddress.getFirst().self.getAddress();
+        if (!leadsSinceFirstNamed(nowNanos, address)) {
+            return null;
+        }
         List<Sighting> ofPort = largestGroup(ofAddress, one -> one.self.getPort());
         boolean isAgreed = 3 * ofPort.size() >= 2 * ofAddress.size();
         Majority newest = ofNewestFlows(nowNanos, address);
@@ -115,6 +118,16 @@ public final class AddressVote {
                 : new Majority(address, 0,
                         ofAddress.stream().filter(one -> ports.add(one.self.getPort())).limit(WITNESSES).toList(),
                         ofAddress.getLast().atNanos);
+    }
+
+    /**
+     * A lookup may end among liars, who name each other, so the latest reports alone prove no new address. After a real
+     * change, honest nodes no longer name the former one.
+     */
+    private boolean leadsSinceFirstNamed(long nowNanos, InetAddress address) {
+        List<Sighting> since = sightings.values().stream().filter(one -> nowNanos - one.atNanos <= VALID_NANOS)
+                .dropWhile(one -> !one.self.getAddress().equals(address)).toList();
+        return largestGroup(since, one -> one.self.getAddress()).getFirst().self.getAddress().equals(address);
     }
 
     /**

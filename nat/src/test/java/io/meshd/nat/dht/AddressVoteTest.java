@@ -8,12 +8,36 @@ import org.junit.jupiter.api.Test;
 
 class AddressVoteTest {
     private static final long SECOND = 1_000_000_000L;
+    private static final String LIE = "203.0.113.66:4444";
 
     private final AddressVote vote = new AddressVote();
 
     private void report(long seconds, int node, int port) {
-        vote.add(seconds * SECOND, HostPort.parseEndpoint("11.0." + node + ".1:6881"),
-                HostPort.parseEndpoint("203.0.113.61:" + port));
+        report(seconds, node, "203.0.113.61:" + port);
+    }
+
+    private void report(long seconds, int node, String self) {
+        vote.add(seconds * SECOND, HostPort.parseEndpoint("11.0." + node + ".1:6881"), HostPort.parseEndpoint(self));
+    }
+
+    @Test
+    void liarsAtTheEndOfALookupNeverWin() {
+        IntStream.range(0, 40).forEach(node -> report(1, node, node % 8 == 0 ? LIE : "203.0.113.61:51821"));
+        IntStream.range(40, 49).forEach(node -> report(2, node, LIE));
+
+        for (long seconds = 2; seconds < 121; seconds++) {
+            AddressVote.Majority majority = vote.majority(seconds * SECOND);
+            assertThat(majority == null || majority.port() == 51_821).as("%s after %d s", majority, seconds).isTrue();
+        }
+    }
+
+    @Test
+    void newAddressWinsAgainstManyEarlierReports() {
+        IntStream.range(0, 40).forEach(node -> report(1, node, 51_821));
+
+        IntStream.range(40, 49).forEach(node -> report(20, node, node % 4 == 1 ? LIE : "203.0.113.62:4000"));
+
+        assertThat(vote.majority(20 * SECOND).address().getHostAddress()).isEqualTo("203.0.113.62");
     }
 
     @Test

@@ -101,7 +101,8 @@ class MeshHotspotTest {
     @CsvSource({"1, 3", "3, 1", "2, 2"})
     @Tag("nightly")
     void theyConnectInTimeAfterEachOfAHundredNaps(int servers, int laptops) {
-        requireInTime(TestSeeds.of(Math.ceilDiv(100, NAPS), 18291086), servers, laptops, Trip::napAndConnectRepeatedly);
+        requireInTime(TestSeeds.of(Math.ceilDiv(100, NAPS), 18291086, 571472541), servers, laptops,
+                Trip::napAndConnectRepeatedly);
     }
 
     @ParameterizedTest
