@@ -122,7 +122,7 @@ final class RestoredDaemon {
                 invocation.warn(
                         where + "no member has answered yet, so this host may lack later decisions. Members can take a "
                                 + "minute to accept a restored host: see `meshd peers`, and then `meshd doctor`. If they "
-                                + "know only its former address, run `meshd trust NAME --add --seed ADDRESS:PORT` on one");
+                                + "know only its former address, run `meshd trust NAME --add --seed ADDRESS:PORT` there");
             } else if (found.decisions() && !found.member()) {
                 invocation
                         .warn(where + "the mesh no longer admits this host: ask an administrator for a new invitation");
