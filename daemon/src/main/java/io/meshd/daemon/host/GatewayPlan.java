@@ -129,7 +129,12 @@ record GatewayPlan(List<String> mesh, List<String> others, List<String> bridges,
 
     /** The packets that firewalls must let pass. */
     List<Passage> passages() {
-        return ways.stream().flatMap(way -> mesh.stream().flatMap(own -> {
+        return passages(ways);
+    }
+
+    /** The same for some of the ways. */
+    List<Passage> passages(List<Way> some) {
+        return some.stream().flatMap(way -> mesh.stream().flatMap(own -> {
             boolean isV6 = way.network.address().isV6();
             Passage outward = new Passage(isV6, own, way.device, way.network.isDefaultRoute() ? null : way.network,
                     false);

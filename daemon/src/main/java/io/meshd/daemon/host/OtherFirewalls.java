@@ -7,12 +7,12 @@ import io.meshd.netio.host.Firewall;
 import io.meshd.netio.host.HostProgram;
 import io.meshd.netio.netlink.NftSets;
 import io.meshd.operator.doctor.FirewallExceptions;
+import io.meshd.operator.doctor.FirewallExceptions.Obstacle;
 import io.meshd.operator.doctor.FirewallExceptions.Passage;
 import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
@@ -47,8 +47,12 @@ final class OtherFirewalls {
     private long readNanos;
     private long restedNanos;
     private int failedRepairs;
-    /** What the rules say against the packets; null if nothing. */
-    private @Nullable String obstacle;
+    /** The ways that the rules close, to networks without an open one. */
+    private List<Way> closed = List.of();
+    /** Those, or without any, the ways on which the rules drop some packets, as a kill switch does beside its VPN. */
+    private List<Way> obstructed = List.of();
+    /** What the rules say against the packets of these; null if nothing. */
+    private @Nullable Obstacle obstacle;
     /** Whether iptables has rules that this process may not read. */
     private boolean isHidden;
     private boolean wasDropping;
@@ -75,21 +79,26 @@ final class OtherFirewalls {
             meter.sample(nowNanos, sets.counters(table(device)), sets.generation());
         }
         List<Way> dropped = where(i -> meter.isDropped(2 * i) || meter.isDropped(2 * i + 1));
-        open(nowNanos, sets, plan.passages(), peers, !dropped.isEmpty() && !wasDropping);
+        open(nowNanos, sets, plan, peers, !dropped.isEmpty() && !wasDropping);
         wasDropping = !dropped.isEmpty();
-        if (wasDropping) {
-            return obstacle != null
-                    ? Warning.of(Warning.Kind.NOT_FORWARDED, unreachable(networks(dropped)) + obstacle)
-                    : Warning.of(Warning.Kind.FORWARD_DROPPED, unreachable(networks(dropped))
-                            + "packets come in and do not leave, so a firewall here drops them", guess(dropped));
-        }
         List<Way> untried = where(i -> !meter.hasPassed(2 * i));
-        return untried.isEmpty() || (obstacle == null && !isHidden)
+        List<Way> explained = obstructed.stream()
+                .filter(way -> dropped.contains(way) || (untried.contains(way) && closed.contains(way))).toList();
+        if (obstacle != null && !explained.isEmpty()) {
+            return Warning.of(Warning.Kind.FORWARD_DROPPED, between(explained) + " are dropped by " + obstacle.where(),
+                    "if that is not intended, run as root: " + obstacle.remedy());
+        }
+        List<Way> unexplained = where(i -> meter.areAllDropped(2 * i) || meter.areAllDropped(2 * i + 1));
+        if (!unexplained.isEmpty()) {
+            return Warning.of(Warning.Kind.FORWARD_DROPPED,
+                    between(unexplained) + " come in and do not leave, so a firewall here drops them",
+                    guess(unexplained));
+        }
+        return untried.isEmpty() || !isHidden
                 ? null
-                : Warning.of(Warning.Kind.NOT_FORWARDED, unreachable(networks(untried)) + Objects.requireNonNullElse(
-                        obstacle,
-                        "this is likely if iptables-legacy drops forwarded packets, whose rules only root can read: "
-                                + "run `sudo meshd doctor`"));
+                : Warning.of(Warning.Kind.NOT_FORWARDED, unreachable(networks(untried))
+                        + "this is likely if iptables-legacy drops forwarded packets, whose rules only root can read: "
+                        + "run `sudo meshd doctor`");
     }
 
     private List<Way> where(IntPredicate holds) {
@@ -100,10 +109,17 @@ final class OtherFirewalls {
         return ways.stream().map(Way::network).distinct().toList();
     }
 
-    /** The beginning of each warning about networks that are not reached. */
+    /** The beginning of a warning about networks that are not reached at all. */
     static String unreachable(List<Prefix> networks) {
-        return "peers cannot reach " + networks.stream().map(Prefix::toString).collect(Collectors.joining(", "))
-                + " through this host: ";
+        return "peers cannot reach " + listed(networks) + " through this host: ";
+    }
+
+    private static String between(List<Way> ways) {
+        return "packets between peers and " + listed(networks(ways));
+    }
+
+    private static String listed(List<Prefix> networks) {
+        return networks.stream().map(Prefix::toString).collect(Collectors.joining(", "));
     }
 
     static String table(String device) {
@@ -146,14 +162,15 @@ final class OtherFirewalls {
         }
         return (isHidden
                 ? "run `sudo meshd doctor`, because only root can read the rules of iptables-legacy"
-                : "let it forward between " + device + " and "
+                : "if that is not intended, let it forward between " + device + " and "
                         + String.join(" or ", devicesTo(dropped.getFirst().network(), dropped))
-                        + "; `nft list ruleset` shows its rules");
+                        + "; `nft list ruleset` or `iptables-save` shows its rules");
     }
 
     /** Adds exceptions where other firewalls would drop the packets, if their rules may have changed. */
-    private void open(long nowNanos, NftSets sets, List<Passage> wanted, List<Prefix> peers, boolean isUrgent)
+    private void open(long nowNanos, NftSets sets, GatewayPlan plan, List<Prefix> peers, boolean isUrgent)
             throws IOException {
+        List<Passage> wanted = plan.passages();
         boolean isAnother = !wanted.equals(opened);
         boolean mayDiffer = sets.generation() != generation || nowNanos - readNanos >= AGAIN_NANOS
                 || failedRepairs % REPAIRS_MAX != 0;
@@ -172,7 +189,7 @@ final class OtherFirewalls {
                 present = read(device, peers);
             }
             failedRepairs = present.additions(wanted).isEmpty() ? 0 : failedRepairs + 1;
-            obstacle = present.obstacle(wanted);
+            findObstacle(present, plan);
             isHidden = FirewallExceptions.areSomeHidden();
         } catch (IOException e) {
             failedRepairs++;
@@ -183,6 +200,16 @@ final class OtherFirewalls {
         // Up to a minute of earlier rest counts. What the operator has asked for must not delay the next repair.
         long savedNanos = Math.min(AGAIN_NANOS, Math.max(0, nowNanos - restedNanos));
         restedNanos = isAnother ? readNanos - AGAIN_NANOS : nowNanos - savedNanos + SHARE * (readNanos - nowNanos);
+    }
+
+    private void findObstacle(FirewallExceptions present, GatewayPlan plan) {
+        List<List<Passage>> stopped = measured.stream()
+                .map(way -> plan.passages(List.of(way)).stream().filter(one -> !present.passes(one)).toList()).toList();
+        // Peers reach a network even if its hosts may begin no connections.
+        List<Prefix> reached = networks(where(i -> stopped.get(i).stream().allMatch(one -> one.from() != null)));
+        closed = measured.stream().filter(way -> !reached.contains(way.network())).toList();
+        obstructed = closed.isEmpty() ? where(i -> !stopped.get(i).isEmpty()) : closed;
+        obstacle = present.obstacle(plan.passages(obstructed));
     }
 
     private static FirewallExceptions read(String device, List<Prefix> peers) throws IOException {

@@ -28,6 +28,7 @@ abstract class GatewayLab {
     static final String LAN6 = "fd50::/64";
     static final String PRINTER = "192.168.50.30";
     static final String PRINTER6 = "fd50::30";
+    static final String CAMERA = "192.168.50.31";
     /** Everything that a claim may change on the host, without counters. */
     private static final String STATE = """
             sysctl -a 2>/dev/null | grep '^net\\.' | grep -v conntrack_count
@@ -93,6 +94,10 @@ abstract class GatewayLab {
         alpha.up();
         office.up();
         await(SOON, () -> assertSucceeds(office.ping(alpha.overlay(false))));
+    }
+
+    void addCamera() {
+        printer.run("ip", "address", "add", CAMERA + "/24", "dev", "lan0").orThrow();
     }
 
     void claim(String... networks) {

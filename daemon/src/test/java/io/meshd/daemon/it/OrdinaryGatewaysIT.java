@@ -66,6 +66,13 @@ class OrdinaryGatewaysIT extends GatewayLab {
         connect();
         restartUnder("");
         host.start("iperf3.log", "iperf3", "-s");
+        addCamera();
+        shell("""
+                set -e
+                p='firewall-cmd --permanent --policy=nocamera'
+                firewall-cmd --permanent --new-policy=nocamera; $p --add-ingress-zone=ANY; $p --add-egress-zone=ANY
+                $p --add-rich-rule='rule family=ipv4 destination address=%s reject'
+                """.formatted(CAMERA)).orThrow();
 
         claimInSpiteOfWarnings();
 
@@ -78,6 +85,7 @@ class OrdinaryGatewaysIT extends GatewayLab {
         await(WARNING_ENDS, () -> assertThat(warnings()).isEqualTo("[]"));
         assertThat(alpha.host().run("iperf3", "-c", office.overlay(false), "-n", "1", "--connect-timeout", "2000")
                 .status()).as("a service of the gateway").isNotZero();
+        assertThat(alpha.ping(CAMERA).status()).as("what the operator has blocked").isNotZero();
     }
 
     /** The container of meshd has the nft of Debian 13, and shares the network of a host that may be older. */

@@ -163,7 +163,8 @@ class WgQuickIT {
 
         assertSucceeds(gate.host().run("ping", "-c", "15", "-i", "0.3", BEHIND_VPN));
 
-        assertThat(a.json("status").get("warnings").toString()).doesNotContain("peers cannot reach");
+        assertThat(a.json("status").get("warnings").toString()).doesNotContain("peers cannot reach",
+                "between peers and");
     }
 
     @Test

@@ -32,6 +32,8 @@ public final class DropMeter {
 
     private final Deque<Sample> samples = new ArrayDeque<>();
     private final Map<Integer, Finding> findings = new TreeMap<>();
+    /** When some packets of each kind have last left. */
+    private final Map<Integer, Finding> left = new TreeMap<>();
     private final Set<Integer> passed = new HashSet<>();
 
     /**
@@ -42,37 +44,42 @@ public final class DropMeter {
      */
     public record Kind(@Nullable String before, String routed) {}
 
-    private record Sample(long atNanos, Map<String, Long> counters) {
+    private record Sample(long atNanos, Map<String, Long> counters, int generation) {
         long of(String prefix, int kind) {
             return counters.getOrDefault(prefix + kind, 0L);
         }
     }
 
-    private record Finding(long atNanos, int generation) {}
+    private record Finding(long atNanos, int generation) {
+        boolean isOutdated(Sample now) {
+            return generation != now.generation || now.atNanos - atNanos > KEPT_NANOS;
+        }
+    }
 
     /** Returns the table that counts these kinds. Other methods name a kind by its place in this list. */
     public static Firewall.Table table(String name, List<Kind> kinds) {
         StringBuilder counters = new StringBuilder();
         List<String> arrived = new ArrayList<>();
         List<String> routed = new ArrayList<>();
-        List<String> left = new ArrayList<>();
+        List<String> leaving = new ArrayList<>();
         for (int i = 0; i < kinds.size(); i++) {
             Kind kind = kinds.get(i);
             counters.append("counter in%1$d {}\ncounter out%1$d {}\n".formatted(i));
             (kind.before == null ? routed : arrived)
                     .add(Objects.requireNonNullElse(kind.before, kind.routed) + " counter name in" + i);
-            left.add(kind.routed + " counter name out" + i);
+            leaving.add(kind.routed + " counter name out" + i);
         }
         return new Firewall.Table("inet", name,
                 counters + Firewall.chain("arrived", "filter hook prerouting priority " + FIRST, arrived)
                         + Firewall.chain("routed", "filter hook forward priority " + FIRST, routed)
-                        + Firewall.chain("left", "filter hook postrouting priority " + LAST, left));
+                        + Firewall.chain("left", "filter hook postrouting priority " + LAST, leaving));
     }
 
     /** Forgets everything, because the table counts other kinds now. */
     public void reset() {
         samples.clear();
         findings.clear();
+        left.clear();
         passed.clear();
     }
 
@@ -82,7 +89,7 @@ public final class DropMeter {
      * @param generation a number that changes with any rule of the host
      */
     public void sample(long nowNanos, Map<String, Long> counters, int generation) {
-        Sample now = new Sample(nowNanos, counters);
+        Sample now = new Sample(nowNanos, counters, generation);
         Sample last = samples.peekLast();
         if (last != null && last.counters.entrySet().stream()
                 .anyMatch(before -> counters.getOrDefault(before.getKey(), 0L) < before.getValue())) {
@@ -93,25 +100,31 @@ public final class DropMeter {
             samples.removeFirst();
         }
         for (int kind = 0; !samples.isEmpty() && kind < counters.size() / 2; kind++) {
-            judge(kind, now, generation);
+            judge(kind, now);
         }
+        left.values().removeIf(finding -> finding.isOutdated(now));
         samples.addLast(now);
     }
 
-    private void judge(int kind, Sample now, int generation) {
+    private void judge(int kind, Sample now) {
         Sample first = samples.getFirst();
+        Sample last = samples.getLast();
+        if (now.of("out", kind) > last.of("out", kind)) {
+            // If a rule has just changed, they may have left before that.
+            left.put(kind, new Finding(now.atNanos, last.generation));
+        }
         long in = now.of("in", kind) - first.of("in", kind);
         long lost = lost(kind, first, now);
         Finding found = findings.get(kind);
         if (lost >= LOST_MIN && lost * NOISE_DIVISOR >= in) {
-            if (lost(kind, samples.getLast(), now) > 0) {
-                findings.put(kind, new Finding(now.atNanos, generation));
+            if (lost(kind, last, now) > 0) {
+                findings.put(kind, new Finding(now.atNanos, now.generation));
             }
             passed.remove(kind);
         } else if (in > lost) {
             findings.remove(kind);
             passed.add(kind);
-        } else if (found != null && (found.generation != generation || now.atNanos - found.atNanos > KEPT_NANOS)) {
+        } else if (found != null && found.isOutdated(now)) {
             findings.remove(kind);
         }
     }
@@ -123,6 +136,11 @@ public final class DropMeter {
     /** Whether packets of this kind come in and do not leave. */
     public boolean isDropped(int kind) {
         return findings.containsKey(kind);
+    }
+
+    /** The same, unless others of the kind have lately left under the same rules, as beside a list of blocked addresses. */
+    public boolean areAllDropped(int kind) {
+        return isDropped(kind) && !left.containsKey(kind);
     }
 
     /** Whether the last packets of this kind have left. */

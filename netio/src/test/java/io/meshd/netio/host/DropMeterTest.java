@@ -37,6 +37,21 @@ final class DropMeterTest {
     }
 
     @Test
+    void blockedAddressDiffersFromANewRuleAgainstAll() {
+        run(3, 5, 5);
+        run(60, 0, 0);
+        run(10, 1, 0);
+        assertThat(meter.isDropped(0)).isTrue();
+        assertThat(meter.areAllDropped(0)).isFalse();
+
+        generation++;
+        run(1, 5, 4);
+        run(10, 1, 0);
+
+        assertThat(meter.areAllDropped(0)).isTrue();
+    }
+
+    @Test
     void findingEndsWithinTenSecondsOfAChangedRule() {
         run(20, 1, 0);
         generation++;

@@ -22,9 +22,11 @@ import org.jspecify.annotations.Nullable;
  * The rules by which other firewalls let forwarded packets of the mesh pass: one in each chain that drops whatever no
  * rule accepts. Each has a comment that names its owner, so that it can be found and removed.
  *
- * <p>A rule that drops just these packets is the operator's will, and stays in force.
+ * <p>A rule that drops just these packets, or some of them, is the operator's will, and stays in force. So each exception
+ * stands right before the rule or policy that it is for.
  */
 public final class FirewallExceptions {
+    private static final String FORWARD = "forward";
     /** Interfaces that no rule names. */
     private static final String ANY_IN = "?in";
     private static final String ANY_OUT = "?out";
@@ -84,7 +86,19 @@ public final class FirewallExceptions {
         public Passage(boolean isV6, String in, String out, @Nullable Prefix to, boolean isReply) {
             this(isV6, in, out, null, to, isReply);
         }
+
+        private boolean isToInternet() {
+            return from == null && to == null && !isReply;
+        }
     }
+
+    /**
+     * What drops packets that must pass.
+     *
+     * @param where  a rule or a policy
+     * @param remedy the command against it, and how to make that permanent
+     */
+    public record Obstacle(String where, String remedy) {}
 
     /** Returns the commands that remove all rules of this owner. */
     public List<List<String>> removals() {
@@ -95,17 +109,21 @@ public final class FirewallExceptions {
     public List<List<String>> additions(List<Passage> wanted) {
         Set<List<String>> commands = new LinkedHashSet<>();
         for (Passage passage : wanted) {
-            for (Stop stop : stops(passage)) {
-                if (isGeneral(stop, passage)) {
-                    commands.add(stop.chain().program() == Program.NFT ? nft(stop, passage) : iptables(stop, passage));
-                }
+            // A rule against the inspected address may leave the rest of its network to the next one.
+            for (Stop stop : rules.stops(FORWARD, packet(passage), one -> isGeneral(one, passage))) {
+                commands.add(stop.chain().program() == Program.NFT ? nft(stop, passage) : iptables(stop, passage));
             }
         }
         return List.copyOf(commands);
     }
 
-    /** Returns what drops some of these packets, and the command against it; null if they all pass. */
-    public @Nullable String obstacle(List<Passage> wanted) {
+    /** Whether no rule is known that drops these packets. */
+    public boolean passes(Passage passage) {
+        return stops(passage).isEmpty();
+    }
+
+    /** Returns what drops some of these packets; null if they all pass. */
+    public @Nullable Obstacle obstacle(List<Passage> wanted) {
         Map<FirewallOpening, List<Stop>> stopped = new LinkedHashMap<>();
         wanted.forEach(passage -> {
             List<Stop> stops = stops(passage);
@@ -117,8 +135,8 @@ public final class FirewallExceptions {
         });
         return stopped.isEmpty()
                 ? null
-                : stopped.values().iterator().next().getFirst().where() + " drops the packets: run as root: "
-                        + FirewallOpening.remedy(stopped, new HostView()::bootFile);
+                : new Obstacle(stopped.values().iterator().next().getFirst().where(),
+                        FirewallOpening.remedy(stopped, new HostView()::bootFile));
     }
 
     private List<FirewallOpening.Flow> flows(List<Passage> wanted) {
@@ -129,7 +147,7 @@ public final class FirewallExceptions {
     }
 
     private List<Stop> stops(Passage passage) {
-        return rules.stops("forward", packet(passage));
+        return rules.stops(FORWARD, packet(passage));
     }
 
     /** The end that a passage leaves open is a peer. */
@@ -146,7 +164,7 @@ public final class FirewallExceptions {
 
     /**
      * Whether packets with other interfaces and addresses are dropped at the same place, or Docker drops all to its
-     * bridge. An unknown address meets no condition, and a stranger's meets those that exclude the host's networks. UDP
+     * bridge. An unknown source meets no condition, and a stranger's meets those that exclude the host's networks. UDP
      * may have a rule of its own, for another kind of rejection.
      */
     private boolean isGeneral(Stop stop, Passage passage) {
@@ -156,10 +174,14 @@ public final class FirewallExceptions {
                                 && (stop.isPolicy() || other.handle() == stop.handle())));
     }
 
-    /** Where the chain of {@code stop} drops an unrelated packet from and to this address. */
-    private Stream<Stop> inChain(Stop stop, Passage passage, String protocol, @Nullable IpAddress address) {
-        return rules.stops("forward", new InspectedPacket(passage.isV6(), ANY_IN, ANY_OUT, protocol, 0, 0,
-                !passage.isReply(), address, address)).stream()
+    /** Where the chain of {@code stop} drops an unrelated packet from this address. */
+    private Stream<Stop> inChain(Stop stop, Passage passage, String protocol, @Nullable IpAddress from) {
+        // Each zone of firewalld has its own last rule, and a LAN may be in any zone.
+        String in = FirewallOpening.isOfFirewalld(stop) && passage.from() != null ? passage.in() : ANY_IN;
+        // The kill switch of another VPN drops what leaves by any other interface than its own.
+        String out = passage.isToInternet() ? InspectedPacket.UNKNOWN : ANY_OUT;
+        return rules.stops(FORWARD,
+                new InspectedPacket(passage.isV6(), in, out, protocol, 0, 0, !passage.isReply(), from, null)).stream()
                 .filter(other -> other.chain().path().equals(stop.chain().path()));
     }
 
@@ -191,7 +213,8 @@ public final class FirewallExceptions {
     private List<String> iptables(Stop stop, Passage passage) {
         List<String> words = new ArrayList<>(List.of(passage.isV6() ? "ip6tables" : "iptables", "-w", "2", "-t",
                 stop.chain().table()));
-        if (FirewallOpening.isOfDocker(stop)) {
+        // Docker's manual suggests a rule against strangers there, which also drops replies from the internet.
+        if (FirewallOpening.isOfDocker(stop) && passage.isReply()) {
             words.addAll(List.of("-I", FirewallOpening.OF_DOCKER));
         } else if (stop.handle() < 0) {
             words.addAll(List.of("-A", stop.chain().name()));

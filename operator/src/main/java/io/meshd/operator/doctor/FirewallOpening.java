@@ -208,7 +208,7 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
         return chain.startsWith("ufw-") || chain.startsWith("ufw6-");
     }
 
-    private static boolean isOfFirewalld(Stop stop) {
+    static boolean isOfFirewalld(Stop stop) {
         return stop.chain().table().equals("firewalld")
                 || stop.seenBy().stream().anyMatch(FIREWALLD_IN_IPTABLES.asMatchPredicate());
     }
@@ -256,7 +256,8 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
      * says {@code prepend}.
      */
     private String ofUfw(Stop stop) {
-        boolean isRuleOfOperator = !stop.isPolicy() && stop.chain().name().contains("-user-");
+        boolean isRuleOfOperator = !stop.isPolicy()
+                && (stop.chain().name().contains("-user-") || stop.seenBy().getLast().contains("-user-"));
         String verb = isRuleOfOperator ? "prepend allow" : "allow";
         if (stop.seenBy().getFirst().equals("FORWARD")) {
             return "ufw route " + verb + " in on " + in + " out on " + out;
@@ -282,10 +283,11 @@ record FirewallOpening(String in, String out, String protocol, int dport, int sp
         if (!flows.isEmpty()) {
             // Another zone for the interface would also change which services of this host peers reach.
             // A policy applies only to zones in use, so interfaces without one get the default zone, which they had.
+            // The last priority leaves the operator's own policies in force.
             return "for i in " + Stream.of(in, out).distinct().sorted().collect(Collectors.joining(" "))
                     + "; do firewall-cmd --get-zone-of-interface=$i || firewall-cmd --permanent --add-interface=$i; done; "
                     + "(firewall-cmd --permanent --info-policy=meshd || firewall-cmd --permanent --new-policy=meshd)"
-                    + Stream.of(" --add-ingress-zone=ANY", " --add-egress-zone=ANY",
+                    + Stream.of(" --set-priority=32767", " --add-ingress-zone=ANY", " --add-egress-zone=ANY",
                             flows.stream().map(Flow::richRule).collect(Collectors.joining()))
                             .map(change -> " && firewall-cmd --permanent --policy=meshd" + change)
                             .collect(Collectors.joining())

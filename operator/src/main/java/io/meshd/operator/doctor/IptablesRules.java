@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -28,6 +29,8 @@ final class IptablesRules {
     /** A mark without a mask. */
     private static final Pattern MARK = Pattern.compile("0x\\p{XDigit}{1,8}");
     private static final String NOT = "!";
+    private static final Set<String> LOGS = Set.of("LOG", "NFLOG");
+    private static final Set<String> PLAIN_OPTIONS = Set.of("-p", "-m", "--comment");
 
     private IptablesRules() {}
 
@@ -52,7 +55,7 @@ final class IptablesRules {
                 Chain chain = chains.get(table + " " + words.get(1));
                 if (chain != null) {
                     List<String> rule = words.subList(2, words.size());
-                    chain.rules().add(new Rule(chain.rules().size() + 1, packet -> judge(rule, packet)));
+                    chain.rules().add(new Rule(chain.rules().size() + 1, packet -> judge(rule, packet), isPlain(rule)));
                 }
             }
         }
@@ -66,6 +69,16 @@ final class IptablesRules {
             words.add(matcher.group(1) == null ? matcher.group(2) : matcher.group(1));
         }
         return words;
+    }
+
+    private static boolean isPlain(List<String> rule) {
+        int jump = rule.indexOf("-j");
+        if (jump < 0 || jump + 1 == rule.size()) {
+            return !rule.contains("-g");
+        }
+        String target = rule.get(jump + 1);
+        return LOGS.contains(target) || (verdict(target) == Verdict.Simple.STOP && rule.subList(0, jump).stream()
+                .filter(word -> word.startsWith("-")).allMatch(PLAIN_OPTIONS::contains));
     }
 
     private static @Nullable Verdict judge(List<String> rule, InspectedPacket packet) {
@@ -109,7 +122,7 @@ final class IptablesRules {
     private static @Nullable Boolean holds(String option, String value, InspectedPacket packet) {
         return switch (option) {
             case "-i" -> isInterface(value, packet.in());
-            case "-o" -> isInterface(value, packet.out());
+            case "-o" -> packet.knownOut() == null ? null : Boolean.valueOf(isInterface(value, packet.out()));
             case "-p" -> value.equals(packet.transport());
             // The conditions of a module follow in other options. A comment has no condition, and a limit counts as not
             // reached.

@@ -55,7 +55,8 @@ final class NftRules {
             if (chain != null) {
                 JsonNode expression = rule.path("expr");
                 insertSets(expression, table(rule), sets);
-                chain.rules().add(new Rule(rule.path("handle").asLong(), packet -> judge(expression, packet)));
+                chain.rules().add(new Rule(rule.path("handle").asLong(), packet -> judge(expression, packet),
+                        isPlain(expression)));
             }
         }
         return List.copyOf(chains.values());
@@ -77,6 +78,20 @@ final class NftRules {
                 map.putObject("data").set("set", pairs);
             }
         }
+    }
+
+    private static boolean isPlain(JsonNode expression) {
+        boolean hasCondition = false;
+        for (JsonNode part : expression) {
+            Verdict verdict = verdict(part);
+            if (verdict != null || part.has("vmap") || part.has("xt")) {
+                return verdict == Verdict.Simple.STOP && !hasCondition;
+            }
+            JsonNode left = part.path("match").path("left");
+            hasCondition |= part.has("match") && !left.path("meta").path("key").asText().equals("l4proto")
+                    && !left.path("payload").path("field").asText().equals("protocol");
+        }
+        return true;
     }
 
     private static @Nullable Verdict judge(JsonNode expression, InspectedPacket packet) {
@@ -173,7 +188,7 @@ final class NftRules {
         String field = payload.path("protocol").asText() + " " + payload.path("field").asText();
         return switch (meta.isEmpty() ? field : meta) {
             case "iifname", "iif" -> packet.in();
-            case "oifname", "oif" -> packet.out();
+            case "oifname", "oif" -> packet.knownOut();
             case "pkttype" -> "host";
             case "l4proto" -> packet.transport();
             case "ip protocol" -> packet.isV6() ? null : packet.transport();

@@ -3,13 +3,16 @@ package io.meshd.operator.doctor;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The rules of the host's packet filter. Finds out whether they drop a packet.
  *
- * <p>A rule with a condition that cannot be decided counts as not matching. Limits count as not reached.
+ * <p>A rule with a condition that cannot be decided counts as not matching. Limits count as not reached. For forwarded
+ * packets, a jump to a chain that only logs and drops counts as the rule that drops: an exception inside that chain would
+ * undo all other rules that use it.
  */
 final class Ruleset {
     private static final int DEPTH_MAX = 16;
@@ -55,9 +58,10 @@ final class Ruleset {
     /**
      * One rule.
      *
-     * @param handle identifies the rule for its program; for iptables, the position in the chain, from 1
+     * @param handle  identifies the rule for its program; for iptables, the position in the chain, from 1
+     * @param isPlain whether it only logs or counts, or drops with no other condition than a protocol
      */
-    record Rule(long handle, Judge judge) {}
+    record Rule(long handle, Judge judge, boolean isPlain) {}
 
     /** The conditions and the verdict of a rule. */
     interface Judge {
@@ -143,8 +147,13 @@ final class Ruleset {
      * result contains each chain that drops it.
      */
     List<Stop> stops(String hook, InspectedPacket packet) {
+        return stops(hook, packet, _ -> true);
+    }
+
+    /** Does the same as if there were only those dropping rules and policies that count. */
+    List<Stop> stops(String hook, InspectedPacket packet, Predicate<Stop> counts) {
         return chains.stream().filter(chain -> chain.hook.equals(hook) && chain.sees(packet))
-                .sorted(Comparator.comparingInt(Chain::priority)).map(chain -> new Walk(chain, packet).stop())
+                .sorted(Comparator.comparingInt(Chain::priority)).map(chain -> new Walk(chain, packet, counts).stop())
                 .filter(stop -> stop != null).toList();
     }
 
@@ -152,11 +161,13 @@ final class Ruleset {
     private final class Walk {
         private final Chain base;
         private final InspectedPacket packet;
+        private final Predicate<Stop> counts;
         private final List<String> seenBy = new ArrayList<>();
         /** The rule of the base chain that ended its evaluation before the last rule. */
         private long endedBy = -1;
 
-        Walk(Chain base, InspectedPacket packet) {
+        Walk(Chain base, InspectedPacket packet, Predicate<Stop> counts) {
+            this.counts = counts;
             this.base = base;
             this.packet = packet;
         }
@@ -164,23 +175,27 @@ final class Ruleset {
         @Nullable
         Stop stop() {
             Outcome outcome = through(base, 0);
-            if (outcome == null) {
-                return base.isClosed ? new Stop(base, true, endedBy, seenBy) : null;
+            if (outcome != null) {
+                return outcome.stop;
             }
-            return outcome.stoppedIn == null ? null : new Stop(outcome.stoppedIn, false, outcome.handle, seenBy);
+            Stop byPolicy = new Stop(base, true, endedBy, seenBy);
+            return base.isClosed && counts.test(byPolicy) ? byPolicy : null;
         }
 
         /** Null if the chain does not decide. */
         private @Nullable Outcome through(Chain chain, int depth) {
             seenBy.add(chain.name);
             for (Rule rule : chain.rules) {
-                switch (rule.judge.of(packet)) {
+                switch (verdict(chain, rule)) {
                     case null -> {}
                     case Verdict.Simple.ACCEPT -> {
-                        return new Outcome(null, rule.handle);
+                        return new Outcome(null);
                     }
                     case Verdict.Simple.STOP -> {
-                        return new Outcome(chain, rule.handle);
+                        Stop stop = new Stop(chain, false, rule.handle, seenBy);
+                        if (counts.test(stop)) {
+                            return new Outcome(stop);
+                        }
                     }
                     case Verdict.Simple.RETURN -> {
                         endedBy = depth == 0 ? rule.handle : endedBy;
@@ -201,10 +216,21 @@ final class Ruleset {
             }
             return null;
         }
+
+        private @Nullable Verdict verdict(Chain chain, Rule rule) {
+            Verdict verdict = rule.judge.of(packet);
+            Chain target = verdict instanceof Verdict.Jump jump ? chain(chain, jump.chain) : null;
+            if (target != null && base.hook.equals("forward") && target.rules.stream().allMatch(Rule::isPlain)
+                    && target.rules.stream().anyMatch(one -> one.judge.of(packet) == Verdict.Simple.STOP)) {
+                seenBy.add(target.name);
+                return Verdict.Simple.STOP;
+            }
+            return verdict;
+        }
     }
 
-    /** The decision of a chain: the chain that dropped the packet, or null if it passed, and the rule that decided. */
-    private record Outcome(@Nullable Chain stoppedIn, long handle) {}
+    /** The decision of a chain: where it has dropped the packet, or null if it has accepted it. */
+    private record Outcome(@Nullable Stop stop) {}
 
     private @Nullable Chain chain(Chain from, String name) {
         return chains.stream().filter(chain -> chain.isIn(from) && chain.name.equals(name)).findFirst().orElse(null);

@@ -3,6 +3,7 @@ package io.meshd.operator.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Prefix;
+import io.meshd.operator.doctor.FirewallExceptions.Obstacle;
 import io.meshd.operator.doctor.FirewallExceptions.Passage;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -23,9 +24,9 @@ final class FirewallExceptionsTest {
     }
 
     @Test
-    void dockerGetsRulesInTheChainForOperators() {
+    void dockerGetsRulesBehindThoseOfTheOperatorExceptForReplies() {
         assertThat(additions("", Firewalls.DOCKER)).containsExactly(
-                "iptables -w 2 -t filter -I DOCKER-USER -i mesh0 -o lan0 -d 192.168.50.0/24 -m comment --comment "
+                "iptables -w 2 -t filter -A FORWARD -i mesh0 -o lan0 -d 192.168.50.0/24 -m comment --comment "
                         + "meshd-mesh0 -j ACCEPT",
                 "iptables -w 2 -t filter -I DOCKER-USER -i lan0 -o mesh0 -m conntrack --ctstate RELATED,ESTABLISHED "
                         + "-m comment --comment meshd-mesh0 -j ACCEPT");
@@ -54,7 +55,7 @@ final class FirewallExceptionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"-d 192.168.50.0/24", "-d 192.168.0.0/16", "-s 10.99.0.0/16",
-            "-s 10.99.0.0/16 -d 192.168.50.0/24", "-p tcp"})
+            "-s 10.99.0.0/16 -d 192.168.50.0/24", "-p tcp", "! -d 192.168.50.30/32"})
     void ruleAgainstTheirAddressesOrProtocolStaysInForce(String condition) {
         assertThat(additionsBefore(condition + " -j DROP")).isEmpty();
     }
@@ -69,11 +70,18 @@ final class FirewallExceptionsTest {
     }
 
     @Test
+    void blockOfSomeAddressesLeavesTheOthersOpen() {
+        assertThat(additionsBefore("-d 192.168.50.0/25 -j DROP", "-j DROP")).first().asString()
+                .contains("-I FORWARD 2 -i mesh0 -o lan0");
+    }
+
+    @Test
     void theRemedyCoversBothFamilies() {
         String tables = "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -o wg0 -j DROP\nCOMMIT\n";
 
         assertThat(new FirewallExceptions(new FirewallListing("", tables, tables), OWNER, List.of()).obstacle(List.of(
-                new Passage(false, "mesh0", "wg0", null, false), new Passage(true, "mesh0", "wg0", null, false))))
+                new Passage(false, "mesh0", "wg0", null, false), new Passage(true, "mesh0", "wg0", null, false)))
+                .remedy())
                 .contains("iptables -I FORWARD 1 -i mesh0 -o wg0", "ip6tables -I FORWARD 1 -i mesh0 -o wg0");
     }
 
@@ -82,9 +90,9 @@ final class FirewallExceptionsTest {
         String tables = "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -i mesh0 -j DROP\nCOMMIT\n";
 
         assertThat(additions("", tables)).isEmpty();
-        assertThat(new FirewallExceptions(new FirewallListing("", tables, ""), OWNER, List.of()).obstacle(WANTED))
-                .startsWith(
-                        "rule 1 of chain FORWARD of iptables drops the packets: run as root: iptables -I FORWARD 1");
+        Obstacle found = new FirewallExceptions(new FirewallListing("", tables, ""), OWNER, List.of()).obstacle(WANTED);
+        assertThat(found.where()).isEqualTo("rule 1 of chain FORWARD of iptables");
+        assertThat(found.remedy()).startsWith("iptables -I FORWARD 1");
         assertThat(additions("", "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -j REJECT\nCOMMIT\n")).hasSize(2);
     }
 }
