@@ -58,10 +58,13 @@ public final class DhtCheck {
             return;
         }
         tickNanos = nowNanos + TICK_NANOS;
-        if (reader == null && !writer.isLooking() && 2 * writer.written() > writer.nodes().size()) {
+        long tookNanos = nowNanos - begunNanos;
+        // Some nodes never take the value, and a few copies are enough for a peer.
+        boolean isWritten = (!writer.isLooking() && 2 * writer.written() > writer.nodes().size())
+                || (writer.written() > 0 && tookNanos >= TIME_MAX_NANOS / 2);
+        if (reader == null && isWritten) {
             reader = client.open(nowNanos, key, pace, (_, _) -> isReadBack = true);
         }
-        long tookNanos = nowNanos - begunNanos;
         if (isReadBack || tookNanos >= (client.isReached() ? TIME_MAX_NANOS : SILENT_NANOS)) {
             result = new Checked(writer.written(), isReadBack, tookNanos);
             tickNanos = Deadlines.NEVER;

@@ -8,6 +8,7 @@ import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.nat.dht.MutableItem;
+import io.meshd.nat.rendezvous.DhtCheck;
 import io.meshd.node.dht.DhtView;
 import io.meshd.node.sim.DhtHomes.Gate;
 import io.meshd.protocol.invitation.InvitationToken;
@@ -335,6 +336,23 @@ class MeshDhtTest {
             DhtHomes.router(hosts[1]).refuseUdp(false);
             renumber(hosts[1]);
             requireMeeting(homes, "after an outage", hosts[1], hosts[0], MEETING_NANOS);
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void checkReadsBackWhatFewNodesHaveTaken() {
+        run("few-copies", homes -> {
+            SimulatedHost[] hosts = homes(homes, 2);
+            homes.settle(hosts);
+            homes.dht.limitCopies(3);
+
+            hosts[0].turn(node -> node.checkDht(hosts[0].clockNanos()));
+            homes.network.run(DhtCheck.TIME_MAX_NANOS + SECOND);
+
+            DhtCheck.Checked checked = hosts[0].node().inspection().dht(hosts[0].clockNanos()).checked();
+            // Liars may have the few copies.
+            SuccessRate.assertMostly(90, () -> assertThat(checked.isReadBack()).isTrue());
         });
     }
 

@@ -114,6 +114,7 @@ final class SimulatedDht {
     private boolean areBootstrapNodesDead;
     private int mostInAWindow;
     private int lookups;
+    private int copiesMax = Integer.MAX_VALUE;
 
     SimulatedDht(SimulatedNetwork network) {
         this.network = network;
@@ -135,6 +136,11 @@ final class SimulatedDht {
     /** From now on, this node reports the liars' wrong outside address. */
     void misreport(InetAddress node) {
         misreporting.add(node);
+    }
+
+    /** From now on, further nodes refuse an item that so many have. */
+    void limitCopies(int count) {
+        copiesMax = count;
     }
 
     /** From now on, each entry is the dialect of an equal share of the nodes. */
@@ -302,6 +308,10 @@ final class SimulatedDht {
         if (Stream.of(0L, TOKEN_NANOS)
                 .noneMatch(ago -> token(place, writer, network.nowNanos() - ago).equals(arguments.get("token")))) {
             return 203;
+        }
+        if (present == null && copiesMax < items.size()
+                && items.keySet().stream().filter(other -> other.target.equals(place.target)).count() >= copiesMax) {
+            return 202;
         }
         long cas = arguments.get("cas") instanceof Long given ? given : 0;
         boolean comparesWithLastCas = dialect == Dialect.ANACROLIX && place.writer == null;
