@@ -43,6 +43,8 @@ final class OtherFirewalls {
     private List<Way> measured = List.of();
     /** The packets for which other firewalls have rules. */
     private @Nullable List<Passage> opened;
+    /** The commands that have added these rules. */
+    private List<List<String>> added = List.of();
     private int generation;
     private long readNanos;
     private long restedNanos;
@@ -182,9 +184,11 @@ final class OtherFirewalls {
             // First, so that a change in between is noticed next time.
             generation = sets.generation();
             FirewallExceptions present = read(device, peers);
-            if (isAnother || !present.additions(wanted).isEmpty()) {
+            if (isAnother || !present.additions(wanted).isEmpty()
+                    || (!added.isEmpty() && !present.needed(wanted).equals(added))) {
                 present.removals().forEach(OtherFirewalls::run);
-                read(device, peers).additions(wanted).forEach(OtherFirewalls::run);
+                added = read(device, peers).needed(wanted);
+                added.forEach(OtherFirewalls::run);
                 generation = sets.generation();
                 present = read(device, peers);
             }

@@ -78,6 +78,24 @@ class GatewayBlocksIT extends GatewayLab {
     }
 
     @Test
+    void exceptionsEndWithTheRuleThatTheyWereFor() throws IOException {
+        firewall("docker");
+        shell("iptables -I DOCKER-USER -d " + CAMERA + " -j DROP; iptables -I FORWARD ! -o wg0 -j REJECT").orThrow();
+        connect();
+        addCamera();
+        claim(LAN);
+        await(SOON, this::state, () -> assertSucceeds(alpha.ping(PRINTER)));
+
+        shell("iptables -D FORWARD ! -o wg0 -j REJECT").orThrow();
+
+        await(SOON, this::state, () -> {
+            assertThat(alpha.ping(CAMERA).status()).isNotZero();
+            assertSucceeds(alpha.ping(PRINTER));
+            assertThat(alpha.ping(CAMERA).status()).isNotZero();
+        });
+    }
+
+    @Test
     void lanInAnotherZoneOfFirewalldBeginsConnections() throws IOException {
         firewall("firewalld");
         connect();

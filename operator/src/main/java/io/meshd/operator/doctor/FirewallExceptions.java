@@ -117,6 +117,14 @@ public final class FirewallExceptions {
         return List.copyOf(commands);
     }
 
+    /**
+     * Returns the commands that would add all rules of this owner anew. They change when the rule that an exception was for
+     * moves or ends. That exception might then stand before a block.
+     */
+    public List<List<String>> needed(List<Passage> wanted) {
+        return new FirewallExceptions(listing.without(owner), owner, peers).additions(wanted);
+    }
+
     /** Whether no rule is known that drops these packets. */
     public boolean passes(Passage passage) {
         return stops(passage).isEmpty();

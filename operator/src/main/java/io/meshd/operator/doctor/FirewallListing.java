@@ -3,10 +3,13 @@ package io.meshd.operator.doctor;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The rules of the packet filter as programs print them.
@@ -20,6 +23,30 @@ record FirewallListing(String nft, String tables, String tables6) {
 
     Ruleset rules() {
         return Ruleset.parse(nft, tables, tables6);
+    }
+
+    /** Returns the same rules without those that have this comment. */
+    FirewallListing without(String comment) {
+        String others = nft;
+        try {
+            JsonNode all = JSON.readTree(nft);
+            if (all.path("nftables") instanceof ArrayNode objects) {
+                objects.removeIf(one -> one.path("rule").path("comment").asText().equals(comment));
+                others = all.toString();
+            }
+        } catch (JsonProcessingException _) {
+            // nft is missing, and so are such rules.
+        }
+        return new FirewallListing(others, without(tables, comment), without(tables6, comment));
+    }
+
+    private static String without(String text, String comment) {
+        return text.lines().filter(line -> !hasComment(line, comment)).collect(Collectors.joining("\n"));
+    }
+
+    private static boolean hasComment(String line, String comment) {
+        return line.startsWith("-A ") && line.contains(comment)
+                && Collections.indexOfSubList(IptablesRules.words(line), List.of("--comment", comment)) >= 0;
     }
 
     /** Returns the commands that remove all rules with this comment. */
@@ -47,14 +74,13 @@ record FirewallListing(String nft, String tables, String tables6) {
         List<List<String>> commands = new ArrayList<>();
         String table = "";
         for (String line : text.lines().toList()) {
-            List<String> words = IptablesRules.words(line);
             if (line.startsWith("*")) {
                 table = line.substring(1).strip();
                 listed.add(family + " " + table);
-            } else if (line.startsWith("-A ") && words.indexOf("--comment") >= 0
-                    && words.get(Math.min(words.size() - 1, words.indexOf("--comment") + 1)).equals(comment)) {
+            } else if (hasComment(line, comment)) {
                 List<String> command = new ArrayList<>(
                         List.of(family.equals("ip6") ? "ip6tables" : "iptables", "-w", "2", "-t", table, "-D"));
+                List<String> words = IptablesRules.words(line);
                 command.addAll(words.subList(1, words.size()));
                 commands.add(command);
             }

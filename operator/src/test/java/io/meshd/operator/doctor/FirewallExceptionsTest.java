@@ -41,6 +41,8 @@ final class FirewallExceptionsTest {
                 "-A DOCKER-USER -m comment --comment \"of somebody else\" -j RETURN"));
 
         assertThat(additions("", tables)).isEmpty();
+        assertThat(new FirewallExceptions(new FirewallListing("", tables, ""), OWNER, List.of()).needed(WANTED))
+                .map(command -> String.join(" ", command)).isEqualTo(additions("", Firewalls.DOCKER));
         assertThat(new FirewallExceptions(new FirewallListing("", tables, ""), OWNER, List.of()).removals()).hasSize(2)
                 .first().asString().contains("-D, DOCKER-USER, -d, 192.168.50.0/24");
     }
