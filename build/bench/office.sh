@@ -8,7 +8,7 @@ declare -A office_loads=([download]='-R -b 5M' [upload]='-b 5M' [full-download]=
     [line]=-R)
 declare -A office_titles=([download]='downloads of 5 Mbit/s' [upload]='uploads of 5 Mbit/s'
     [full-download]='downloads at full speed' [full-upload]='uploads at full speed'
-    [line]='downloads through a line of 100 Mbit/s')
+    [line]='downloads through a link of 100 Mbit/s')
 
 section_office() {
     local load name

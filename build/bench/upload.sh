@@ -23,7 +23,7 @@ section_upload() {
     modem_network rival-unshaped meshd 'shape = false'
     in_turns measure_uploads wireguard meshd fast
     heading 'Ping beside an upload'
-    columns line 'wireguard-go: median / 95 %, ms' Mbit/s 'meshd: median / 95 %, ms' Mbit/s
+    columns link 'wireguard-go: median / 95 %, ms' Mbit/s 'meshd: median / 95 %, ms' Mbit/s
     for line in "${upload_lines[@]}"; do
         row "${upload_titles[$line]}" "$(round_trip_figures "$line-wireguard")" "$(figure "$line-wireguard")" \
             "$(round_trip_figures "$line-meshd")" "$(figure "$line-meshd")"
