@@ -43,8 +43,6 @@ final class OtherFirewalls {
     private List<Way> measured = List.of();
     /** The packets for which other firewalls have rules. */
     private @Nullable List<Passage> opened;
-    /** The commands that have added these rules. */
-    private List<List<String>> added = List.of();
     private int generation;
     private long readNanos;
     private long restedNanos;
@@ -184,15 +182,13 @@ final class OtherFirewalls {
             // First, so that a change in between is noticed next time.
             generation = sets.generation();
             FirewallExceptions present = read(device, peers);
-            if (isAnother || !present.additions(wanted).isEmpty()
-                    || (!added.isEmpty() && !present.needed(wanted).equals(added))) {
+            if (isAnother || !areInPlace(present, wanted)) {
                 present.removals().forEach(OtherFirewalls::run);
-                added = read(device, peers).needed(wanted);
-                added.forEach(OtherFirewalls::run);
+                read(device, peers).additions(wanted).forEach(OtherFirewalls::run);
                 generation = sets.generation();
                 present = read(device, peers);
             }
-            failedRepairs = present.additions(wanted).isEmpty() ? 0 : failedRepairs + 1;
+            failedRepairs = areInPlace(present, wanted) ? 0 : failedRepairs + 1;
             findObstacle(present, plan);
             isHidden = FirewallExceptions.areSomeHidden();
         } catch (IOException e) {
@@ -204,6 +200,10 @@ final class OtherFirewalls {
         // Up to a minute of earlier rest counts. What the operator has asked for must not delay the next repair.
         long savedNanos = Math.min(AGAIN_NANOS, Math.max(0, nowNanos - restedNanos));
         restedNanos = isAnother ? readNanos - AGAIN_NANOS : nowNanos - savedNanos + SHARE * (readNanos - nowNanos);
+    }
+
+    private static boolean areInPlace(FirewallExceptions present, List<Passage> wanted) {
+        return present.additions(wanted).isEmpty() && !present.hasMisplaced(wanted);
     }
 
     private void findObstacle(FirewallExceptions present, GatewayPlan plan) {

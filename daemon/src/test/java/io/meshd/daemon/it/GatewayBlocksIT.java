@@ -21,9 +21,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("nightly")
 class GatewayBlocksIT extends GatewayLab {
     private static final String WEB = "11.22.33.44";
+    private static final String KILL_SWITCH = "! -o wg0 -j REJECT";
 
     static Stream<Arguments> blocks() {
         return Stream.of(Arguments.of("docker", "iptables -I DOCKER-USER -d CAMERA -j DROP"),
+                Arguments.of("docker", "iptables -I DOCKER-USER -s CAMERA -j DROP"),
                 Arguments.of("docker", "iptables -A FORWARD -d CAMERA -j DROP"),
                 Arguments.of("docker", "ufw --force enable; ufw route deny to CAMERA"),
                 Arguments.of("none", """
@@ -77,22 +79,52 @@ class GatewayBlocksIT extends GatewayLab {
         await(SOON, () -> assertSucceeds(alpha.ping(WEB)));
     }
 
-    @Test
-    void exceptionsEndWithTheRuleThatTheyWereFor() throws IOException {
-        firewall("docker");
-        shell("iptables -I DOCKER-USER -d " + CAMERA + " -j DROP; iptables -I FORWARD ! -o wg0 -j REJECT").orThrow();
+    static Stream<Arguments> laterBlocks() {
+        String nft = "nft 'table inet own { chain forward { type filter hook forward priority 0; policy drop; }; }'";
+        return Stream.of(Arguments.of("docker", "", "iptables -A FORWARD -d CAMERA -j DROP"),
+                Arguments.of("docker", "iptables -I FORWARD " + KILL_SWITCH,
+                        "iptables -D FORWARD " + KILL_SWITCH + "; iptables -I DOCKER-USER -d CAMERA -j DROP"),
+                Arguments.of("none", nft, "nft add rule inet own forward ip daddr CAMERA drop"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("laterBlocks")
+    void exceptionsMoveBehindALaterBlockAndThenStay(String firewall, String setup, String block) throws IOException {
+        firewall(firewall);
+        shell(setup).orThrow();
         connect();
         addCamera();
         claim(LAN);
-        await(SOON, this::state, () -> assertSucceeds(alpha.ping(PRINTER)));
+        await(SOON, this::state, () -> assertSucceeds(alpha.ping(CAMERA)));
 
-        shell("iptables -D FORWARD ! -o wg0 -j REJECT").orThrow();
+        shell(block.replace("CAMERA", CAMERA)).orThrow();
 
+        awaitOnlyThePrinter();
+        assertThat(shell("nft add table ip other; timeout 4 nft monitor").out()).doesNotContain("meshd-mesh0");
+    }
+
+    private void awaitOnlyThePrinter() {
         await(SOON, this::state, () -> {
             assertThat(alpha.ping(CAMERA).status()).isNotZero();
             assertSucceeds(alpha.ping(PRINTER));
             assertThat(alpha.ping(CAMERA).status()).isNotZero();
         });
+    }
+
+    @Test
+    void killSwitchBeforeABlockIsObeyedAndNamed() throws IOException {
+        firewall("docker");
+        shell("iptables -I DOCKER-USER -d " + CAMERA + " -j DROP; iptables -I FORWARD " + KILL_SWITCH).orThrow();
+        connect();
+        addCamera();
+        office.meshd("claim", LAN).orThrow();
+        alpha.meshd("approve", "office").orThrow();
+
+        await(SOON, this::state, () -> assertThat(warnings()).contains(LAN + " are dropped by rule", "chain FORWARD"));
+        assertThat(alpha.ping(CAMERA).status()).as(this::state).isNotZero();
+
+        shell("iptables -D FORWARD " + KILL_SWITCH + "; iptables -A FORWARD " + KILL_SWITCH).orThrow();
+        awaitOnlyThePrinter();
     }
 
     @Test

@@ -5,15 +5,18 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TrustedPeer;
-import io.meshd.operator.doctor.Ruleset.Program;
+import io.meshd.operator.doctor.Ruleset.Place;
 import io.meshd.operator.doctor.Ruleset.Stop;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +33,8 @@ public final class FirewallExceptions {
     /** Interfaces that no rule names. */
     private static final String ANY_IN = "?in";
     private static final String ANY_OUT = "?out";
+    /** A port of no service (RFC 6335). */
+    private static final int ANY_PORT = 49_152;
     /** Addresses of no network of the host (RFC 5737, RFC 3849). */
     private static final IpAddress STRANGER_V4 = IpAddress.parse("203.0.113.255").orThrow();
     private static final IpAddress STRANGER_V6 = IpAddress.parse("2001:db8:ffff::").orThrow();
@@ -105,24 +110,57 @@ public final class FirewallExceptions {
         return listing.ownedBy(owner);
     }
 
-    /** Returns the commands that add the missing rules. */
+    /** Returns the commands that add the missing rules. They begin at the end, because each moves the rules behind it. */
     public List<List<String>> additions(List<Passage> wanted) {
-        Set<List<String>> commands = new LinkedHashSet<>();
-        for (Passage passage : wanted) {
-            // A rule against the inspected address may leave the rest of its network to the next one.
-            for (Stop stop : rules.stops(FORWARD, packet(passage), one -> isGeneral(one, passage))) {
-                commands.add(stop.chain().program() == Program.NFT ? nft(stop, passage) : iptables(stop, passage));
-            }
-        }
-        return List.copyOf(commands);
+        return missing(wanted).stream()
+                .sorted(Comparator.comparingLong(ExceptionRule::before).reversed())
+                .map(rule -> rule.command(owner)).toList();
     }
 
     /**
-     * Returns the commands that would add all rules of this owner anew. They change when the rule that an exception was for
-     * moves or ends. That exception might then stand before a block.
+     * Whether a rule of this owner stands elsewhere than it would be added now, and so perhaps before a block. The
+     * operator may have added that later, or removed the rule that the exception was for.
      */
-    public List<List<String>> needed(List<Passage> wanted) {
-        return new FirewallExceptions(listing.without(owner), owner, peers).additions(wanted);
+    public boolean hasMisplaced(List<Passage> wanted) {
+        List<Place> present = new ArrayList<>(rules.placesOf(owner));
+        if (!present.isEmpty()) {
+            new FirewallExceptions(listing.without(owner), owner, peers).missing(wanted)
+                    .forEach(rule -> present.remove(rule.place()));
+        }
+        return !present.isEmpty();
+    }
+
+    private Collection<ExceptionRule> missing(List<Passage> wanted) {
+        // In a table for both families, one rule accepts the replies of both.
+        Map<List<String>, ExceptionRule> byCommand = new LinkedHashMap<>();
+        for (Passage passage : wanted) {
+            // A rule against the inspected address may leave the rest of its network to the next one.
+            for (Stop stop : rules.stops(FORWARD, packet(passage), one -> isGeneral(one, passage))) {
+                ExceptionRule rule = inDockerUser(stop, passage)
+                        .orElse(new ExceptionRule(stop.chain(), stop.handle(), passage));
+                byCommand.put(rule.command(owner), rule);
+            }
+        }
+        return byCommand.values();
+    }
+
+    /**
+     * Docker's manual suggests rules against strangers for this chain, which also drop replies from the internet. So
+     * replies pass before the first rule that may do that.
+     */
+    private Optional<ExceptionRule> inDockerUser(Stop stop, Passage passage) {
+        if (!passage.isReply() || !FirewallOpening.isOfDocker(stop)) {
+            return Optional.empty();
+        }
+        List<InspectedPacket> replies = Stream.of("tcp", "udp").map(protocol -> new InspectedPacket(passage.isV6(),
+                passage.in(), passage.out(), protocol, ANY_PORT, ANY_PORT, false, stranger(passage), peer(passage)))
+                .toList();
+        return rules.tableOf(stop.chain()).filter(chain -> chain.name().equals(FirewallOpening.OF_DOCKER))
+                .flatMap(chain -> chain.rules().stream()
+                        .filter(rule -> replies.stream()
+                                .anyMatch(reply -> !rules.possibleStops(chain, List.of(rule), reply).isEmpty()))
+                        .map(rule -> new ExceptionRule(chain, rule.handle(), passage)))
+                .findFirst();
     }
 
     /** Whether no rule is known that drops these packets. */
@@ -160,14 +198,20 @@ public final class FirewallExceptions {
 
     /** The end that a passage leaves open is a peer. */
     private InspectedPacket packet(Passage passage) {
-        IpAddress peer = passage.isReply()
-                ? null
-                : peers.stream().map(Prefix::address).filter(address -> address.isV6() == passage.isV6()).findFirst()
-                        .orElse(null);
+        IpAddress peer = passage.isReply() ? null : peer(passage);
         Prefix from = passage.from();
         Prefix to = passage.to();
         return new InspectedPacket(passage.isV6(), passage.in(), passage.out(), "tcp", 0, 0, !passage.isReply(),
                 from == null ? peer : from.address(), to != null ? to.address() : from == null ? null : peer);
+    }
+
+    private @Nullable IpAddress peer(Passage passage) {
+        return peers.stream().map(Prefix::address).filter(address -> address.isV6() == passage.isV6()).findFirst()
+                .orElse(null);
+    }
+
+    private static IpAddress stranger(Passage passage) {
+        return passage.isV6() ? STRANGER_V6 : STRANGER_V4;
     }
 
     /**
@@ -176,10 +220,42 @@ public final class FirewallExceptions {
      * may have a rule of its own, for another kind of rejection.
      */
     private boolean isGeneral(Stop stop, Passage passage) {
-        return FirewallOpening.isOfDocker(stop) || Stream.of(null, passage.isV6() ? STRANGER_V6 : STRANGER_V4)
+        if (FirewallOpening.isOfDocker(stop)) {
+            return true;
+        }
+        boolean dropsOthers = Stream.of(null, stranger(passage))
                 .anyMatch(address -> inChain(stop, passage, "udp", address).findAny().isPresent()
                         && inChain(stop, passage, "tcp", address).anyMatch(other -> other.isPolicy() == stop.isPolicy()
                                 && (stop.isPolicy() || other.handle() == stop.handle())));
+        return dropsOthers && (stop.isPolicy() || passage.isReply() || !standsBeforeBlock(stop, passage));
+    }
+
+    /**
+     * Whether the rule has a condition, as a kill switch does, and a later rule may drop some of these packets. An
+     * exception would undo that one too. Later rules that drop all packets do not count.
+     */
+    private boolean standsBeforeBlock(Stop stop, Passage passage) {
+        InspectedPacket any = unknown(passage, "tcp");
+        if (stop.chain().rules().stream()
+                .anyMatch(rule -> rule.handle() == stop.handle() && rule.judge().of(any) != null)) {
+            return false;
+        }
+        Set<Place> general = new HashSet<>(Set.of(stop.place()));
+        List<Stop> _ = rules.stops(FORWARD, unknown(passage, InspectedPacket.UNKNOWN), one -> {
+            general.add(one.place());
+            return false;
+        });
+        return rules.tableOf(stop.chain()).filter(chain -> chain.hook().equals(FORWARD))
+                .flatMap(base -> Stream.of("tcp", "udp", "icmp").flatMap(protocol -> rules
+                        .possibleStops(base, base.rules(),
+                                new InspectedPacket(passage.isV6(), passage.in(), passage.out(), protocol, 0, 0, true))
+                        .stream().map(Stop::place).dropWhile(place -> !place.equals(stop.place()))))
+                .anyMatch(place -> !general.contains(place));
+    }
+
+    private static InspectedPacket unknown(Passage passage, String protocol) {
+        return new InspectedPacket(passage.isV6(), InspectedPacket.UNKNOWN, InspectedPacket.UNKNOWN, protocol, 0, 0,
+                true);
     }
 
     /** Where the chain of {@code stop} drops an unrelated packet from this address. */
@@ -191,55 +267,5 @@ public final class FirewallExceptions {
         return rules.stops(FORWARD,
                 new InspectedPacket(passage.isV6(), in, out, protocol, 0, 0, !passage.isReply(), from, null)).stream()
                 .filter(other -> other.chain().path().equals(stop.chain().path()));
-    }
-
-    private List<String> nft(Stop stop, Passage passage) {
-        List<String> words = new ArrayList<>(List.of("nft", stop.handle() < 0 ? "add" : "insert", "rule",
-                stop.chain().family(), stop.chain().table(), stop.chain().name()));
-        if (stop.handle() >= 0) {
-            words.addAll(List.of("handle", Long.toString(stop.handle())));
-        }
-        words.addAll(List.of("iifname", quoted(passage.in()), "oifname", quoted(passage.out())));
-        String ip = passage.isV6() ? "ip6" : "ip";
-        if (passage.from() != null) {
-            words.addAll(List.of(ip, "saddr", passage.from().toString()));
-        }
-        if (passage.to() != null) {
-            words.addAll(List.of(ip, "daddr", passage.to().toString()));
-        }
-        if (passage.isReply()) {
-            words.addAll(List.of("ct", "state", "established,related"));
-        }
-        words.addAll(List.of("accept", "comment", quoted(owner)));
-        return List.copyOf(words);
-    }
-
-    private static String quoted(String text) {
-        return '"' + text + '"';
-    }
-
-    private List<String> iptables(Stop stop, Passage passage) {
-        List<String> words = new ArrayList<>(List.of(passage.isV6() ? "ip6tables" : "iptables", "-w", "2", "-t",
-                stop.chain().table()));
-        // Docker's manual suggests a rule against strangers there, which also drops replies from the internet.
-        if (FirewallOpening.isOfDocker(stop) && passage.isReply()) {
-            words.addAll(List.of("-I", FirewallOpening.OF_DOCKER));
-        } else if (stop.handle() < 0) {
-            words.addAll(List.of("-A", stop.chain().name()));
-        } else {
-            words.addAll(List.of("-I", stop.chain().name(), Long.toString(stop.handle())));
-        }
-        words.addAll(List.of("-i", passage.in(), "-o", passage.out()));
-        if (passage.from() != null) {
-            words.addAll(List.of("-s", passage.from().toString()));
-        }
-        if (passage.to() != null) {
-            words.addAll(List.of("-d", passage.to().toString()));
-        }
-        if (passage.isReply()) {
-            words.addAll(List.of("-m", "conntrack", "--ctstate", "RELATED,ESTABLISHED"));
-        }
-        words.addAll(List.of("-m", "comment", "--comment", owner, "-j", "ACCEPT"));
-        return List.copyOf(words);
     }
 }

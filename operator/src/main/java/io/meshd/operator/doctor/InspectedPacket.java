@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 record InspectedPacket(boolean isV6, String in, String out, String protocol, int dport, int sport, boolean isNew,
         @Nullable IpAddress from, @Nullable IpAddress to) {
-    /** An outgoing interface that meets no condition, not even a negated one. */
+    /** An interface that meets no condition, not even a negated one. */
     static final String UNKNOWN = "?";
     private static final String ICMP = "icmp";
     private static final String ICMP_V6 = "ipv6-icmp";
@@ -34,6 +34,11 @@ record InspectedPacket(boolean isV6, String in, String out, String protocol, int
     /** A packet from and to any address. */
     InspectedPacket(boolean isV6, String in, String out, String protocol, int dport, int sport, boolean isNew) {
         this(isV6, in, out, protocol, dport, sport, isNew, null);
+    }
+
+    @Nullable
+    String knownIn() {
+        return in.equals(UNKNOWN) ? null : in;
     }
 
     @Nullable

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -54,8 +55,7 @@ final class IptablesRules {
             } else if (line.startsWith("-A ") && words.size() > 2) {
                 Chain chain = chains.get(table + " " + words.get(1));
                 if (chain != null) {
-                    List<String> rule = words.subList(2, words.size());
-                    chain.rules().add(new Rule(chain.rules().size() + 1, packet -> judge(rule, packet), isPlain(rule)));
+                    chain.rules().add(rule(chain.rules().size() + 1, words.subList(2, words.size())));
                 }
             }
         }
@@ -69,6 +69,28 @@ final class IptablesRules {
             words.add(matcher.group(1) == null ? matcher.group(2) : matcher.group(1));
         }
         return words;
+    }
+
+    private static Rule rule(int position, List<String> words) {
+        String target = value(words, "-j");
+        String jump = value(words, "-g");
+        Verdict verdict = !target.isEmpty() ? verdict(target) : jump.isEmpty() ? null : new Verdict.Jump(jump, false);
+        return new Rule(position, packet -> judge(words, packet), packet -> mayMatch(words, packet), verdict,
+                isPlain(words), value(words, "--comment"));
+    }
+
+    /** The word after an option; empty if the rule lacks it. */
+    private static String value(List<String> rule, String option) {
+        int at = rule.indexOf(option);
+        return at < 0 || at + 1 == rule.size() ? "" : rule.get(at + 1);
+    }
+
+    /** Tries each word as an option, because unknown ones can have any number of values. */
+    private static boolean mayMatch(List<String> rule, InspectedPacket packet) {
+        return IntStream.range(0, rule.size() - 1).allMatch(i -> {
+            Boolean holds = holds(rule.get(i), rule.get(i + 1), packet);
+            return holds == null || holds != (i > 0 && rule.get(i - 1).equals(NOT));
+        });
     }
 
     private static boolean isPlain(List<String> rule) {
@@ -121,7 +143,7 @@ final class IptablesRules {
     /** Whether a condition holds; null if this is unknown for the packet. */
     private static @Nullable Boolean holds(String option, String value, InspectedPacket packet) {
         return switch (option) {
-            case "-i" -> isInterface(value, packet.in());
+            case "-i" -> packet.knownIn() == null ? null : Boolean.valueOf(isInterface(value, packet.in()));
             case "-o" -> packet.knownOut() == null ? null : Boolean.valueOf(isInterface(value, packet.out()));
             case "-p" -> value.equals(packet.transport());
             // The conditions of a module follow in other options. A comment has no condition, and a limit counts as not

@@ -56,7 +56,8 @@ final class NftRules {
                 JsonNode expression = rule.path("expr");
                 insertSets(expression, table(rule), sets);
                 chain.rules().add(new Rule(rule.path("handle").asLong(), packet -> judge(expression, packet),
-                        isPlain(expression)));
+                        packet -> mayMatch(expression, packet), verdict(expression.path(expression.size() - 1)),
+                        isPlain(expression), rule.path("comment").asText()));
             }
         }
         return List.copyOf(chains.values());
@@ -92,6 +93,11 @@ final class NftRules {
                     && !left.path("payload").path("field").asText().equals("protocol");
         }
         return true;
+    }
+
+    private static boolean mayMatch(JsonNode expression, InspectedPacket packet) {
+        return expression.valueStream().map(part -> part.path("match"))
+                .allMatch(match -> value(match.path("left"), packet) == null || matches(match, packet));
     }
 
     private static @Nullable Verdict judge(JsonNode expression, InspectedPacket packet) {
@@ -187,7 +193,7 @@ final class NftRules {
         JsonNode payload = left.path("payload");
         String field = payload.path("protocol").asText() + " " + payload.path("field").asText();
         return switch (meta.isEmpty() ? field : meta) {
-            case "iifname", "iif" -> packet.in();
+            case "iifname", "iif" -> packet.knownIn();
             case "oifname", "oif" -> packet.knownOut();
             case "pkttype" -> "host";
             case "l4proto" -> packet.transport();

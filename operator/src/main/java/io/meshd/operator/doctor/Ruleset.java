@@ -1,8 +1,11 @@
 package io.meshd.operator.doctor;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -59,9 +62,12 @@ final class Ruleset {
      * One rule.
      *
      * @param handle  identifies the rule for its program; for iptables, the position in the chain, from 1
+     * @param mayMatch whether a packet meets all conditions that can be decided
+     * @param verdict what it does if a packet meets them; null if it has no verdict, or a map of them
      * @param isPlain whether it only logs or counts, or drops with no other condition than a protocol
      */
-    record Rule(long handle, Judge judge, boolean isPlain) {}
+    record Rule(long handle, Judge judge, Predicate<InspectedPacket> mayMatch, @Nullable Verdict verdict,
+            boolean isPlain, String comment) {}
 
     /** The conditions and the verdict of a rule. */
     interface Judge {
@@ -88,6 +94,9 @@ final class Ruleset {
         record Jump(String chain, boolean comesBack) implements Verdict {}
     }
 
+    /** A rule of the chain with this path; -1 stands for its end. */
+    record Place(String chain, long handle) {}
+
     /**
      * Where a packet is dropped, and where a new rule can accept it before that.
      *
@@ -108,6 +117,10 @@ final class Ruleset {
             others.stream().filter(other -> some.stream().noneMatch(one -> one.chain().isIn(other.chain())))
                     .forEach(all::add);
             return all;
+        }
+
+        Place place() {
+            return new Place(chain.path(), handle);
         }
 
         String where() {
@@ -155,6 +168,65 @@ final class Ruleset {
         return chains.stream().filter(chain -> chain.hook.equals(hook) && chain.sees(packet))
                 .sorted(Comparator.comparingInt(Chain::priority)).map(chain -> new Walk(chain, packet, counts).stop())
                 .filter(stop -> stop != null).toList();
+    }
+
+    /** Returns the chains in the table of this one. */
+    Stream<Chain> tableOf(Chain chain) {
+        return chains.stream().filter(chain::isIn);
+    }
+
+    /**
+     * Returns the rules that may drop a packet if the conditions that cannot be decided hold, in the order of
+     * evaluation. It examines these rules of a chain and the chains that they lead to, as if no rule accepted the packet.
+     */
+    List<Stop> possibleStops(Chain chain, List<Rule> rules, InspectedPacket packet) {
+        List<Stop> found = new ArrayList<>();
+        addPossibleStops(chain, rules, packet, new HashSet<>(), 0, found);
+        return found;
+    }
+
+    private void addPossibleStops(Chain chain, List<Rule> rules, InspectedPacket packet, Set<String> seen, int depth,
+            List<Stop> found) {
+        for (Rule rule : rules) {
+            Verdict verdict = rule.judge.of(packet);
+            if (verdict == null && rule.mayMatch.test(packet)) {
+                verdict = rule.verdict;
+            }
+            Chain target = verdict instanceof Verdict.Jump jump ? chain(chain, jump.chain) : null;
+            if (verdict == Verdict.Simple.STOP || (target != null && onlyDrops(target, packet))) {
+                found.add(new Stop(chain, false, rule.handle, List.of()));
+            } else if (target != null && depth < DEPTH_MAX && seen.add(target.name)) {
+                addPossibleStops(target, target.rules, packet, seen, depth + 1, found);
+            }
+        }
+    }
+
+    private static boolean onlyDrops(Chain chain, InspectedPacket packet) {
+        return chain.rules.stream().allMatch(Rule::isPlain)
+                && chain.rules.stream().anyMatch(rule -> rule.judge.of(packet) == Verdict.Simple.STOP);
+    }
+
+    /**
+     * Returns where the rules with this comment stand: each before the next rule that does not accept. Positions count as
+     * if they were not there.
+     */
+    List<Place> placesOf(String comment) {
+        List<Place> places = new ArrayList<>();
+        for (Chain chain : chains) {
+            int own = 0;
+            int placed = 0;
+            for (Rule rule : chain.rules) {
+                if (rule.comment.equals(comment)) {
+                    own++;
+                } else if (rule.verdict != Verdict.Simple.ACCEPT) {
+                    long handle = chain.program == Program.IPTABLES ? rule.handle - own : rule.handle;
+                    places.addAll(Collections.nCopies(own - placed, new Place(chain.path(), handle)));
+                    placed = own;
+                }
+            }
+            places.addAll(Collections.nCopies(own - placed, new Place(chain.path(), -1)));
+        }
+        return places;
     }
 
     /** Evaluates one base chain for a packet. */
@@ -220,8 +292,7 @@ final class Ruleset {
         private @Nullable Verdict verdict(Chain chain, Rule rule) {
             Verdict verdict = rule.judge.of(packet);
             Chain target = verdict instanceof Verdict.Jump jump ? chain(chain, jump.chain) : null;
-            if (target != null && base.hook.equals("forward") && target.rules.stream().allMatch(Rule::isPlain)
-                    && target.rules.stream().anyMatch(one -> one.judge.of(packet) == Verdict.Simple.STOP)) {
+            if (target != null && base.hook.equals("forward") && onlyDrops(target, packet)) {
                 seenBy.add(target.name);
                 return Verdict.Simple.STOP;
             }

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class FirewallExceptionsTest {
     private static final String OWNER = "meshd-mesh0";
+    private static final String KILL_SWITCH = "! -o wg0 -j REJECT";
     private static final List<Passage> WANTED = List.of(
             new Passage(false, "mesh0", "lan0", Prefix.parse("192.168.50.0/24").orThrow(), false),
             new Passage(false, "lan0", "mesh0", null, true));
@@ -24,12 +25,24 @@ final class FirewallExceptionsTest {
     }
 
     @Test
-    void dockerGetsRulesBehindThoseOfTheOperatorExceptForReplies() {
+    void dockerGetsRulesBehindThoseOfTheOperator() {
         assertThat(additions("", Firewalls.DOCKER)).containsExactly(
                 "iptables -w 2 -t filter -A FORWARD -i mesh0 -o lan0 -d 192.168.50.0/24 -m comment --comment "
                         + "meshd-mesh0 -j ACCEPT",
-                "iptables -w 2 -t filter -I DOCKER-USER -i lan0 -o mesh0 -m conntrack --ctstate RELATED,ESTABLISHED "
+                "iptables -w 2 -t filter -A FORWARD -i lan0 -o mesh0 -m conntrack --ctstate RELATED,ESTABLISHED "
                         + "-m comment --comment meshd-mesh0 -j ACCEPT");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-i lan0 ! -s 192.168.1.1", "-i lan0 -m iprange ! --src-range 192.168.1.1-192.168.1.3",
+            "-i lan0 -p udp"})
+    void repliesPassDockersRuleAgainstStrangersButNotEarlierBlocks(String strangers) {
+        String tables = Firewalls.DOCKER.replace("-A DOCKER-USER -j RETURN",
+                Stream.of("-d 192.168.50.31/32", "-p tcp --dport 22", "-s 192.168.50.32/32", strangers)
+                        .map(rule -> "-A DOCKER-USER " + rule + " -j DROP").collect(Collectors.joining("\n")));
+
+        assertThat(exceptions(tables).additions(WANTED)).map(command -> String.join(" ", command))
+                .anyMatch(command -> command.contains("-I DOCKER-USER 4 -i lan0 -o mesh0"));
     }
 
     @Test
@@ -41,18 +54,60 @@ final class FirewallExceptionsTest {
                 "-A DOCKER-USER -m comment --comment \"of somebody else\" -j RETURN"));
 
         assertThat(additions("", tables)).isEmpty();
-        assertThat(new FirewallExceptions(new FirewallListing("", tables, ""), OWNER, List.of()).needed(WANTED))
-                .map(command -> String.join(" ", command)).isEqualTo(additions("", Firewalls.DOCKER));
+        assertThat(exceptions(tables).hasMisplaced(WANTED)).isTrue();
         assertThat(new FirewallExceptions(new FirewallListing("", tables, ""), OWNER, List.of()).removals()).hasSize(2)
                 .first().asString().contains("-D, DOCKER-USER, -d, 192.168.50.0/24");
     }
 
-    private static List<String> additionsBefore(String... rules) {
-        String tables = Stream.of(rules).map(rule -> "-A FORWARD " + rule + "\n")
-                .collect(Collectors.joining("", "*filter\n:FORWARD ACCEPT [0:0]\n", "COMMIT\n"));
+    private static FirewallExceptions exceptions(String tables) {
         return new FirewallExceptions(new FirewallListing("", tables, ""), OWNER,
-                List.of(Prefix.parse("10.99.0.0/16").orThrow())).additions(WANTED).stream()
-                .map(command -> String.join(" ", command)).toList();
+                List.of(Prefix.parse("10.99.0.0/16").orThrow()));
+    }
+
+    private static FirewallExceptions forward(String policy, String... rules) {
+        return exceptions(Stream.of(rules).map(rule -> "-A FORWARD " + rule + "\n")
+                .collect(Collectors.joining("", "*filter\n:FORWARD " + policy + " [0:0]\n", "COMMIT\n")));
+    }
+
+    private static List<String> additionsBefore(String... rules) {
+        return forward("ACCEPT", rules).additions(WANTED).stream().map(command -> String.join(" ", command)).toList();
+    }
+
+    @Test
+    void exceptionsMoveBehindALaterBlock() {
+        String ours = " -m comment --comment meshd-mesh0 -j ACCEPT";
+        String out = "-d 192.168.50.0/24 -i mesh0 -o lan0" + ours;
+        String back = "-i lan0 -o mesh0 -m conntrack --ctstate RELATED,ESTABLISHED" + ours;
+        String block = "-d 192.168.50.31/32 -j DROP";
+
+        assertThat(forward("DROP", out, back, block).hasMisplaced(WANTED)).isTrue();
+        assertThat(forward("DROP", block, out, back, "-i mesh1 -j ACCEPT").hasMisplaced(WANTED)).isFalse();
+        assertThat(forward("ACCEPT", out, back, block, "-j DROP").hasMisplaced(WANTED)).isTrue();
+        assertThat(forward("ACCEPT", block, out, back, "-j DROP").hasMisplaced(WANTED)).isFalse();
+        assertThat(forward("ACCEPT", out, back, KILL_SWITCH, block).hasMisplaced(WANTED)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-d 192.168.50.31/32", "-s 10.99.0.7/32", "-p udp", "-p tcp --syn --dport 22",
+            "-m set --match-set cameras dst"})
+    void killSwitchGetsNoExceptionThatWouldUndoALaterBlock(String condition) {
+        String block = condition + " -j DROP";
+
+        assertThat(additionsBefore(KILL_SWITCH, block)).noneMatch(command -> command.contains("-i mesh0"));
+        assertThat(additionsBefore("! -i eth1 -j DROP", block)).noneMatch(command -> command.contains("-i mesh0"));
+        assertThat(additionsBefore(block, KILL_SWITCH)).anyMatch(command -> command.contains("-I FORWARD 2 -i mesh0"));
+    }
+
+    @Test
+    void killSwitchBeforeRulesForOtherPacketsGetsExceptions() {
+        assertThat(additionsBefore(KILL_SWITCH, "-o docker0 -j DROP", "-m conntrack --ctstate INVALID -j DROP",
+                "-j REJECT")).hasSize(2).allMatch(command -> command.contains("-I FORWARD 1 "));
+    }
+
+    @Test
+    void laterExceptionsAreAddedFirst() {
+        assertThat(additionsBefore("-m conntrack --ctstate NEW -j DROP", "-s 192.168.50.31/32 -j DROP", "-j DROP"))
+                .map(command -> command.split(" ", -1)[7]).containsExactly("3", "1");
     }
 
     @ParameterizedTest
