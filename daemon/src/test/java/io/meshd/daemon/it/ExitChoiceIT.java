@@ -56,19 +56,19 @@ class ExitChoiceIT {
                 .contains("packets to 11.22.44.0/24 bypass"));
 
         // As wg-quick does it.
-        a.host().run("ip", "rule", "add", "not", "fwmark", "51820", "table", "51820").orThrow();
+        a.host().run("ip", "rule", "add", "not", "fwmark", "51822", "table", "51820").orThrow();
         a.host().run("ip", "route", "add", "default", "via", router, "table", "51820").orThrow();
 
         await(SOON, () -> assertThat(a.json("status").get("warnings").toString())
                 .contains("packets to 0.0.0.0/0 bypass the exit node", "(table 51820)", "11.22.44.0/24 bypass"));
         a.host().run("ip", "route", "flush", "root", "11.22.0.0/16").orThrow();
-        await(SOON, () -> assertThat(a.host().run("ip", "route", "get", "11.22.33.44", "mark", "51820").out())
+        await(SOON, () -> assertThat(a.host().run("ip", "route", "get", "11.22.33.44", "mark", "51822").out())
                 .as("the other VPN's datagrams").contains("via " + router));
         a.host().run("ip", "rule", "del", "table", "51820").orThrow();
         a.host().run("ip", "rule", "add", "to", "11.22.55.0/24", "table", "51820", "protocol", "static").orThrow();
         await(SOON,
                 () -> assertThat(a.json("status").get("warnings").toString()).doesNotContain("bypass the exit node"));
-        await(SOON, () -> assertThat(a.host().run("ip", "rule").out()).doesNotContain("fwmark 0xca6c"));
+        await(SOON, () -> assertThat(a.host().run("ip", "rule").out()).doesNotContain("fwmark 0xca6e"));
         a.host().run("ip", "rule", "del", "table", "51820").orThrow();
     }
 

@@ -127,10 +127,30 @@ class WgQuickIT {
         assertSucceeds(a.ping(shell(a.host(), "ip route show default | cut -d ' ' -f 3")));
     }
 
+    private static String manualsLines() throws IOException {
+        return Files.readAllLines(Path.of(System.getProperty("meshd.root", ".."), "docs/reference/gateways.md"))
+                .stream().filter(line -> line.matches("(MTU|PostUp|PreDown) = .*")).collect(Collectors.joining("\n"));
+    }
+
+    /** wireguard-go keeps sending on the interface on which an answer came, so even its first datagram must not enter. */
+    @Test
+    void vpnThatStartsLaterSendsNothingIntoTheMesh() throws IOException {
+        useExitNode();
+        a.host().nft("add table ip seen; add chain ip seen out { type filter hook output priority -10; }; "
+                + "add rule ip seen out meta mark 51820 oifname mesh0 counter");
+        a.host().start("ping.log", "ping", "-i", "0.01", world.address());
+
+        for (int i = 0; i < 3; i++) {
+            startVpn(manualsLines());
+            await(SOON, () -> assertSucceeds(a.ping(world.address())));
+            assertThat(shell(a.host(), "nft list table ip seen")).contains("counter packets 0 ");
+            stopVpn();
+        }
+    }
+
     @Test
     void theManualsLinesPutTheExitNodeInsideTheVpn() throws IOException {
-        String hooks = Files.readAllLines(Path.of(System.getProperty("meshd.root", ".."), "docs/reference/gateways.md"))
-                .stream().filter(line -> line.matches("(MTU|PostUp|PreDown) = .*")).collect(Collectors.joining("\n"));
+        String hooks = manualsLines();
         useExitNode();
         world.nft("add table ip only; add chain ip only in { type filter hook input priority 0; }; "
                 + "add rule ip only in ip saddr != " + gate.host().address() + " drop");

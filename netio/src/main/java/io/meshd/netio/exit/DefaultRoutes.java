@@ -54,6 +54,8 @@ public final class DefaultRoutes {
     public static final int TABLE = RoutingRule.OWN_PRIORITY;
     /** The table of older versions, in which wg-quick(8) can have a default route by now. */
     static final int OLDER_TABLE = 51_821;
+    /** The mark that wg-quick(8) gives the datagrams of the first VPN that takes all packets. */
+    private static final int WG_QUICK_MARK = 51_820;
     /** The interface to which {@code packaging/close-internet} leads all packets until a daemon runs. */
     static final String BOOT_INTERFACE = "meshd-closed";
 
@@ -252,11 +254,14 @@ public final class DefaultRoutes {
     /**
      * The rules for the datagrams of VPNs that take all packets without their mark, as wg-quick(8) does. They take the
      * mesh's datagrams too, so each tunnel would carry the other. Their server may be of either family.
+     *
+     * <p>The rule for wg-quick's usual mark is always there. wireguard-go keeps sending on the interface on which the last
+     * answer came, so a handshake through the mesh, just before the rule was added, would start that loop.
      */
     static List<RoutingRule> ofOtherVpns(boolean isV6, List<RoutingRule> present) {
-        return present.stream()
+        return Stream.concat(Stream.of(WG_QUICK_MARK), present.stream()
                 .filter(rule -> rule.inverted() && rule.mask() == -1 && rule.mark() != 0 && !rule.isOwn())
-                .map(RoutingRule::mark).distinct().limit(SOURCES_MAX)
+                .map(RoutingRule::mark)).distinct().limit(SOURCES_MAX)
                 .map(mark -> RoutingRule.skipMarked(isV6, mark, END).at(SOURCES)).toList();
     }
 
