@@ -7,12 +7,12 @@ import io.meshd.netio.host.Firewall;
 import io.meshd.netio.host.HostProgram;
 import io.meshd.netio.netlink.NftSets;
 import io.meshd.operator.doctor.FirewallExceptions;
-import io.meshd.operator.doctor.FirewallExceptions.Obstacle;
 import io.meshd.operator.doctor.FirewallExceptions.Passage;
 import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
@@ -51,8 +51,10 @@ final class OtherFirewalls {
     private List<Way> closed = List.of();
     /** Those, or without any, the ways on which the rules drop some packets, as a kill switch does beside its VPN. */
     private List<Way> obstructed = List.of();
-    /** What the rules say against the packets of these; null if nothing. */
-    private @Nullable Obstacle obstacle;
+    /** The command that opens these; null if there are none. */
+    private @Nullable String remedy;
+    /** The first rule that drops packets of each of these. */
+    private Map<Way, String> droppedBy = Map.of();
     /** Whether iptables has rules that this process may not read. */
     private boolean isHidden;
     private boolean wasDropping;
@@ -84,9 +86,10 @@ final class OtherFirewalls {
         List<Way> untried = where(i -> !meter.hasPassed(2 * i));
         List<Way> explained = obstructed.stream()
                 .filter(way -> dropped.contains(way) || (untried.contains(way) && closed.contains(way))).toList();
-        if (obstacle != null && !explained.isEmpty()) {
-            return Warning.of(Warning.Kind.FORWARD_DROPPED, between(explained) + " are dropped by " + obstacle.where(),
-                    "if that is not intended, run as root: " + obstacle.remedy());
+        if (remedy != null && !explained.isEmpty()) {
+            return Warning.of(Warning.Kind.FORWARD_DROPPED, between(explained) + " are dropped by "
+                    + explained.stream().map(droppedBy::get).distinct().collect(Collectors.joining(" and ")),
+                    "if that is not intended, run as root: " + remedy);
         }
         List<Way> unexplained = where(i -> meter.areAllDropped(2 * i) || meter.areAllDropped(2 * i + 1));
         if (!unexplained.isEmpty()) {
@@ -213,7 +216,9 @@ final class OtherFirewalls {
         List<Prefix> reached = networks(where(i -> stopped.get(i).stream().allMatch(one -> one.from() != null)));
         closed = measured.stream().filter(way -> !reached.contains(way.network())).toList();
         obstructed = closed.isEmpty() ? where(i -> !stopped.get(i).isEmpty()) : closed;
-        obstacle = present.obstacle(plan.passages(obstructed));
+        remedy = present.remedy(plan.passages(obstructed));
+        droppedBy = obstructed.stream()
+                .collect(Collectors.toMap(way -> way, way -> present.whereDropped(plan.passages(List.of(way)))));
     }
 
     private static FirewallExceptions read(String device, List<Prefix> peers) throws IOException {

@@ -128,6 +128,17 @@ class GatewayBlocksIT extends GatewayLab {
     }
 
     @Test
+    void theWarningNamesTheRuleOfEachFamily() {
+        shell("iptables -I FORWARD -i mesh0 -j REJECT; ip6tables -I FORWARD -i mesh0 -j REJECT").orThrow();
+        connect();
+
+        office.meshd("claim", LAN, LAN6).orThrow();
+
+        await(SOON, this::state, () -> assertThat(warnings()).contains(LAN, LAN6, "rule 1 of chain FORWARD of iptables",
+                "rule 1 of chain FORWARD of ip6tables"));
+    }
+
+    @Test
     void lanInAnotherZoneOfFirewalldBeginsConnections() throws IOException {
         firewall("firewalld");
         connect();

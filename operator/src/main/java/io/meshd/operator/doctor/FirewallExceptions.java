@@ -97,14 +97,6 @@ public final class FirewallExceptions {
         }
     }
 
-    /**
-     * What drops packets that must pass.
-     *
-     * @param where  a rule or a policy
-     * @param remedy the command against it, and how to make that permanent
-     */
-    public record Obstacle(String where, String remedy) {}
-
     /** Returns the commands that remove all rules of this owner. */
     public List<List<String>> removals() {
         return listing.ownedBy(owner);
@@ -168,8 +160,13 @@ public final class FirewallExceptions {
         return stops(passage).isEmpty();
     }
 
-    /** Returns what drops some of these packets; null if they all pass. */
-    public @Nullable Obstacle obstacle(List<Passage> wanted) {
+    /** Names the first rule or policy that drops some of these packets; empty if they all pass. */
+    public String whereDropped(List<Passage> wanted) {
+        return wanted.stream().flatMap(passage -> stops(passage).stream()).map(Stop::where).findFirst().orElse("");
+    }
+
+    /** Returns the command that lets all these packets pass, and how to make that permanent; null if they do. */
+    public @Nullable String remedy(List<Passage> wanted) {
         Map<FirewallOpening, List<Stop>> stopped = new LinkedHashMap<>();
         wanted.forEach(passage -> {
             List<Stop> stops = stops(passage);
@@ -179,10 +176,7 @@ public final class FirewallExceptions {
                         Stop::merged);
             }
         });
-        return stopped.isEmpty()
-                ? null
-                : new Obstacle(stopped.values().iterator().next().getFirst().where(),
-                        FirewallOpening.remedy(stopped, new HostView()::bootFile));
+        return stopped.isEmpty() ? null : FirewallOpening.remedy(stopped, new HostView()::bootFile);
     }
 
     private List<FirewallOpening.Flow> flows(List<Passage> wanted) {

@@ -3,7 +3,6 @@ package io.meshd.operator.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Prefix;
-import io.meshd.operator.doctor.FirewallExceptions.Obstacle;
 import io.meshd.operator.doctor.FirewallExceptions.Passage;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -136,9 +135,8 @@ final class FirewallExceptionsTest {
     void theRemedyCoversBothFamilies() {
         String tables = "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -o wg0 -j DROP\nCOMMIT\n";
 
-        assertThat(new FirewallExceptions(new FirewallListing("", tables, tables), OWNER, List.of()).obstacle(List.of(
-                new Passage(false, "mesh0", "wg0", null, false), new Passage(true, "mesh0", "wg0", null, false)))
-                .remedy())
+        assertThat(new FirewallExceptions(new FirewallListing("", tables, tables), OWNER, List.of()).remedy(List.of(
+                new Passage(false, "mesh0", "wg0", null, false), new Passage(true, "mesh0", "wg0", null, false))))
                 .contains("iptables -I FORWARD 1 -i mesh0 -o wg0", "ip6tables -I FORWARD 1 -i mesh0 -o wg0");
     }
 
@@ -147,9 +145,9 @@ final class FirewallExceptionsTest {
         String tables = "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -i mesh0 -j DROP\nCOMMIT\n";
 
         assertThat(additions("", tables)).isEmpty();
-        Obstacle found = new FirewallExceptions(new FirewallListing("", tables, ""), OWNER, List.of()).obstacle(WANTED);
-        assertThat(found.where()).isEqualTo("rule 1 of chain FORWARD of iptables");
-        assertThat(found.remedy()).startsWith("iptables -I FORWARD 1");
+        FirewallExceptions found = exceptions(tables);
+        assertThat(found.whereDropped(WANTED)).isEqualTo("rule 1 of chain FORWARD of iptables");
+        assertThat(found.remedy(WANTED)).startsWith("iptables -I FORWARD 1");
         assertThat(additions("", "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -j REJECT\nCOMMIT\n")).hasSize(2);
     }
 }
