@@ -85,6 +85,7 @@ class WgQuickIT {
                 PublicKey = %s
                 AllowedIPs = 0.0.0.0/0
                 Endpoint = %s:51820
+                PersistentKeepalive = 25
                 """.formatted(clientKey, hooks, publicKey(serverKey), server.address()));
     }
 
@@ -129,7 +130,8 @@ class WgQuickIT {
 
     private static String manualsLines() throws IOException {
         return Files.readAllLines(Path.of(System.getProperty("meshd.root", ".."), "docs/reference/gateways.md"))
-                .stream().filter(line -> line.matches("(MTU|PostUp|PreDown) = .*")).collect(Collectors.joining("\n"));
+                .stream().filter(line -> line.matches("(MTU|FwMark|PostUp|PreDown) = .*"))
+                .collect(Collectors.joining("\n"));
     }
 
     /** wireguard-go keeps sending on the interface on which an answer came, so even its first datagram must not enter. */
@@ -137,7 +139,7 @@ class WgQuickIT {
     void vpnThatStartsLaterSendsNothingIntoTheMesh() throws IOException {
         useExitNode();
         a.host().nft("add table ip seen; add chain ip seen out { type filter hook output priority -10; }; "
-                + "add rule ip seen out meta mark 51820 oifname mesh0 counter");
+                + "add rule ip seen out udp dport 51820 oifname mesh0 counter");
         a.host().start("ping.log", "ping", "-i", "0.01", world.address());
 
         for (int i = 0; i < 3; i++) {
