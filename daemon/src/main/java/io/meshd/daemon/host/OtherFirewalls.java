@@ -51,7 +51,7 @@ final class OtherFirewalls {
     private List<Way> closed = List.of();
     /** Those, or without any, the ways on which the rules drop some packets, as a kill switch does beside its VPN. */
     private List<Way> obstructed = List.of();
-    /** The command that opens these; null if there are none. */
+    /** The advice that opens these; null if there are none. */
     private @Nullable String remedy;
     /** The first rule that drops packets of each of these. */
     private Map<Way, String> droppedBy = Map.of();
@@ -89,7 +89,7 @@ final class OtherFirewalls {
         if (remedy != null && !explained.isEmpty()) {
             return Warning.of(Warning.Kind.FORWARD_DROPPED, between(explained) + " are dropped by "
                     + explained.stream().map(droppedBy::get).distinct().collect(Collectors.joining(" and ")),
-                    "if that is not intended, run as root: " + remedy);
+                    "if that is not intended, " + remedy);
         }
         List<Way> unexplained = where(i -> meter.areAllDropped(2 * i) || meter.areAllDropped(2 * i + 1));
         if (!unexplained.isEmpty()) {

@@ -26,6 +26,8 @@ class GatewayBlocksIT extends GatewayLab {
     static Stream<Arguments> blocks() {
         return Stream.of(Arguments.of("docker", "iptables -I DOCKER-USER -d CAMERA -j DROP"),
                 Arguments.of("docker", "iptables -I DOCKER-USER -s CAMERA -j DROP"),
+                Arguments.of("docker", "iptables -I DOCKER-USER -s CAMERA -j DROP; "
+                        + "iptables -I DOCKER-USER -i lan0 ! -s " + LAN + " -j DROP"),
                 Arguments.of("docker", "iptables -A FORWARD -d CAMERA -j DROP"),
                 Arguments.of("docker", "ufw --force enable; ufw route deny to CAMERA"),
                 Arguments.of("none", """
@@ -120,10 +122,23 @@ class GatewayBlocksIT extends GatewayLab {
         office.meshd("claim", LAN).orThrow();
         alpha.meshd("approve", "office").orThrow();
 
-        await(SOON, this::state, () -> assertThat(warnings()).contains(LAN + " are dropped by rule", "chain FORWARD"));
+        await(SOON, this::state, () -> assertThat(warnings()).contains(LAN + " are dropped by rule", "move each"));
         assertThat(alpha.ping(CAMERA).status()).as(this::state).isNotZero();
 
         shell("iptables -D FORWARD " + KILL_SWITCH + "; iptables -A FORWARD " + KILL_SWITCH).orThrow();
+        awaitOnlyThePrinter();
+    }
+
+    @Test
+    void repliesPassDockersRuleAgainstStrangers() throws IOException {
+        firewall("docker");
+        shell("iptables -I DOCKER-USER -i lan0 ! -s 192.168.50.99 -j DROP; iptables -I DOCKER-USER -s " + CAMERA
+                + " -j DROP").orThrow();
+        connect();
+        addCamera();
+
+        claim(LAN);
+
         awaitOnlyThePrinter();
     }
 

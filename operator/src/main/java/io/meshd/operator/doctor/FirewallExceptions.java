@@ -138,21 +138,40 @@ public final class FirewallExceptions {
 
     /**
      * Docker's manual suggests rules against strangers for this chain, which also drop replies from the internet. So
-     * replies pass before the first rule that may do that.
+     * replies pass before the first rule that may do that, unless this would undo a later block.
      */
     private Optional<ExceptionRule> inDockerUser(Stop stop, Passage passage) {
-        if (!passage.isReply() || !FirewallOpening.isOfDocker(stop)) {
+        if (!passage.isReply() || !FirewallOpening.isOfDocker(stop) || blocksSourcesLater(stop, passage)) {
             return Optional.empty();
         }
-        List<InspectedPacket> replies = Stream.of("tcp", "udp").map(protocol -> new InspectedPacket(passage.isV6(),
-                passage.in(), passage.out(), protocol, ANY_PORT, ANY_PORT, false, stranger(passage), peer(passage)))
-                .toList();
+        List<InspectedPacket> replies = Stream.of("tcp", "udp")
+                .map(protocol -> reply(passage, protocol, stranger(passage))).toList();
         return rules.tableOf(stop.chain()).filter(chain -> chain.name().equals(FirewallOpening.OF_DOCKER))
                 .flatMap(chain -> chain.rules().stream()
                         .filter(rule -> replies.stream()
                                 .anyMatch(reply -> !rules.possibleStops(chain, List.of(rule), reply).isEmpty()))
                         .map(rule -> new ExceptionRule(chain, rule.handle(), passage)))
                 .findFirst();
+    }
+
+    /** Whether a rule against replies from some addresses follows one against those of strangers. */
+    private boolean blocksSourcesLater(Stop stop, Passage passage) {
+        return Stream.of("tcp", "udp").anyMatch(protocol -> {
+            Set<Place> general = Set.copyOf(possibleStops(stop, reply(passage, protocol, stranger(passage))));
+            return possibleStops(stop, reply(passage, protocol, null)).stream()
+                    .dropWhile(place -> !general.contains(place)).anyMatch(place -> !general.contains(place));
+        });
+    }
+
+    private InspectedPacket reply(Passage passage, String protocol, @Nullable IpAddress from) {
+        return new InspectedPacket(passage.isV6(), passage.in(), passage.out(), protocol, ANY_PORT, ANY_PORT, false,
+                from, peer(passage));
+    }
+
+    /** The rules in the table of {@code stop} that may drop a forwarded packet, in their order. */
+    private List<Place> possibleStops(Stop stop, InspectedPacket packet) {
+        return rules.tableOf(stop.chain()).filter(chain -> chain.hook().equals(FORWARD))
+                .flatMap(base -> rules.possibleStops(base, base.rules(), packet).stream()).map(Stop::place).toList();
     }
 
     /** Whether no rule is known that drops these packets. */
@@ -165,8 +184,13 @@ public final class FirewallExceptions {
         return wanted.stream().flatMap(passage -> stops(passage).stream()).map(Stop::where).findFirst().orElse("");
     }
 
-    /** Returns the command that lets all these packets pass, and how to make that permanent; null if they do. */
+    /** Returns what the operator can do to let all these packets pass; null if they do. */
     public @Nullable String remedy(List<Passage> wanted) {
+        if (wanted.stream().anyMatch(passage -> stops(passage).stream()
+                .anyMatch(stop -> dropsOthers(stop, passage) && standsBeforeBlock(stop, passage)))) {
+            return "move each such rule behind the rules that block some addresses or ports. An exception before it "
+                    + "would undo those blocks";
+        }
         Map<FirewallOpening, List<Stop>> stopped = new LinkedHashMap<>();
         wanted.forEach(passage -> {
             List<Stop> stops = stops(passage);
@@ -176,7 +200,7 @@ public final class FirewallExceptions {
                         Stop::merged);
             }
         });
-        return stopped.isEmpty() ? null : FirewallOpening.remedy(stopped, new HostView()::bootFile);
+        return stopped.isEmpty() ? null : "run as root: " + FirewallOpening.remedy(stopped, new HostView()::bootFile);
     }
 
     private List<FirewallOpening.Flow> flows(List<Passage> wanted) {
@@ -208,20 +232,21 @@ public final class FirewallExceptions {
         return passage.isV6() ? STRANGER_V6 : STRANGER_V4;
     }
 
-    /**
-     * Whether packets with other interfaces and addresses are dropped at the same place, or Docker drops all to its
-     * bridge. An unknown source meets no condition, and a stranger's meets those that exclude the host's networks. UDP
-     * may have a rule of its own, for another kind of rejection.
-     */
+    /** Whether a rule or policy gets an exception. Docker drops all packets to its bridge. */
     private boolean isGeneral(Stop stop, Passage passage) {
-        if (FirewallOpening.isOfDocker(stop)) {
-            return true;
-        }
-        boolean dropsOthers = Stream.of(null, stranger(passage))
+        return FirewallOpening.isOfDocker(stop) || (dropsOthers(stop, passage) && !standsBeforeBlock(stop, passage));
+    }
+
+    /**
+     * Whether packets with other interfaces and addresses are dropped at the same place. An unknown source meets no
+     * condition, and a stranger's meets those that exclude the host's networks. UDP may have a rule of its own, for another
+     * kind of rejection.
+     */
+    private boolean dropsOthers(Stop stop, Passage passage) {
+        return Stream.of(null, stranger(passage))
                 .anyMatch(address -> inChain(stop, passage, "udp", address).findAny().isPresent()
                         && inChain(stop, passage, "tcp", address).anyMatch(other -> other.isPolicy() == stop.isPolicy()
                                 && (stop.isPolicy() || other.handle() == stop.handle())));
-        return dropsOthers && (stop.isPolicy() || passage.isReply() || !standsBeforeBlock(stop, passage));
     }
 
     /**
@@ -230,7 +255,7 @@ public final class FirewallExceptions {
      */
     private boolean standsBeforeBlock(Stop stop, Passage passage) {
         InspectedPacket any = unknown(passage, "tcp");
-        if (stop.chain().rules().stream()
+        if (stop.isPolicy() || passage.isReply() || stop.chain().rules().stream()
                 .anyMatch(rule -> rule.handle() == stop.handle() && rule.judge().of(any) != null)) {
             return false;
         }
@@ -239,11 +264,9 @@ public final class FirewallExceptions {
             general.add(one.place());
             return false;
         });
-        return rules.tableOf(stop.chain()).filter(chain -> chain.hook().equals(FORWARD))
-                .flatMap(base -> Stream.of("tcp", "udp", "icmp").flatMap(protocol -> rules
-                        .possibleStops(base, base.rules(),
-                                new InspectedPacket(passage.isV6(), passage.in(), passage.out(), protocol, 0, 0, true))
-                        .stream().map(Stop::place).dropWhile(place -> !place.equals(stop.place()))))
+        return Stream.of("tcp", "udp", "icmp")
+                .map(protocol -> new InspectedPacket(passage.isV6(), passage.in(), passage.out(), protocol, 0, 0, true))
+                .flatMap(packet -> possibleStops(stop, packet).stream().dropWhile(place -> !place.equals(stop.place())))
                 .anyMatch(place -> !general.contains(place));
     }
 

@@ -155,6 +155,8 @@ final class IptablesRules {
                                 || (state.equals("DNAT") && packet.isRedirected()));
             case "-s" -> isWithin(packet.from(), value);
             case "-d" -> isWithin(packet.to(), value);
+            case "--src-range" -> isBetween(packet.from(), value);
+            case "--dst-range" -> isBetween(packet.to(), value);
             case "--dport", "--dports" -> isPort(value, packet.dport());
             case "--sport", "--sports" -> isPort(value, packet.sport());
             case "--dst-type" -> value.equals(packet.destinationType().toUpperCase(Locale.ROOT));
@@ -178,6 +180,13 @@ final class IptablesRules {
                 ? null
                 : Boolean.valueOf(NftRules.isWithin(address.toString(),
                         network.contains("/") ? network : network + "/" + address.bits()));
+    }
+
+    private static @Nullable Boolean isBetween(@Nullable IpAddress address, String range) {
+        String[] ends = range.split("-", -1);
+        return address == null
+                ? null
+                : Boolean.valueOf(NftRules.isBetween(address.toString(), ends[0], ends[ends.length - 1]));
     }
 
     private static boolean isInterface(String wanted, String name) {

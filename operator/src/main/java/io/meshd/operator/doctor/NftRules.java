@@ -238,7 +238,7 @@ final class NftRules {
     }
 
     /** Whether an address is in a range, which nft makes of networks that are next to each other. */
-    private static boolean isBetween(String address, String first, String last) {
+    static boolean isBetween(String address, String first, String last) {
         IpAddress one = IpAddress.parse(address).orNull();
         IpAddress from = IpAddress.parse(first).orNull();
         IpAddress to = IpAddress.parse(last).orNull();

@@ -44,6 +44,17 @@ final class FirewallExceptionsTest {
                 .anyMatch(command -> command.contains("-I DOCKER-USER 4 -i lan0 -o mesh0"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"DOCKER-USER -s 192.168.50.31/32", "FORWARD -s 192.168.50.31/32",
+            "DOCKER-USER -m iprange --src-range 192.168.50.31-192.168.50.39"})
+    void repliesGetNoExceptionThatWouldUndoALaterBlock(String block) {
+        String tables = Firewalls.DOCKER.replace("-A DOCKER-USER -j RETURN",
+                "-A DOCKER-USER -i lan0 ! -s 192.168.50.0/24 -j DROP\n-A " + block + " -j DROP");
+
+        assertThat(exceptions(tables).additions(WANTED)).map(command -> String.join(" ", command)).hasSize(2)
+                .allMatch(command -> command.contains("-A FORWARD"));
+    }
+
     @Test
     void rulesThatAreThereAreNotAddedButFound() {
         String ours = " -m comment --comment meshd-mesh0 -j ACCEPT";
@@ -94,6 +105,7 @@ final class FirewallExceptionsTest {
 
         assertThat(additionsBefore(KILL_SWITCH, block)).noneMatch(command -> command.contains("-i mesh0"));
         assertThat(additionsBefore("! -i eth1 -j DROP", block)).noneMatch(command -> command.contains("-i mesh0"));
+        assertThat(forward("ACCEPT", KILL_SWITCH, block).remedy(WANTED)).startsWith("move ");
         assertThat(additionsBefore(block, KILL_SWITCH)).anyMatch(command -> command.contains("-I FORWARD 2 -i mesh0"));
     }
 
@@ -147,7 +159,7 @@ final class FirewallExceptionsTest {
         assertThat(additions("", tables)).isEmpty();
         FirewallExceptions found = exceptions(tables);
         assertThat(found.whereDropped(WANTED)).isEqualTo("rule 1 of chain FORWARD of iptables");
-        assertThat(found.remedy(WANTED)).startsWith("iptables -I FORWARD 1");
+        assertThat(found.remedy(WANTED)).startsWith("run as root: iptables -I FORWARD 1");
         assertThat(additions("", "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -j REJECT\nCOMMIT\n")).hasSize(2);
     }
 }
