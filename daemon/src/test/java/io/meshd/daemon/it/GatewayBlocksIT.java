@@ -124,6 +124,7 @@ class GatewayBlocksIT extends GatewayLab {
 
         await(SOON, this::state, () -> assertThat(warnings()).contains(LAN + " are dropped by rule", "move each"));
         assertThat(alpha.ping(CAMERA).status()).as(this::state).isNotZero();
+        assertThat(office.check("forward-filter").get("remedy").asText()).startsWith("move each");
 
         shell("iptables -D FORWARD " + KILL_SWITCH + "; iptables -A FORWARD " + KILL_SWITCH).orThrow();
         awaitOnlyThePrinter();

@@ -273,9 +273,12 @@ final class FirewallChecks {
             findings.pass(Topic.FORWARD_FILTER, "not needed: this host owns no network behind it");
         } else if (!stopped.isEmpty()) {
             Map.Entry<FirewallOpening, List<Stop>> first = stopped.entrySet().iterator().next();
+            String opening = new LaterBlocks(rules).followKillSwitch(stopped)
+                    ? LaterBlocks.REMEDY
+                    : FirewallOpening.remedy(stopped, subject.host()::bootFile);
             findings.fail(Topic.FORWARD_FILTER, "forwarded packets from " + first.getKey().in() + " to "
                     + first.getKey().out() + " are dropped by " + first.getValue().getFirst().where(),
-                    unkept.isEmpty() ? FirewallOpening.remedy(stopped, subject.host()::bootFile) : claim(unkept));
+                    unkept.isEmpty() ? opening : claim(unkept));
         }
     }
 

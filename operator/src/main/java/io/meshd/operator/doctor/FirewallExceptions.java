@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +40,7 @@ public final class FirewallExceptions {
 
     private final FirewallListing listing;
     private final Ruleset rules;
+    private final LaterBlocks later;
     private final String owner;
     private final List<Prefix> peers;
 
@@ -54,6 +54,7 @@ public final class FirewallExceptions {
         this.peers = List.copyOf(peers);
         this.listing = listing;
         this.rules = listing.rules();
+        this.later = new LaterBlocks(rules);
         this.owner = owner;
     }
 
@@ -157,8 +158,8 @@ public final class FirewallExceptions {
     /** Whether a rule against replies from some addresses follows one against those of strangers. */
     private boolean blocksSourcesLater(Stop stop, Passage passage) {
         return Stream.of("tcp", "udp").anyMatch(protocol -> {
-            Set<Place> general = Set.copyOf(possibleStops(stop, reply(passage, protocol, stranger(passage))));
-            return possibleStops(stop, reply(passage, protocol, null)).stream()
+            Set<Place> general = Set.copyOf(later.possibleStops(stop, reply(passage, protocol, stranger(passage))));
+            return later.possibleStops(stop, reply(passage, protocol, null)).stream()
                     .dropWhile(place -> !general.contains(place)).anyMatch(place -> !general.contains(place));
         });
     }
@@ -166,12 +167,6 @@ public final class FirewallExceptions {
     private InspectedPacket reply(Passage passage, String protocol, @Nullable IpAddress from) {
         return new InspectedPacket(passage.isV6(), passage.in(), passage.out(), protocol, ANY_PORT, ANY_PORT, false,
                 from, peer(passage));
-    }
-
-    /** The rules in the table of {@code stop} that may drop a forwarded packet, in their order. */
-    private List<Place> possibleStops(Stop stop, InspectedPacket packet) {
-        return rules.tableOf(stop.chain()).filter(chain -> chain.hook().equals(FORWARD))
-                .flatMap(base -> rules.possibleStops(base, base.rules(), packet).stream()).map(Stop::place).toList();
     }
 
     /** Whether no rule is known that drops these packets. */
@@ -186,11 +181,6 @@ public final class FirewallExceptions {
 
     /** Returns what the operator can do to let all these packets pass; null if they do. */
     public @Nullable String remedy(List<Passage> wanted) {
-        if (wanted.stream().anyMatch(passage -> stops(passage).stream()
-                .anyMatch(stop -> dropsOthers(stop, passage) && standsBeforeBlock(stop, passage)))) {
-            return "move each such rule behind the rules that block some addresses or ports. An exception before it "
-                    + "would undo those blocks";
-        }
         Map<FirewallOpening, List<Stop>> stopped = new LinkedHashMap<>();
         wanted.forEach(passage -> {
             List<Stop> stops = stops(passage);
@@ -200,6 +190,9 @@ public final class FirewallExceptions {
                         Stop::merged);
             }
         });
+        if (later.followKillSwitch(stopped)) {
+            return LaterBlocks.REMEDY;
+        }
         return stopped.isEmpty() ? null : "run as root: " + FirewallOpening.remedy(stopped, new HostView()::bootFile);
     }
 
@@ -234,7 +227,8 @@ public final class FirewallExceptions {
 
     /** Whether a rule or policy gets an exception. Docker drops all packets to its bridge. */
     private boolean isGeneral(Stop stop, Passage passage) {
-        return FirewallOpening.isOfDocker(stop) || (dropsOthers(stop, passage) && !standsBeforeBlock(stop, passage));
+        return FirewallOpening.isOfDocker(stop) || (dropsOthers(stop, passage)
+                && (passage.isReply() || !later.follow(stop, passage.in(), passage.out())));
     }
 
     /**
@@ -247,32 +241,6 @@ public final class FirewallExceptions {
                 .anyMatch(address -> inChain(stop, passage, "udp", address).findAny().isPresent()
                         && inChain(stop, passage, "tcp", address).anyMatch(other -> other.isPolicy() == stop.isPolicy()
                                 && (stop.isPolicy() || other.handle() == stop.handle())));
-    }
-
-    /**
-     * Whether the rule has a condition, as a kill switch does, and a later rule may drop some of these packets. An
-     * exception would undo that one too. Later rules that drop all packets do not count.
-     */
-    private boolean standsBeforeBlock(Stop stop, Passage passage) {
-        InspectedPacket any = unknown(passage, "tcp");
-        if (stop.isPolicy() || passage.isReply() || stop.chain().rules().stream()
-                .anyMatch(rule -> rule.handle() == stop.handle() && rule.judge().of(any) != null)) {
-            return false;
-        }
-        Set<Place> general = new HashSet<>(Set.of(stop.place()));
-        List<Stop> _ = rules.stops(FORWARD, unknown(passage, InspectedPacket.UNKNOWN), one -> {
-            general.add(one.place());
-            return false;
-        });
-        return Stream.of("tcp", "udp", "icmp")
-                .map(protocol -> new InspectedPacket(passage.isV6(), passage.in(), passage.out(), protocol, 0, 0, true))
-                .flatMap(packet -> possibleStops(stop, packet).stream().dropWhile(place -> !place.equals(stop.place())))
-                .anyMatch(place -> !general.contains(place));
-    }
-
-    private static InspectedPacket unknown(Passage passage, String protocol) {
-        return new InspectedPacket(passage.isV6(), InspectedPacket.UNKNOWN, InspectedPacket.UNKNOWN, protocol, 0, 0,
-                true);
     }
 
     /** Where the chain of {@code stop} drops an unrelated packet from this address. */

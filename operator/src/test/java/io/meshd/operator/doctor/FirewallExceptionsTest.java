@@ -110,6 +110,15 @@ final class FirewallExceptionsTest {
     }
 
     @Test
+    void theRemedyForAnExitNodeUndoesNoBlock() {
+        List<Passage> internet = List.of(new Passage(false, "mesh0", "eth0", null, false));
+        String block = "-s 10.99.0.7/32 -o eth0 -j DROP";
+
+        assertThat(forward("ACCEPT", KILL_SWITCH, block).remedy(internet)).startsWith("move ");
+        assertThat(forward("ACCEPT", block, KILL_SWITCH).remedy(internet)).contains("-I FORWARD 2 ");
+    }
+
+    @Test
     void killSwitchBeforeRulesForOtherPacketsGetsExceptions() {
         assertThat(additionsBefore(KILL_SWITCH, "-o docker0 -j DROP", "-m conntrack --ctstate INVALID -j DROP",
                 "-j REJECT")).hasSize(2).allMatch(command -> command.contains("-I FORWARD 1 "));
