@@ -11,8 +11,9 @@ import java.util.stream.Stream;
 /** Finds blocks of forwarded packets that an exception to an earlier rule, such as a kill switch, would undo too. */
 record LaterBlocks(Ruleset rules) {
     /** The advice if {@link #followKillSwitch} holds. */
-    static final String REMEDY = "move each such rule behind the rules that block some addresses or ports. "
-            + "An exception before it would undo those blocks";
+    static final String REMEDY = "move each such rule behind the rules that block some addresses or ports, because an "
+            + "exception before it would undo them. Keep it before rules that accept packets: with Docker, put it "
+            + "behind the blocks in DOCKER-USER";
     private static final String FORWARD = "forward";
     /** An interface that no rule names. */
     private static final String OTHER = "?other";
