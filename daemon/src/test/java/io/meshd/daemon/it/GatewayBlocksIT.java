@@ -126,7 +126,7 @@ class GatewayBlocksIT extends GatewayLab {
         assertThat(alpha.ping(CAMERA).status()).as(this::state).isNotZero();
         assertThat(office.check("forward-filter").get("remedy").asText()).startsWith("move each");
 
-        shell("iptables -D FORWARD " + KILL_SWITCH + "; iptables -A FORWARD " + KILL_SWITCH).orThrow();
+        shell("iptables -D FORWARD " + KILL_SWITCH + "; iptables -I DOCKER-USER 2 " + KILL_SWITCH).orThrow();
         awaitOnlyThePrinter();
     }
 
