@@ -12,6 +12,8 @@ import io.meshd.protocol.time.Deadlines;
 final class QueueDelay {
     /** The least round trip is that of this time and the one before, because routes change. */
     private static final long PERIOD_NANOS = 300_000_000_000L;
+    /** Timestamps of two quiet hosts agree within this. */
+    private static final long SAME_NANOS = 1_500_000L;
     private static final int JITTER_SAMPLES = 16;
     /** A single stall of a host or a radio is no jitter. */
     private static final long JITTER_SAMPLE_NANOS_MAX = 30_000_000L;
@@ -26,6 +28,9 @@ final class QueueDelay {
     private long queueNanos;
     private long loweredNanos;
     private long jitterNanos;
+    /** The round trip when a drain last failed, and the least one since. */
+    private long stuckNanos = Deadlines.NEVER;
+    private long leastSinceStuckNanos = Deadlines.NEVER;
 
     /** Their median ignores a single probe that was late, or has overtaken others. */
     private static final class LastThree {
@@ -79,6 +84,7 @@ final class QueueDelay {
         }
         loweredNanos = baseNanos() == Deadlines.NEVER ? 0 : Math.max(0, baseNanos() - roundTrip.median());
         leastNanos = Math.min(leastNanos, roundTrip.median());
+        leastSinceStuckNanos = Math.min(leastSinceStuckNanos, roundTrip.median());
         long riseNanos = roundTrip.median() - baseNanos();
         queueNanos = oneWayBaseNanos == Long.MIN_VALUE
                 ? riseNanos
@@ -86,6 +92,27 @@ final class QueueDelay {
         oneWayBaseNanos = oneWay.median() - queueNanos;
         jitterNanos += (Math.clamp(oneWay.deviation(), 0, JITTER_SAMPLE_NANOS_MAX) - jitterNanos) / JITTER_SAMPLES;
         return true;
+    }
+
+    /**
+     * Notes that sending less has not removed the queue. The queue of a rival rises and falls. So if the round trip is
+     * the same as at the last such time, and was never less, it is that of a longer route, and becomes the minimum.
+     *
+     * @return whether the route is longer
+     */
+    boolean isStuckAtLongerRoute() {
+        long presentNanos = roundTrip.median();
+        boolean isLonger = stuckNanos != Deadlines.NEVER
+                && Math.max(stuckNanos, presentNanos) - leastSinceStuckNanos < SAME_NANOS + 2 * jitterNanos;
+        if (isLonger) {
+            leastNanos = leastSinceStuckNanos;
+            leastBeforeNanos = Deadlines.NEVER;
+            oneWayBaseNanos = Long.MIN_VALUE;
+            queueNanos = 0;
+        }
+        stuckNanos = isLonger ? Deadlines.NEVER : presentNanos;
+        leastSinceStuckNanos = presentNanos;
+        return isLonger;
     }
 
     long queueNanos() {

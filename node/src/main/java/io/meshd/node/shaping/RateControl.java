@@ -153,7 +153,10 @@ final class RateControl {
         if (phase == Phase.DRAINING) {
             drain(nowNanos, arrival, bytes);
         }
-        if (phase == Phase.DRAINING && hasRival(arrival)) {
+        boolean isStuck = phase == Phase.DRAINING && hasRival(arrival);
+        if (isStuck && delay.isStuckAtLongerRoute()) {
+            enter(Phase.FREE, nowNanos);
+        } else if (isStuck) {
             boolean isEarly = confirmed.hasRisen() && retries++ < EARLY_RETRIES;
             // The reserve of one node would look like a rival to the others.
             variability = isEarly ? confirmed : Variability.UNKNOWN;

@@ -253,12 +253,17 @@ class LineTest {
         assertShaped(host);
     }
 
-    @Test
-    void aLongerRouteCostsLittleAndIsLearned() {
+    @ParameterizedTest
+    @CsvSource({"25, 0", "40, 0", "40, 3", "120, 1"})
+    void aLongerRouteCostsLittleAndIsLearnedWithinAMinute(int moreMillis, int jitterMillis) {
+        uplink.up.jitterNanos = jitterMillis * MILLI;
         Uplink.Host host = uploading(true);
         uplink.run(10);
-        uplink.up.delayNanos += 40 * MILLI;
-        uplink.run(660);
+        uplink.up.delayNanos += moreMillis * MILLI;
+        uplink.run(60);
+        assertThat(host.megabits()).isGreaterThan(8.5);
+        assertThat(host.line.view().state()).isNotEqualTo(LineState.CONTESTED);
+        uplink.run(600);
         assertThat(host.megabits()).isGreaterThan(9.3);
         assertShaped(host);
     }
