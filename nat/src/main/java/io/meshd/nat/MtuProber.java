@@ -97,7 +97,9 @@ final class MtuProber {
         int most = largest(chosen);
         int bytes = chosen.mtu().bytes(most);
         int narrow = bytes < most ? bytes : 0;
-        if (narrow != narrowBytes) {
+        // No answer proves the minimum, so it counts once the path has carried something else.
+        boolean isProven = narrow != PathMtu.BASE_BYTES || chosen.mtu().wasFoundBefore(chosen.heardNanos());
+        if (narrow != narrowBytes && isProven) {
             choice.note(narrow == 0
                     ? "the path in use carries packets of all sizes"
                     : "the path in use carries no packets above " + narrow + " bytes", nowNanos);

@@ -77,6 +77,11 @@ final class PathMtu {
         return isAssumed ? largest : Math.min(low, largest);
     }
 
+    /** Whether the search has ended before this time. A path that is dead loses probes of all sizes. */
+    boolean wasFoundBefore(long nanos) {
+        return foundNanos != Deadlines.NEVER && !isSearching && nanos != Deadlines.NEVER && nanos - foundNanos > 0;
+    }
+
     /** Forgets all results, because the path or the host's own MTU has changed. */
     void reset() {
         trials.clear();
