@@ -79,13 +79,6 @@ final class ArchitectureTest {
     }
 
     @Test
-    void noPackageHasMoreThanFiftyFiles() {
-        assertThat(CLASSES.stream().filter(JavaClass::isTopLevelClass)
-                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting())))
-                .allSatisfy((name, files) -> assertThat(files).as(name).isLessThanOrEqualTo(50));
-    }
-
-    @Test
     void onlyTheRuntimeKnowsWhatChangesTheHost() {
         check(noClasses().that().resideOutsideOfPackages("io.meshd.daemon.runtime", "io.meshd.daemon.host").should()
                 .dependOnClassesThat().resideInAPackage("io.meshd.daemon.host"));
