@@ -19,7 +19,9 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,8 @@ public final class ConfigLoader {
     private static final Pattern QUOTED = Pattern.compile("'[^']{2,}'|\"[^\"]{2,}\"|`[^`]{2,}`");
     /** Matches the name of a setting or table, in the form that all names of meshd have. */
     private static final Pattern SETTING = Pattern.compile("\\s*(\\[{0,2}[a-z][a-z_.]{0,40}\\]{0,2})\\s*(=|$)");
+
+    private static final Pattern TABLE = Pattern.compile("\\s*\\[\\s*([a-z][a-z_.]{0,40})\\s*]");
 
     private final Home home;
     private final @Nullable Path explicit;
@@ -84,7 +88,7 @@ public final class ConfigLoader {
         if (content.length > FILE_MAX_BYTES) {
             throw new ConfigException(List.of(Problem.of(file(), "expected at most " + FILE_MAX_BYTES + " bytes")));
         }
-        return parse(file(), text(file(), content), new ArrayList<>());
+        return parse(file(), text(file(), content), new ArrayList<>(), List.of());
     }
 
     /** Reads the text of a configuration like {@link #load}, to edit it. */
@@ -117,10 +121,11 @@ public final class ConfigLoader {
                 problems.add(Problem.of(file, e));
             }
         }
-        return parse(file, text, problems);
+        return parse(file, text, problems, explicit == null ? NearMisses.beside(home.config()) : List.of());
     }
 
-    private Config parse(@Nullable Path file, String text, List<Problem> problems) throws ConfigException {
+    private Config parse(@Nullable Path file, String text, List<Problem> problems, List<Problem> ignored)
+            throws ConfigException {
         JsonNode document = JsonNodeFactory.instance.objectNode();
         KeyLines lines = KeyLines.scan("");
         try {
@@ -133,6 +138,7 @@ public final class ConfigLoader {
             throw new ConfigException(problems);
         }
         ConfigDraft draft = new ConfigDraft(file, lines);
+        ignored.forEach(draft::warning);
         Config config = new ConfigReader(draft, document, home, overrides, defaultName(document)).read(file);
         problems.addAll(draft.problems());
         if (!problems.isEmpty()) {
@@ -161,6 +167,9 @@ public final class ConfigLoader {
         if (at == null) {
             return new Problem(file, 0, "", what);
         }
+        if (reason.startsWith("Table redefined")) {
+            return twice(file, text, at.getLineNr());
+        }
         // The parser often reports the beginning of the line after the error.
         int line = at.getColumnNr() <= 1 && at.getLineNr() > 1 ? at.getLineNr() - 1 : at.getLineNr();
         String written = text.lines().skip(line - 1L).findFirst().orElse("");
@@ -179,5 +188,21 @@ public final class ConfigLoader {
         return new Problem(file, line, "", correction == null
                 ? what + where
                 : "invalid TOML: " + correction + (correction.contains(TomlLine.EXAMPLE) ? "" : where));
+    }
+
+    /** Names the first table that the text has twice. Pages show settings below the name of their table. */
+    private static Problem twice(@Nullable Path file, String text, int reportedLine) {
+        Map<String, Integer> first = new HashMap<>();
+        List<String> lines = text.lines().toList();
+        for (int line = 1; line <= lines.size(); line++) {
+            Matcher table = TABLE.matcher(lines.get(line - 1));
+            Integer before = table.lookingAt() ? first.putIfAbsent(table.group(1), line) : null;
+            if (before != null) {
+                return new Problem(file, line, "", "invalid TOML: the table [" + table.group(1) + "] begins in line "
+                        + before + " already: move these settings there, and delete this line");
+            }
+        }
+        return new Problem(file, reportedLine, "",
+                "invalid TOML: a table is defined twice: put its settings in one place");
     }
 }

@@ -44,6 +44,10 @@ public final class IdentityStore {
                     : "there is no identity at " + file + ": create one with `meshd identity init`").initCause(e);
         }
         byte[] content = ArgumentFile.read(file, CONTENT_MAX_BYTES);
+        if (content.length == 0) {
+            throw new ConfigException(List.of(Problem.of(file, "the file is empty, so this host's key is lost: run "
+                    + "`meshd restore FILE` with a backup. Without one, delete the file, and join again")));
+        }
         byte[] text = null;
         try {
             text = valid(file, FileText.utf8(content));

@@ -24,6 +24,7 @@ final class TomlLine {
             new Fix("[\\u201c-\\u201f\\u00ab\\u00bb]", "\"", "use straight quotation marks"),
             new Fix("[\\u2018-\\u201b]", "'", "use straight quotation marks"),
             new Fix("\\s(//|;)(?=[^\"']*$)", " #", "a comment begins with #"),
+            new Fix("\"([A-Za-z]:\\\\[^\"']*)\"", "'$1'", "put a path with backslashes in single quotes"),
             new Fix("[;,]\\s*$", "", "nothing may follow the value"),
             new Fix("^(\\s*[\\w.]+)\\s*:\\s*", "$1 = ", "use = before the value, not a colon"),
             new Fix("^(\\s*[\\w.]+)\\s+(?=[\\w\"'\\[])", "$1 = ", "put = before the value"),
