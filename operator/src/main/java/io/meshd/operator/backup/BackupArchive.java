@@ -27,18 +27,22 @@ import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.apache.commons.compress.archivers.tar.TarConstants;
+import org.apache.commons.compress.compressors.bzip2.BZip2CompressorInputStream;
+import org.apache.commons.io.input.CloseShieldInputStream;
 import org.apache.commons.io.input.ProxyInputStream;
 
-/** The format of a backup: a tar file of {@code etc/meshd} and {@code var/lib/meshd}. The checksum of gzip shows damage. */
+/**
+ * The format of a backup: a tar file of {@code etc/meshd} and {@code var/lib/meshd}. The checksum of gzip shows damage.
+ * It is also read after people have packed it anew.
+ */
 public final class BackupArchive {
     /** The library keeps long names and extended headers in memory. */
     private static final int HEADER_BYTES_MAX = 32 << 10;
-    /** Includes the logs that a file of tar may have. */
-    private static final long UNPACKED_BYTES_MAX = 1L << 30;
+    /** A zip file with a tar file of a backup that a browser has compressed again has six. */
+    private static final int LAYERS_MAX = 6;
     /** A tar file ends with two records of zeros (POSIX, ustar). */
     private static final int END_BYTES = 1_024;
     private static final int OTHERS_READ = 0004;
-    private static final Set<String> PARENTS = Set.of("", ".", "etc", "var", "var/lib", BackupPath.ETC, BackupPath.LIB);
 
     private BackupArchive() {}
 
@@ -61,10 +65,10 @@ public final class BackupArchive {
         return bytes.toByteArray();
     }
 
-    /** Reads a backup, or a directory that is laid out as the root file system. */
+    /** Reads a backup, or a directory with the files of a host. */
     public static HostFiles read(Path source) throws IOException {
         if (Files.isDirectory(source)) {
-            return requireAny(HomeReader.ofRoot(source).host, source.toString());
+            return requireAny(RescuedDirectory.read(source), source.toString());
         }
         try (InputStream in = Files.newInputStream(source)) {
             return read(in, source.toString());
@@ -93,130 +97,92 @@ public final class BackupArchive {
     }
 
     private static HostFiles unpack(InputStream in, String name) throws IOException {
-        PushbackInputStream start = new PushbackInputStream(in, 2);
-        byte[] magic = start.readNBytes(2);
-        if (!Arrays.equals(magic, new byte[]{0x1f, (byte) 0x8b})) {
-            throw new FileException(
-                    name + " is not a backup of meshd: it is "
-                            + (magic.length == 0
-                                    ? "empty"
-                                    : "not a gzip file. If it is a plain tar file, compress it with gzip"));
-        }
-        start.unread(magic);
-        try (Limited stream = new Limited(new GZIPInputStream(start))) {
-            try {
-                HostFiles host = entries(stream);
-                stream.drain();
-                return host;
-            } catch (IOException | RuntimeException e) {
-                // Damage can look like any other fault until the checksum is read.
-                stream.drain();
-                throw e;
-            }
+        try {
+            return unpack(in, new UnpackedBytes(), LAYERS_MAX);
         } catch (IOException | RuntimeException e) {
             throw (IOException) new FileException(name + switch (e) {
+                case OtherFormat _ -> " is not a backup of meshd that can be read: " + e.getMessage();
                 case FileException _ -> " cannot be restored: " + e.getMessage();
                 case EOFException _ -> " is truncated: copy it again, or use another backup";
-                case ZipException _ -> " is damaged (" + e.getMessage() + "): copy it again, or use another backup";
-                default -> " is damaged, or not a backup of meshd: " + printable(String.valueOf(e.getMessage()));
+                case ZipException _ -> " is damaged (" + ArchiveEntries.printable(String.valueOf(e.getMessage()))
+                        + "): copy it again, or use another backup";
+                default -> " is damaged, or not a backup of meshd: "
+                        + ArchiveEntries.printable(String.valueOf(e.getMessage()));
             }).initCause(e);
         }
     }
 
-    private static HostFiles entries(Limited stream) throws IOException {
-        HostFiles host = new HostFiles();
+    /** Reads one layer, and all within it. Does not close the stream. */
+    private static HostFiles unpack(InputStream in, UnpackedBytes budget, int layers) throws IOException {
+        if (layers == 0) {
+            throw new FileException("it has too many archives in each other: unpack it first");
+        }
+        PushbackInputStream whole = new PushbackInputStream(CloseShieldInputStream.wrap(in), FileFormat.FIRST_BYTES);
+        byte[] first = whole.readNBytes(FileFormat.FIRST_BYTES);
+        whole.unread(first);
+        ArchiveEntries entries = new ArchiveEntries(inner -> unpack(inner, budget, layers - 1));
+        FileFormat format = FileFormat.of(first);
+        switch (format) {
+            case GZIP, BZIP2 -> {
+                try (InputStream plain = budget.counted(
+                        format == FileFormat.GZIP
+                                ? new GZIPInputStream(whole)
+                                : new BZip2CompressorInputStream(whole))) {
+                    return verified(plain, budget, layers - 1);
+                }
+            }
+            case ZIP -> ZipEntries.read(whole, entries, budget);
+            case TAR -> readTar(budget.counted(whole), entries);
+            default -> throw new OtherFormat(format.refusal);
+        }
+        return entries.files();
+    }
+
+    private static HostFiles verified(InputStream plain, UnpackedBytes budget, int layers) throws IOException {
+        try {
+            HostFiles host = unpack(plain, budget, layers);
+            UnpackedBytes.drain(plain);
+            return host;
+        } catch (IOException | RuntimeException e) {
+            // Damage can look like any other fault until the checksum is read.
+            UnpackedBytes.drain(plain);
+            throw e;
+        }
+    }
+
+    private static void readTar(UnpackedBytes.Counted stream, ArchiveEntries entries) throws IOException {
         TarArchiveInputStream tar = new TarArchiveInputStream(stream, UTF_8.name());
         while (true) {
             long before = stream.allow(HEADER_BYTES_MAX);
             TarArchiveEntry entry = tar.getNextEntry();
-            long headerBytes = stream.allow(UNPACKED_BYTES_MAX) - before;
+            long headerBytes = stream.allowAll() - before;
             if (entry == null && headerBytes >= END_BYTES) {
-                return host;
+                return;
             }
             if (entry == null || !entry.isCheckSumOK() || entry.isSparse()) {
                 throw entry == null && before > 0 ? new EOFException() : new IOException("it has no plain tar header");
             }
-            add(host, entry, tar);
-            long _ = tar.transferTo(OutputStream.nullOutputStream());
+            entries.add(new ArchiveEntries.Entry(entry.getName(), type(entry), entry.getLinkName(), entry.getSize(),
+                    entry.getLastModifiedTime().toInstant(), (entry.getMode() & OTHERS_READ) != 0), tar);
+            UnpackedBytes.drain(tar);
         }
     }
 
-    private static void add(HostFiles host, TarArchiveEntry entry, InputStream content) throws IOException {
-        String name = relative(entry.getName());
-        BackupPath path = BackupPath.parse(name);
-        if (path == null && !PARENTS.contains(name)) {
-            throw new FileException(
-                    "it has the path " + printable(name) + ", which is outside " + BackupPath.ETC + " and "
-                            + BackupPath.LIB);
+    private static ArchiveEntries.Type type(TarArchiveEntry entry) {
+        if (entry.isDirectory() || entry.isLink()) {
+            return entry.isLink() ? ArchiveEntries.Type.HARD_LINK : ArchiveEntries.Type.DIRECTORY;
         }
-        if (entry.isDirectory() || (path != null && path.isLeftOut())) {
-            return;
-        }
-        if (path == null) {
-            throw new FileException(withoutContent(name, entry));
-        }
-        if (!path.isPortable() || host.files.containsKey(path)) {
-            throw new FileException(
-                    "the path " + printable(name) + (path.isPortable() ? " occurs twice" : " is invalid"));
-        }
-        BackupPath original = entry.isLink() ? BackupPath.parse(relative(entry.getLinkName())) : null;
-        SavedFile linked = original == null ? null : host.files.get(original);
-        if (linked != null) {
-            host.add(path, linked);
-        } else if (entry.getLinkFlag() != TarConstants.LF_NORMAL && entry.getLinkFlag() != TarConstants.LF_OLDNORM) {
-            host.addUnread(path, withoutContent(name, entry));
-        } else if (entry.getSize() > SavedFile.BYTES_MAX) {
-            host.addUnread(path, "cannot read " + name + ": " + SavedFile.TOO_LARGE);
-        } else {
-            byte[] bytes = new byte[(int) entry.getSize()];
-            new DataInputStream(content).readFully(bytes);
-            host.add(path, new SavedFile(bytes, entry.getLastModifiedTime().toInstant(),
-                    (entry.getMode() & OTHERS_READ) != 0));
-        }
+        return entry.getLinkFlag() == TarConstants.LF_NORMAL || entry.getLinkFlag() == TarConstants.LF_OLDNORM
+                ? ArchiveEntries.Type.FILE
+                : ArchiveEntries.Type.OTHER;
     }
 
-    private static String withoutContent(String name, TarArchiveEntry entry) {
-        return name
-                + (entry.getLinkName().isEmpty()
-                        ? " is not a regular file"
-                        : " is only a link to " + printable(entry.getLinkName()))
-                + ": unpack the backup into a directory, put the content there, and restore that directory";
-    }
+    /** The bytes are of a format that meshd does not read. */
+    private static final class OtherFormat extends IOException {
+        private static final long serialVersionUID = 1;
 
-    private static String relative(String name) {
-        return name.replaceAll("^\\.?/|/$", "");
-    }
-
-    private static String printable(String text) {
-        return text.replaceAll("\\p{Cc}", "?").replaceFirst("(?s)(.{200}).+", "$1…");
-    }
-
-    /** Fails when more is read than was allowed. */
-    private static final class Limited extends ProxyInputStream {
-        private long position;
-        private long end;
-
-        Limited(InputStream in) {
-            super(in);
-        }
-
-        /** Returns the position. */
-        long allow(long bytes) {
-            end = Math.min(position + bytes, UNPACKED_BYTES_MAX);
-            return position;
-        }
-
-        void drain() throws IOException {
-            end = UNPACKED_BYTES_MAX;
-            long _ = transferTo(OutputStream.nullOutputStream());
-        }
-
-        @Override
-        protected void afterRead(int bytes) throws IOException {
-            position += Math.max(bytes, 0);
-            if (position > end) {
-                throw new FileException("it unpacks to more than a backup of meshd can have");
-            }
+        OtherFormat(String refusal) {
+            super(refusal);
         }
     }
 }

@@ -38,6 +38,9 @@ record BackupPath(String network, boolean isState, String name) implements Compa
     /** Logs, and what describes the machine, a restore on it, or a mesh that it has left. */
     private static final Pattern OF_MACHINE = Pattern.compile("meshd\\.log.*|.*\\.log|routes|forwarding|reserve"
             + "|trusted_roots|restoring.*|replaced|" + LeftMeshes.DIRECTORY);
+    private static final Pattern LITTER = Pattern
+            .compile("\\._.*|\\.DS_Store|__MACOSX|\\.AppleDouble|@eaDir|\\.@__thumb"
+                    + "|#recycle|@Recycle|(?i:Thumbs\\.db|desktop\\.ini)|.*:Zone\\.Identifier|lost\\+found");
     private static final Set<String> ESSENTIAL = Set.of(CONFIG, TRUST, NETWORKS, IDENTITY, DECISIONS,
             "decisions.unsaved", "revoked", "renewed_keys", "invitations.json", "has_rules", "limits");
     /** Leaves room for the name of a temporary file within the 255 bytes of file systems. */
@@ -75,8 +78,13 @@ record BackupPath(String network, boolean isState, String name) implements Compa
 
     /** Whether a backup leaves this file out, and a restore leaves it alone. Hidden files are locks and temporary ones. */
     boolean isLeftOut() {
-        return parts().stream().anyMatch(part -> part.startsWith(".") || part.equals("lost+found"))
+        return parts().stream().anyMatch(part -> part.startsWith(".") || isLitter(part))
                 || (isState && OF_MACHINE.matcher(parts().getFirst()).matches());
+    }
+
+    /** Whether a file or directory is one that file systems, file managers and NAS add beside others. */
+    static boolean isLitter(String name) {
+        return LITTER.matcher(name).matches();
     }
 
     /** Whether the name can be written, and stays inside its directory on Windows too. */

@@ -1,5 +1,6 @@
 package io.meshd.operator.backup;
 
+import io.meshd.config.NearMisses;
 import io.meshd.config.files.FileCopy;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
@@ -28,17 +29,21 @@ final class HomeReader {
         return reader;
     }
 
-    /** Reads all networks of a home, and the files that they name. */
-    static HomeReader of(Home first, Path config) throws IOException {
-        HomeReader reader = first.directory() == null ? ofRoot(Path.of("/")) : new HomeReader();
-        if (first.directory() != null) {
-            reader.network(first, "");
-            for (Path network : FileCopy.list(first.config().resolveSibling(BackupPath.NETWORKS))) {
-                if (NodeName.isValid(network.getFileName().toString()) && Files.isDirectory(network)) {
-                    reader.network(first, network.getFileName().toString());
-                }
+    /** Reads a home in one directory, without the files that its settings name elsewhere. */
+    static HomeReader ofCopy(Home first) throws IOException {
+        HomeReader reader = new HomeReader();
+        reader.network(first, "");
+        for (Path network : FileCopy.list(first.config().resolveSibling(BackupPath.NETWORKS))) {
+            if (NodeName.isValid(network.getFileName().toString()) && Files.isDirectory(network)) {
+                reader.network(first, network.getFileName().toString());
             }
         }
+        return reader;
+    }
+
+    /** Reads all networks of a home, and the files that they name. */
+    static HomeReader of(Home first, Path config) throws IOException {
+        HomeReader reader = first.directory() == null ? ofRoot(Path.of("/")) : ofCopy(first);
         if (!config.equals(first.config())) {
             reader.found.remove(first.config());
             reader.entry(config, BackupPath.config(""));
@@ -64,17 +69,12 @@ final class HomeReader {
             entry(home.identity().resolveSibling(key), BackupPath.state(network, key));
         }
         entry(home.operatorTrust(), new BackupPath(network, false, BackupPath.TRUST));
-        // The package's daemon can change only the files in its own directory.
-        host.trust(network).forEach((path, entry) -> {
-            if (!path.isState() && host.isAdmitted(path, entry)) {
-                host.files.put(BackupPath.state(network, path.name()), host.files.remove(path));
-                String name = BackupPath.TRUST + "/" + entry.pskFile();
-                SavedFile secret = host.files.get(new BackupPath(network, false, name));
-                if (secret != null) {
-                    host.files.put(BackupPath.state(network, name), secret);
-                }
+        for (String miss : NearMisses.of("meshd.toml", Files.exists(home.config()))) {
+            if (Files.isRegularFile(home.config().resolveSibling(miss))) {
+                host.nearMisses.add(home.config().resolveSibling(miss).toString());
             }
-        });
+        }
+        host.moveAdmitted(network);
     }
 
     private void directory(Path folder, String name) throws IOException {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.meshd.config.Config;
 import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigLoader;
+import io.meshd.config.NearMisses;
 import io.meshd.config.Origin;
 import io.meshd.config.Overrides;
 import io.meshd.config.Problem;
@@ -29,6 +30,7 @@ import io.meshd.trust.TrustMemory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -53,6 +55,8 @@ public final class HostFiles {
     final SortedMap<BackupPath, SavedFile> files = new TreeMap<>();
     /** The files whose content is missing, each with a message. */
     final SortedMap<BackupPath, String> unread = new TreeMap<>();
+    /** Those beside the configuration of a home in one directory, which are none of its files. */
+    final List<String> nearMisses = new ArrayList<>();
     private long packedBytes;
     private long historyBytes;
 
@@ -62,6 +66,7 @@ public final class HostFiles {
         HostFiles copy = new HostFiles();
         copy.files.putAll(files);
         copy.unread.putAll(unread);
+        copy.nearMisses.addAll(nearMisses);
         return copy;
     }
 
@@ -108,7 +113,18 @@ public final class HostFiles {
                 throw new FileException(one.getValue());
             }
         }
-        return unread.values().stream().map(message -> "a file is left out: " + message).toList();
+        return Stream.concat(unread.values().stream().map(message -> "a file is left out: " + message),
+                Stream.concat(nearMisses.stream(), nearMisses(BackupPath.config("")))
+                        .map(name -> "meshd does not read " + name + ": if it has this host's settings, they belong in "
+                                + "meshd.toml"))
+                .toList();
+    }
+
+    /** The files that were probably meant to be this one. */
+    private Stream<String> nearMisses(BackupPath right) {
+        return NearMisses.of(right.name(), files.containsKey(right)).stream()
+                .map(name -> new BackupPath(right.network(), right.isState(), name)).filter(files::containsKey)
+                .map(BackupPath::toString);
     }
 
     /** The first network, whose name is empty, and the additional ones that have a configuration. */
@@ -213,6 +229,20 @@ public final class HostFiles {
         return config == null ? List.of() : config.allowedPeers().stream().map(TrustEntry::key).toList();
     }
 
+    /** For the files of a home in one directory. The package's daemon can change only those in its own directory. */
+    void moveAdmitted(String network) {
+        trust(network).forEach((path, entry) -> {
+            if (!path.isState() && isAdmitted(path, entry)) {
+                files.put(BackupPath.state(network, path.name()), files.remove(path));
+                String name = BackupPath.TRUST + "/" + entry.pskFile();
+                SavedFile secret = files.get(new BackupPath(network, false, name));
+                if (secret != null) {
+                    files.put(BackupPath.state(network, name), secret);
+                }
+            }
+        });
+    }
+
     /** Whether the daemon has written this trust file for the administrators. */
     boolean isAdmitted(BackupPath path, AuthorizedKey entry) {
         return described(path, entry).origin() != null;
@@ -300,7 +330,10 @@ public final class HostFiles {
             BackupPath usual = BackupPath.state(network, BackupPath.IDENTITY);
             if (key == null && (network.isEmpty() || named != null || files.containsKey(usual))) {
                 throw new FileException(
-                        "the host's key " + (named == null ? usual : named.value()) + " is missing or damaged");
+                        "the host's key " + (named == null ? usual : named.value()) + " is missing or damaged"
+                                + nearMisses(usual).findFirst()
+                                        .map(name -> ". If " + name + " has it, rename that file")
+                                        .orElse(""));
             }
             // A directory has no checksum, and decisions that are cut off lack the latest removals.
             String decisions = state(network, BackupPath.DECISIONS);

@@ -47,9 +47,9 @@ public final class RestoreCommand implements Command {
     public CommandSpec spec() {
         return CommandSpec.of("restore", "Restore this host from a backup, and start its daemon.")
                 .taking("FILE", 1, 1)
-                .saying("FILE is a file of `meshd backup`, a .tar.gz of /etc/meshd and /var/lib/meshd, or - for standard",
-                        "input. It can also be a directory with etc/meshd and var/lib/meshd, such as the one that a",
-                        "purge of the package leaves.", "",
+                .saying("FILE is a file of `meshd backup`, or - for standard input. It can also be a tar or zip file or a",
+                        "directory with etc/meshd and var/lib/meshd, such as an old disk or what a purge of the package",
+                        "leaves, or with the files of --home.", "",
                         "The command checks the backup first, and keeps a copy of the files that it replaces. It asks",
                         "before it replaces the key of another member. Hosts that were removed since the backup stay",
                         "removed. If the command is interrupted, run it again.", "",
