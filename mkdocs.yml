@@ -63,6 +63,7 @@ nav:
           - docs/guides/rotate-key.md
           - docs/guides/administrators.md
       - Operate:
+          - docs/guides/members.md
           - docs/guides/web-ui.md
           - docs/guides/outages.md
           - docs/monitoring/README.md

@@ -73,10 +73,10 @@ sent() { nft -j list counter inet watch sent | sed 's/.*"packets": \([0-9]*\).*/
 has_sent_nothing() { [ "$(wc -l </run/tried)" -gt 20 ] && [ "$(sent)" = 0 ]; }
 has_sent() { [ "$(sent)" -gt 0 ]; }
 
-# typed CHECK FILE: what `doctor` printed for it there, typed as it stands; behind the comma it only explains.
+# typed CHECK FILE: what `doctor` printed for it there, typed as it stands.
 typed() {
     local line
-    line=$(sed -n "/^[0-9]* *[A-Z]* *$1 /{n;s/^ *do: //;T;s/, .*//;p}" "$2")
+    line=$(sed -n "/^[0-9]* *[A-Z]* *$1 /{n;s/^ *do: //;T;p}" "$2")
     [ -n "$line" ] || fails "no advice for $1: $(cat "$2")"
     step "advice for $1: $line" bash -ec "$line"
 }

@@ -173,6 +173,8 @@ public final class KeySpecs {
     static final KeySpec.One<String> WAKE = one("services.wake",
             ValueType.oneOf(List.of("command", "connection", "never")), "command",
             "What wakes this host: `meshd wake`, also a TCP connection to it, or nothing.");
+    static final KeySpec.One<Boolean> HEALTH = one("services.health", ValueType.flag(), true,
+            "false: do not tell administrators the kinds of this host's warnings.");
 
     static final KeySpec.One<String> SEED_PEER = varying("bootstrap_peers.peer_id",
             ValueType.name("a peer_id or the name of a peer", BootstrapPeer::isPeer), "all trusted keys are tried",
@@ -339,7 +341,7 @@ public final class KeySpecs {
             PREFIXES, FORWARD, MASQUERADE, FIREWALL, FIREWALL_TABLES, EXIT, WG_QUICK_BYPASS,
             INTERFACE, ADDRESS, PREFIX_LEN, ADDRESSES, DERIVE_FROM, MTU, IN_USERSPACE, ENABLED,
             PROXY_PORT, PROXY_ADDRESS, FORWARDED, EXPOSED, ALL_USERS, APP_PORT, APP_LANS,
-            HTTPS, CERTIFICATES, OWN_CERTIFICATE, OWN_KEY, WAKE,
+            HTTPS, CERTIFICATES, OWN_CERTIFICATE, OWN_KEY, WAKE, HEALTH,
             SEED_PEER, SEED_ADDRESS, ALLOWED_NAME,
             ALLOWED_PEER_ID, ALLOWED_PREFIX, ALLOWED_PREFIXES, ALLOWED_AS, ALLOWED_METRIC,
             ALLOWED_ACCEPT, ALLOWED_RELAY, ALLOWED_EXPIRES, ALLOWED_SEED, STRICT,
@@ -371,7 +373,7 @@ public final class KeySpecs {
             case GATEWAY -> "What this host forwards for peers, and its own exit node.";
             case TUN -> "The interface.";
             case USERSPACE -> "How programs use the mesh with tun.userspace.";
-            case SERVICES -> "HTTPS, certificates and Wake-on-LAN.";
+            case SERVICES -> "HTTPS, certificates, Wake-on-LAN, and answers to `meshd members`.";
             case SEEDS -> "Hosts to contact first, one table each.";
             case ALLOWED -> "Trusted peers, one table each. Files in authorized_keys/ do the same, and `meshd trust` "
                     + "writes them.";

@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param certificates the names for which other programs want certificate files
  * @param certificate  the operator's own, or null
+ * @param tellsHealth  whether administrators may ask for the codes of its warnings
  */
 public record ServicesConfig(List<HttpsSite> https, List<String> certificates, @Nullable Path certificate,
-        @Nullable Path key, Wake wake) {
+        @Nullable Path key, Wake wake, boolean tellsHealth) {
 
     /** What wakes this host. */
     public enum Wake {
@@ -36,7 +37,7 @@ public record ServicesConfig(List<HttpsSite> https, List<String> certificates, @
                 section.readList(KeySpecs.CERTIFICATES),
                 section.read(KeySpecs.OWN_CERTIFICATE, List.of()).stream().findFirst().orElse(null),
                 section.read(KeySpecs.OWN_KEY, List.of()).stream().findFirst().orElse(null),
-                Wake.valueOf(section.read(KeySpecs.WAKE).toUpperCase(Locale.ROOT)));
+                Wake.valueOf(section.read(KeySpecs.WAKE).toUpperCase(Locale.ROOT)), section.read(KeySpecs.HEALTH));
         if ((config.certificate == null) != (config.key == null)) {
             section.problem(config.key == null ? "tls_certificate" : "tls_key",
                     "services.tls_certificate and services.tls_key need each other: set both");

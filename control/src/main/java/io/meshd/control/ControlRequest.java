@@ -18,6 +18,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
         ControlRequest.CancelInvitation, ControlRequest.Meet, ControlRequest.RenewKey, ControlRequest.StartNetwork,
         ControlRequest.Why, ControlRequest.DecisionLogs, DecideRequest, HistoryRequest, InviteRequest, LogRequest,
         PingRequest, PlanRequest, PolicyRequest, DeviceRequest, ControlRequest.Wake, ControlRequest.Sites,
+        ControlRequest.Members,
         TakeoverRequest, MoveRequest {
     /** Longest time for a test of the network. */
     Duration LOOK_MAX = Duration.ofSeconds(3);
@@ -57,7 +58,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
             case DeviceRequest device -> device.action() == DeviceRequest.Action.LIST;
             case PolicyRequest policy ->
                 policy.action().compareTo(PolicyRequest.Action.ABOUT) <= 0;
-            case Why _,DecisionLogs _,PingRequest _,LogRequest _,HistoryRequest _,Sites _,Wake _ -> true;
+            case Why _,DecisionLogs _,PingRequest _,LogRequest _,HistoryRequest _,Sites _,Wake _,Members _ -> true;
             // The daemon would read files for a user who may not read them.
             case PlanRequest plan -> plan.config() == null && plan.trust() == null;
             case InviteRequest _,DecideRequest _,CancelInvitation _,Meet _,Admit _,RenewKey _,StartNetwork _ -> false;
@@ -149,6 +150,25 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
         @Override
         public Map<String, Object> arguments() {
             return Map.of("target", target);
+        }
+
+        @Override
+        public Duration ownTime() {
+            return SERVICES_MAX;
+        }
+    }
+
+    /** Asks for the list of members. With {@code health}, an administrator first asks them for their warnings. */
+    record Members(boolean health) implements ControlRequest {
+
+        @Override
+        public String command() {
+            return "members";
+        }
+
+        @Override
+        public Map<String, Object> arguments() {
+            return Map.of("health", health);
         }
 
         @Override
@@ -323,6 +343,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
             case PolicyRequest.COMMAND -> PolicyRequest.read(arguments);
             case "decisions" -> new DecisionLogs(arguments.textOrNull("host"));
             case "why" -> new Why(arguments.text("target"));
+            case "members" -> new Members(arguments.flag("health"));
             case "wake" -> new Wake(arguments.text("target"));
             case "sites" ->
                 new Sites(arguments.prefixes("from").stream().map(Prefix::address).findFirst().orElse(null));

@@ -19,6 +19,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.std.StdScalarSerializer;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.status.RouteProblem;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -110,6 +111,9 @@ public final class Json {
         public Object handleWeirdStringValue(DeserializationContext context, Class<?> type, String value, String why) {
             if (type == Warning.Kind.class) {
                 return Warning.Kind.OTHER;
+            }
+            if (type == WarningCode.class) {
+                return WarningCode.OTHER;
             }
             return type == RouteProblem.Cause.class ? RouteProblem.Cause.OTHER : NOT_HANDLED;
         }

@@ -25,10 +25,21 @@ public record RoutesReport(List<Route> routes) {
      * @param installed whether the host's routing table contains it
      * @param reason    why it does not; null if it does
      * @param cause     the same in one word; also null if the daemon is older than this field
+     * @param ofDevices whether the prefix is the block of addresses of the peer's WireGuard devices, and no network
      */
     public record Route(String prefix, String peer, @Nullable String peerId, PathClass pathClass,
             boolean installed,
-            @Nullable String reason, RouteProblem.@Nullable Cause cause) {
+            @Nullable String reason, RouteProblem.@Nullable Cause cause, boolean ofDevices) {
+
+        public Route(String prefix, String peer, @Nullable String peerId, PathClass pathClass, boolean installed,
+                @Nullable String reason, RouteProblem.@Nullable Cause cause) {
+            this(prefix, peer, peerId, pathClass, installed, reason, cause, false);
+        }
+
+        /** The same route, marked as one to devices. */
+        public Route toDevices() {
+            return new Route(prefix, peer, peerId, pathClass, installed, reason, cause, true);
+        }
         public static Route of(String prefix, String peer, @Nullable String peerId, PathClass pathClass,
                 @Nullable RouteProblem problem) {
             return problem == null

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.meshd.control.services.AppReport;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.trust.policy.AccessExceptions;
 import java.time.Instant;
 import java.util.List;
@@ -69,6 +70,11 @@ public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node no
     /** The texts of the warnings of some kinds. */
     public List<String> warnings(Warning.Kind... kinds) {
         return warningDetails.stream().filter(one -> List.of(kinds).contains(one.kind())).map(Warning::text).toList();
+    }
+
+    /** The texts of the warnings with a code. */
+    public List<String> warnings(WarningCode code) {
+        return warningDetails.stream().filter(one -> one.code() == code).map(Warning::text).toList();
     }
 
     /**
@@ -175,8 +181,15 @@ public record StatusReport(@JsonUnwrapped Program daemon, @JsonUnwrapped Node no
      * @param mapping    its mapping behaviour
      * @param portMapped whether it forwards a port to this node on request
      * @param dht        null if an earlier version of the daemon reports
+     * @param router     the same, and null if the host has a public IPv4 address, or none at all
      */
-    public record Nat(MappingBehaviour mapping, boolean portMapped, @Nullable DhtReport dht) {}
+    public record Nat(MappingBehaviour mapping, boolean portMapped, @Nullable DhtReport dht,
+            @Nullable RouterReport router) {
+
+        public Nat(MappingBehaviour mapping, boolean portMapped, @Nullable DhtReport dht) {
+            this(mapping, portMapped, dht, null);
+        }
+    }
 
     /**
      * Numbers of peers.

@@ -2,6 +2,7 @@ package io.meshd.control;
 
 import io.meshd.config.Config;
 import io.meshd.config.Invited;
+import io.meshd.control.members.MembersReport;
 import io.meshd.control.server.LogFeed;
 import io.meshd.control.server.NodeControl;
 import io.meshd.control.services.CertificatesReport;
@@ -219,6 +220,7 @@ public final class FakeNode implements NodeControl {
             case DecideRequest decide -> decide(decide);
             case DeviceRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no devices");
             case PolicyRequest _ -> throw new ControlException(ControlException.Code.UNKNOWN_COMMAND, "no policy");
+            case ControlRequest.Members _ -> new MembersReport(false, List.of());
             case ControlRequest.Sites _ -> new SitesReport(List.of("https://wiki.mesh"), List.of(), null);
             case ControlRequest.Wake(String name) ->
                 new WakeReport(name, null, false, List.of("alpha"), List.of(), List.of(), List.of());

@@ -24,14 +24,15 @@ final class ReportJsonTest {
                 "public_endpoints":["198.51.100.1:51821"],"nat":{"mapping":"endpoint_independent",\
                 "port_mapped":true,\
                 "dht":{"state":"reached","meaning":"reached","outside":["198.51.100.1:51821"],"nodes":24,\
-                "bytes":70000,"check":null}},"home":null,"config_path":"/etc/meshd/meshd.toml","uptime_seconds":93784,\
+                "bytes":70000,"check":null},"router":null},\
+                "home":null,"config_path":"/etc/meshd/meshd.toml","uptime_seconds":93784,\
                 "peers":{"configured":3,"alive":2,"direct":1,"signaling_then_direct":1,"relay":0,"kernel":0},\
                 "routes":{"total":2,"installed":1},"seeds":[{"source":"option","address":"203.0.113.9:51821",\
                 "peer":"beta","state":"connected","last_attempt":"2026-11-21T01:02:03.456Z","last_error":null}],\
                 "ciphers":[{"name":"chacha20-poly1305","source":"OpenSSL 3.0.17 1 Jul 2025",\
                 "megabytes_per_second":1400,"openssl":"used"}],"warnings":["trust: gamma.pub is broken"],\
                 "warning_details":[{"kind":"other","problem":"trust: gamma.pub is broken",\
-                "advice":null,"subject":null}],\
+                "advice":null,"subject":null,"code":"other"}],\
                 "network":null,"networks":[],"overview":{"reached":["beta"],\
                 "not_reached":[{"name":"phone","last_seen":null}],"exit_node":null,\
                 "offers":[{"peer":"beta","prefixes":["192.168.50.0/24"],"withdrawn":[],"withdrawn_here":false,\
@@ -76,8 +77,9 @@ final class ReportJsonTest {
     void routesHaveTheFieldsOfTheContract() throws Exception {
         assertThat(Json.line(node.routes())).isEqualTo("""
                 {"routes":[{"prefix":"10.42.1.0/24","peer":"beta","peer_id":"%s","path_class":"direct",\
-                "installed":true,"reason":null,"cause":null},{"prefix":"10.42.9.0/24","peer":"phone","peer_id":null,\
-                "path_class":"none","installed":false,"reason":"no device","cause":"other"}]}"""
+                "installed":true,"reason":null,"cause":null,"of_devices":false},\
+                {"prefix":"10.42.9.0/24","peer":"phone","peer_id":null,\
+                "path_class":"none","installed":false,"reason":"no device","cause":"other","of_devices":false}]}"""
                 .formatted("b".repeat(52)));
     }
 

@@ -171,14 +171,14 @@ public final class TrainingRun {
         beta.run(List.of("why", "alpha"));
         if (beta.detaches) {
             for (String report : List.of("status", "peers", "routes", "sessions", "counters", "netcheck", "doctor",
-                    "history")) {
+                    "history", "members")) {
                 beta.run(List.of(report));
                 beta.run(List.of(report, "--json"));
             }
             beta.run(List.of("reload"));
         } else {
             // Each command in a process of its own would take more than a second.
-            List.of("status", "peers", "routes", "sessions", "counters", "netcheck", "snapshot", "reload")
+            List.of("status", "peers", "routes", "sessions", "counters", "netcheck", "snapshot", "members", "reload")
                     .forEach(beta::request);
             beta.run(List.of("history"));
         }

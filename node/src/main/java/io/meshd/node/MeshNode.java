@@ -155,7 +155,7 @@ public final class MeshNode {
         this.inspection = new NodeInspection(faults, tunnel, paths, discovery, guests, traversal, neighbours, dht,
                 relaying,
                 new PathDiagnosis(own, neighbours, traversal.reachability().endpoints(), traversal.signalling(),
-                        relaying, dht));
+                        relaying, dht, discovery::seedStatus));
     }
 
     /**

@@ -286,6 +286,11 @@ public final class Neighbour {
         return null;
     }
 
+    /** Returns the last path to it, in this session or an earlier one. */
+    public @Nullable Endpoint lastPath() {
+        return lastPath;
+    }
+
     public String name() {
         return grant.name();
     }

@@ -20,6 +20,7 @@ import io.meshd.nat.stun.StunServerView;
 import io.meshd.node.dht.DhtView;
 import io.meshd.node.dht.NodeDht;
 import io.meshd.node.diagnosis.PathDiagnosis;
+import io.meshd.node.diagnosis.RouterView;
 import io.meshd.node.diagnosis.Verdict;
 import io.meshd.node.guests.Guests;
 import io.meshd.node.shaping.LineView;
@@ -128,6 +129,11 @@ public final class NodeInspection {
     /** Returns the content of a peer's last signal and the results of signals to it; null when there were none. */
     public @Nullable SignallingView call(PublicKey peer) {
         return diagnosis.call(peer);
+    }
+
+    /** Returns how peers get through the NAT in front of this node; null if it is behind none. */
+    public @Nullable RouterView router(long nowNanos) {
+        return diagnosis.router(nowNanos);
     }
 
     /** Returns the results of asking relays for a channel to a peer. */

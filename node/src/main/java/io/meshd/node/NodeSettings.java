@@ -3,6 +3,7 @@ package io.meshd.node;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.protocol.RecordExtension.Release;
+import io.meshd.protocol.status.Platform;
 import java.util.List;
 
 /**
@@ -16,9 +17,10 @@ import java.util.List;
  * @param capabilities bit set of {@code Capability}
  * @param relay        how it uses relays and serves as one
  * @param release      the version of the program
+ * @param platform     what it runs on
  */
 public record NodeSettings(String name, String networkId, List<IpAddress> addresses, List<Prefix> prefixes, int mtu,
-        long capabilities, RelaySettings relay, Release release) {
+        long capabilities, RelaySettings relay, Release release, Platform platform) {
     public NodeSettings {
         addresses = List.copyOf(addresses);
         prefixes = List.copyOf(prefixes);
@@ -27,6 +29,6 @@ public record NodeSettings(String name, String networkId, List<IpAddress> addres
     /** For a program that does not tell its version. */
     public NodeSettings(String name, String networkId, List<IpAddress> addresses, List<Prefix> prefixes, int mtu,
             long capabilities, RelaySettings relay) {
-        this(name, networkId, addresses, prefixes, mtu, capabilities, relay, Release.UNTOLD);
+        this(name, networkId, addresses, prefixes, mtu, capabilities, relay, Release.UNTOLD, Platform.UNKNOWN);
     }
 }

@@ -80,7 +80,7 @@ public final class OwnRecord {
                 settings.mtu(), claims(), endpoints,
                 advertised.after(RecordExtension.with(
                         RecordExtension.of(settings.relay().streamPlace(endpoints), kernelPort, kernelMapped),
-                        settings.release())));
+                        settings.release(), settings.platform())));
     }
 
     /** Returns whether a record is of this mesh and of this node's major version. */

@@ -16,6 +16,7 @@ import io.meshd.trust.ephemeral.TicketExchange;
 import io.meshd.trust.log.LogExchange;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /** All that a node exchanges with its peers about trust, and what they have confirmed. Node thread. */
@@ -104,9 +105,9 @@ public final class TrustExchanges {
         return logs.isIgnoredBy(peer);
     }
 
-    /** Whether a peer has a log in which this node is a member, and which this node does not have. */
-    public boolean offersOtherLog(PublicKey peer) {
-        return logs.offersOther(peer);
+    /** Whether a peer has a log in which this node is a member, and which this node neither has nor has replaced. */
+    public boolean offersOtherLog(PublicKey peer, Set<Long> replaced) {
+        return logs.offersOther(peer, replaced);
     }
 
     /** Whether a peer has said that it has only a log which this node has replaced by a successor. */

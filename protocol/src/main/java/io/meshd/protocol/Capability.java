@@ -53,5 +53,8 @@ public final class Capability {
     /** The node is a fallback relay that keeps a session with every member, and in a crowd tries to make each direct. */
     public static final long STANDBY_RELAY = 1 << 17;
 
+    /** The node's host answers {@link Frame.HealthAsked}. */
+    public static final long HEALTH = 1 << 18;
+
     private Capability() {}
 }

@@ -5,6 +5,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
+import io.meshd.protocol.services.Health;
 import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -560,4 +561,10 @@ public sealed interface Frame {
             REFUSED, SENT, SENT_BESIDE_OTHER_ROUTER, NOT_SENT
         }
     }
+
+    /** An administrator asks for the warnings of a member. The id is random. */
+    record HealthAsked(int id) implements ForHost {}
+
+    /** The answer. */
+    record HealthTold(int id, Health health) implements ForHost {}
 }

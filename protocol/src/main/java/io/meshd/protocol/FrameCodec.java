@@ -84,6 +84,8 @@ public final class FrameCodec {
     private static final int WAKE_ASKED = 50;
     private static final int WAKE_TOLD = 51;
     private static final int FLOW_COUNT = 52;
+    private static final int HEALTH_ASKED = 53;
+    private static final int HEALTH_TOLD = 54;
     private static final int HAS_FORMER = 0x80;
 
     private static final int PADDING = 0;
@@ -172,6 +174,8 @@ public final class FrameCodec {
             case Frame.CertificateTold _ -> CERTIFICATE_TOLD;
             case Frame.WakeAsked _ -> WAKE_ASKED;
             case Frame.WakeTold _ -> WAKE_TOLD;
+            case Frame.HealthAsked _ -> HEALTH_ASKED;
+            case Frame.HealthTold _ -> HEALTH_TOLD;
             case Frame.Unknown unknown ->
                 throw new IllegalArgumentException("frames of type " + unknown.type() + " have no known content");
         };
@@ -402,6 +406,8 @@ public final class FrameCodec {
             case CERTIFICATE_TOLD -> HostFrameCodec.readCertificateTold(body);
             case WAKE_ASKED -> HostFrameCodec.readWakeAsked(body);
             case WAKE_TOLD -> HostFrameCodec.readWakeTold(body);
+            case HEALTH_ASKED -> new Frame.HealthAsked(body.i32());
+            case HEALTH_TOLD -> HostFrameCodec.readHealthTold(body);
             case GUESTS_EXPECTED -> ContactCodec.readExpected(body);
             case GUESTS_KNOWN -> new Frame.GuestsKnown(body.i32());
             case FORWARDED_JOIN -> ContactCodec.readJoin(body);

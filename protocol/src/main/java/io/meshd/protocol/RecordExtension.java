@@ -5,6 +5,7 @@ import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.meshd.protocol.services.Advertisement;
 import io.meshd.protocol.services.WakeTarget;
+import io.meshd.protocol.status.Platform;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -28,7 +29,7 @@ public final class RecordExtension {
     /** Address and port, as in the list of endpoints. */
     private static final int KERNEL_MAPPED = 3;
     private static final int KERNEL_MAPPED_BYTES_MAX = 21;
-    /** Three numbers of two bytes, and a time of four. */
+    /** Three numbers of two bytes, and a time of four. From 0.4.0 on, the byte of a {@link Platform} follows. */
     private static final int RELEASE = 4;
     private static final int RELEASE_BYTES = 10;
     /** See {@link WakeTarget}. */
@@ -82,9 +83,9 @@ public final class RecordExtension {
     }
 
     /** These fields, and then the version. That comes later, so it never displaces a field that connections need. */
-    public static Bytes with(Bytes fields, Release release) {
-        return with(fields, RELEASE, new WireWriter(RELEASE_BYTES).u16(release.major).u16(release.minor)
-                .u16(release.patch).i32((int) release.commitSeconds).toArray());
+    public static Bytes with(Bytes fields, Release release, Platform platform) {
+        return with(fields, RELEASE, new WireWriter(RELEASE_BYTES + 1).u16(release.major).u16(release.minor)
+                .u16(release.patch).i32((int) release.commitSeconds).u8(platform.encode()).toArray());
     }
 
     /** These fields, and a further one if it fits. */
@@ -103,6 +104,14 @@ public final class RecordExtension {
         }
         WireReader reader = new WireReader(value, 0, value.length);
         return new Release(reader.u16(), reader.u16(), reader.u16(), Integer.toUnsignedLong(reader.i32()));
+    }
+
+    /** What the node runs on, as far as its record says. */
+    public static Platform platform(@Nullable NodeRecord record) {
+        byte[] value = record == null ? null : field(record, RELEASE);
+        return value == null || value.length <= RELEASE_BYTES
+                ? Platform.UNKNOWN
+                : Platform.decode(Byte.toUnsignedInt(value[RELEASE_BYTES]));
     }
 
     /**

@@ -1,5 +1,8 @@
 package io.meshd.protocol;
 
+import io.meshd.protocol.status.WarningCode;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,15 +10,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param advice  what to do; null if the problem says that too
  * @param subject what its kind says; mostly null
+ * @param code    what it is about
  */
-public record Warning(Kind kind, String problem, @Nullable String advice, @Nullable String subject) {
+public record Warning(Kind kind, String problem, @Nullable String advice, @Nullable String subject,
+        WarningCode code) {
 
     /** The subject if this host refuses its IPv6 address in the mesh. */
     public static final String NO_IPV6 = "no_ipv6";
     /** The subject if the interface of this host is not set to wake it. */
     public static final String WAKE_UNARMED = "wake_unarmed";
 
-    /** The kinds that some command treats apart. Older commands fail on a new kind, so prefer {@link #about}. */
+    /** The kinds that some command treats apart. Older commands fail on a new kind, so prefer a {@link WarningCode}. */
     public enum Kind {
         OTHER,
         /** Two daemons use the key of the subject. */
@@ -46,8 +51,37 @@ public record Warning(Kind kind, String problem, @Nullable String advice, @Nulla
         EXIT_WITHOUT_RULE
     }
 
+    public Warning {
+        // Earlier versions of the daemon report no code.
+        code = Objects.requireNonNullElse(code, code(kind));
+    }
+
+    public Warning(Kind kind, String problem, @Nullable String advice, @Nullable String subject) {
+        this(kind, problem, advice, subject, code(kind));
+    }
+
+    private static WarningCode code(Kind kind) {
+        return switch (kind) {
+            case OTHER -> WarningCode.OTHER;
+            case CLONED_KEY -> WarningCode.CLONED_KEY;
+            case NAME_PORT -> WarningCode.DNS_PORT;
+            case NAMES_UNKNOWN, NAMES_UNIT_OFF -> WarningCode.DNS;
+            case NOT_FORWARDED -> WarningCode.NOT_FORWARDED;
+            case FORWARD_DROPPED -> WarningCode.FORWARD_DROPPED;
+            case FOREIGN_SOURCE -> WarningCode.REFUSED_PACKETS;
+            case PEER -> WarningCode.PATH;
+            case DISTRUSTED, AWAITS_DECISIONS, ON_HOLD -> WarningCode.TRUST;
+            case OWN_NETWORK -> WarningCode.OVERLAP;
+            case EXIT_WITHOUT_RULE -> WarningCode.EXIT_NODE;
+        };
+    }
+
     public static Warning of(String text) {
         return of(Kind.OTHER, text);
+    }
+
+    public static Warning of(WarningCode code, String text) {
+        return of(text).with(code);
     }
 
     public static Warning of(Kind kind, String text) {
@@ -58,8 +92,16 @@ public record Warning(Kind kind, String problem, @Nullable String advice, @Nulla
         return new Warning(kind, problem, advice, null);
     }
 
-    public static Warning about(String subject, String text) {
-        return new Warning(Kind.OTHER, text, null, subject);
+    public static Warning about(WarningCode code, String subject, String text) {
+        return new Warning(Kind.OTHER, text, null, subject, code);
+    }
+
+    public static List<Warning> all(WarningCode code, List<String> texts) {
+        return texts.stream().map(text -> of(code, text)).toList();
+    }
+
+    public Warning with(WarningCode other) {
+        return new Warning(kind, problem, advice, subject, other);
     }
 
     public String text() {

@@ -7,6 +7,7 @@ import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.protocol.RecordExtension.Release;
+import io.meshd.protocol.status.Platform;
 import io.meshd.testing.Property;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -38,13 +39,16 @@ class RecordExtensionTest {
     @Test
     void theVersionFollowsTheOtherFieldsAndDisplacesNone() {
         Release release = Release.parse("0.12.3+20261226093000.g1835ff9.modified");
-        NodeRecord record = record(RecordExtension.with(RecordExtension.of(null, 51_822), release));
+        Platform platform = Platform.of("Mac OS X", "aarch64", true);
+        NodeRecord record = record(RecordExtension.with(RecordExtension.of(null, 51_822), release, platform));
 
         assertThat(RecordExtension.release(record)).isEqualTo(release).hasToString("0.12.3+20261226093000");
         assertThat(RecordExtension.kernelPort(record)).isEqualTo(51_822);
         assertThat(RecordExtension.release(record(Bytes.EMPTY))).isNull();
         Bytes full = Bytes.copyOf(new byte[250]);
-        assertThat(RecordExtension.with(full, release)).isEqualTo(full);
+        assertThat(RecordExtension.platform(record)).isEqualTo(platform).extracting(Platform::text)
+                .isEqualTo("macOS arm64");
+        assertThat(RecordExtension.with(full, release, platform)).isEqualTo(full);
     }
 
     @ParameterizedTest

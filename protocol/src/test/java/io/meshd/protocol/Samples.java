@@ -7,6 +7,8 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
+import io.meshd.protocol.services.Health;
+import io.meshd.protocol.status.WarningCode;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,7 +19,7 @@ import java.util.stream.IntStream;
 
 /** Random messages for tests. */
 public final class Samples {
-    private static final int KINDS = 48;
+    private static final int KINDS = 50;
 
     private Samples() {}
 
@@ -158,6 +160,8 @@ public final class Samples {
                     new IpAddress(true, random.nextLong(), random.nextLong()), random.nextInt(65_536));
             case 46 -> new Frame.WakeTold(key(random), Frame.WakeTold.Outcome.values()[random.nextInt(4)]);
             case 47 -> new Frame.FlowCount(random.nextInt(65_536));
+            case 48 -> new Frame.HealthAsked(random.nextInt());
+            case 49 -> new Frame.HealthTold(random.nextInt(), health(random));
             case 39 -> new Frame.DelayProbe(random.nextInt());
             case 40 -> new Frame.DelayReport(random.nextInt(), random.nextLong(), random.nextInt(), random.nextLong());
             case 41 -> new Frame.DhtInbox(random.nextBoolean(), random.nextBoolean(),
@@ -248,5 +252,15 @@ public final class Samples {
             frames.add(frame(random));
         }
         return frames;
+    }
+
+    private static Health health(SplittableRandom random) {
+        WarningCode[] codes = WarningCode.values();
+        return new Health(Health.Outcome.values()[random.nextInt(3)], random.nextLong(1L << 32),
+                random.ints(random.nextInt(Health.FINDINGS_MAX + 1), 0, codes.length)
+                        .mapToObj(code -> new Health.Finding(codes[code], random.nextInt(300), random.nextInt(70_000)))
+                        .toList(),
+                random.longs(random.nextInt(Health.DEVICES_MAX + 1))
+                        .mapToObj(id -> new Health.Device(id, random.nextInt())).toList());
     }
 }

@@ -68,7 +68,7 @@ public final class AdministratorCommands {
             throw new DecisionRefused("this host has not invited anybody yet: run `meshd invite` first");
         }
         if (!home.roster().administrators().contains(self)) {
-            throw new DecisionRefused("only an administrator can do that: run the command on "
+            throw DecisionRefused.forAdministrators("only an administrator can do that: run the command on "
                     + TrustText.join(home.roster().administrators().stream().map(this::name).toList(), " or "));
         }
         this.mesh = home;

@@ -193,8 +193,10 @@ public final class PolicyCommands {
                     : "an administrator has an earlier version of meshd, which knows no policy: upgrade it first");
         }
         if (!meshes.deciding().contains(mesh)) {
-            throw new DecisionRefused("only an administrator decides that: run the command on " + TrustText.names(
-                    mesh.roster().administrators().stream().map(key -> TrustKeeper.name(key, local, meshes)).toList()));
+            throw DecisionRefused
+                    .forAdministrators("only an administrator decides that: run the command on " + TrustText.names(
+                            mesh.roster().administrators().stream().map(key -> TrustKeeper.name(key, local, meshes))
+                                    .toList()));
         }
         return mesh;
     }

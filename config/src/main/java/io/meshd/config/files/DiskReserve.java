@@ -19,6 +19,9 @@ import java.util.stream.Stream;
  * full. A file that finds no free space gets a part of the reserve.
  */
 public final class DiskReserve {
+    /** With less free space than this, reports warn. */
+    public static final long LOW_BYTES = 16L << 20;
+
     private static final Path NAME = Path.of("reserve");
     private static final int BYTES = 64 * 1024;
     /** Enough for a small file and its metadata. */

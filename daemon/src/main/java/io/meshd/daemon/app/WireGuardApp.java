@@ -17,6 +17,8 @@ import io.meshd.netio.netlink.SourceAddress;
 import io.meshd.netio.tun.PacketBatch;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
+import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.trust.policy.Statement;
 import io.meshd.tunnel.PacketCiphers;
@@ -275,7 +277,11 @@ public final class WireGuardApp implements Part, AppLink.Host {
     }
 
     @Override
-    public List<String> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
+    public List<Warning> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
+        return Warning.all(WarningCode.WIREGUARD_APP, problems());
+    }
+
+    private List<String> problems() {
         String failed = failure;
         if (!isOn()) {
             return List.of();

@@ -8,6 +8,7 @@ import io.meshd.config.ConfigLoader;
 import io.meshd.config.ExitGrants;
 import io.meshd.config.KnownPeers;
 import io.meshd.config.NameConflicts;
+import io.meshd.config.Problem;
 import io.meshd.config.Setup;
 import io.meshd.config.TrustReading;
 import io.meshd.config.TrustStore;
@@ -47,6 +48,8 @@ import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.RecordExtension.Release;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.invitation.DhtHint;
+import io.meshd.protocol.status.Platform;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.trust.EphemeralHosts;
 import io.meshd.trust.TrustMap;
 import io.meshd.trust.policy.MeshPolicy;
@@ -109,6 +112,11 @@ public final class ConfigurationSources implements AutoCloseable {
         return loader.file().toFile().lastModified();
     }
 
+    /** Reads the configuration as the next start would, without applying it. */
+    public void validate() throws ConfigException, IOException {
+        Config _ = loader.load();
+    }
+
     /** Reads everything; creates an identity if there is none. */
     public Snapshot load() throws ConfigException, IOException {
         Setup setup = Setup.read(home, loader, clock.instant());
@@ -169,8 +177,7 @@ public final class ConfigurationSources implements AutoCloseable {
     public Snapshot snapshot(Setup setup, TrustReading reading, TrustMap map) {
         Config config = setup.config();
         boolean open = !config.policy().strictAllowlist();
-        List<String> warnings = new ArrayList<>(reading.warnings());
-        config.warnings().forEach(warning -> warnings.add(warning.toString()));
+        List<String> warnings = new ArrayList<>();
         List<TrustEntry> admitted = map.admitted();
         Trust entries = admitted == null ? reading.trust() : reading.with(admitted, clock.instant());
         Set<PublicKey> ended = open ? ended(setup, entries, warnings) : null;
@@ -216,7 +223,9 @@ public final class ConfigurationSources implements AutoCloseable {
                 capabilities(config) | (dht == null ? 0 : Capability.DHT)
                         | (isFallbackRelay ? Capability.FALLBACK_RELAY : 0)
                         | (isFallbackRelay && map.isAdministrator() ? Capability.STANDBY_RELAY : 0),
-                relaySettings(config, map), Release.parse(Version.text()));
+                relaySettings(config, map), Release.parse(Version.text()),
+                Platform.of(System.getProperty("os.name", ""), System.getProperty("os.arch", ""),
+                        config.tun().mode().hasProxy() && !config.userspace().app().isOn()));
         Map<TunnelKey, List<IpAddress>> addresses = peerAddresses.of(config, trust, grants);
         Parties parties = MeshParties.of(policy, config, self, trust, grants, addresses);
         NodePlan node = new NodePlan(settings, grants, open, seeds(config, trust), txtDomains(config),
@@ -225,10 +234,16 @@ public final class ConfigurationSources implements AutoCloseable {
                 forwardedDevices(setup, trust), map.isAdministrator());
         return new Snapshot(setup, reading, trust, node, map, addresses, parties, overlays,
                 ExitGrants.of(config, setup.store(), ExitGrants.read(home.state().resolve(StateFiles.EXITS))),
-                Stream.concat(warnings.stream().map(Warning::of),
-                        PolicyChecks.warnings(map, parties, trust, self, config.names().domain(), clock.instant())
-                                .stream())
-                        .toList());
+                Stream.of(Warning.all(WarningCode.TRUST_FILE, reading.warnings()),
+                        config.warnings().stream().map(ConfigurationSources::warning).toList(),
+                        Warning.all(WarningCode.TRUST, warnings),
+                        PolicyChecks.warnings(map, parties, trust, self, config.names().domain(), clock.instant()))
+                        .flatMap(List::stream).toList());
+    }
+
+    private static Warning warning(Problem problem) {
+        boolean isOpen = Set.of("policy.strict_allowlist", "--open").contains(problem.key());
+        return Warning.of(isOpen ? WarningCode.OPEN : WarningCode.CONFIG, problem.toString());
     }
 
     private static NodePlan.ForwardedDevices forwardedDevices(Setup setup, Trust trust) {
@@ -321,7 +336,8 @@ public final class ConfigurationSources implements AutoCloseable {
         return (config.relay().serve() ? Capability.RELAY : 0)
                 | (config.policy().allowRelay() ? 0 : Capability.NO_RELAYED)
                 | (config.policy().allowSignalingUpgrade() ? 0 : Capability.NO_SIGNALS)
-                | Capability.SERVICES | Capability.COUNTS_FLOWS | (config.tunnel().shapes() ? Capability.SHAPES : 0)
+                | Capability.SERVICES | Capability.HEALTH | Capability.COUNTS_FLOWS
+                | (config.tunnel().shapes() ? Capability.SHAPES : 0)
                 | (config.tunnel().repeats() ? Capability.REPEATS : 0) | Capability.DECISIONS | Capability.LOG
                 | Capability.POLICY | Capability.COMPLETES_CHECKSUMS | Capability.PARTIAL_ENCRYPTION
                 // An open node takes every unknown key for a newcomer.

@@ -9,6 +9,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -36,6 +37,7 @@ public final class EventLog implements Part {
     private static final int CLAIMS_MAX = 1024;
     /** Two daemons with one key replace each other about every half minute. */
     private static final Duration CLONE_RETURNS = Duration.ofMinutes(3);
+    private static final Duration DEVICE_CLONE_RETURNS = Duration.ofMinutes(1);
 
     private final LongSupplier clock;
     /** By their texts, oldest first. */
@@ -51,6 +53,9 @@ public final class EventLog implements Part {
     private final RemovedPeers removed = new RemovedPeers(InstantSource.system());
     /** Those that this host follows; none in a mesh that was set up by hand. */
     private volatile Set<PublicKey> administrators = Set.of();
+    /** Guards itself. */
+    private final ClonedDevices clones = new ClonedDevices();
+    private volatile Set<TunnelKey> devices = Set.of();
     private volatile Map<PublicKey, String> names = Map.of();
     private volatile Map<TunnelKey, String> tunnelNames = Map.of();
 
@@ -72,6 +77,11 @@ public final class EventLog implements Part {
                         : Stream.empty())
                 .collect(Collectors.toSet());
         names(now.names(), now.tunnelNames());
+        devices = now.trust().peers().stream().filter(TrustedPeer::isStock).map(TrustedPeer::tunnelKey)
+                .collect(Collectors.toSet());
+        synchronized (clones) {
+            clones.retain(devices);
+        }
         Map<PublicKey, String> lasting = now.names();
         lasting.keySet().removeIf(now::isEphemeral);
         removed.follow(lasting, now.setup().store()::present);
@@ -102,6 +112,9 @@ public final class EventLog implements Part {
         switch (event) {
             case Event.SessionEstablished(var peer, var via, var initiator) -> {
                 trustsAgain(peer);
+                if (!initiator && devices.contains(peer)) {
+                    deviceConnected(peer, via);
+                }
                 LOG.log(System.Logger.Level.DEBUG, "session with {0} by {1}, {2}", peer(peer),
                         endpoint("endpoint", via),
                         Field.of("initiated", initiator ? "initiated here" : "initiated there"), relay(via));
@@ -145,6 +158,19 @@ public final class EventLog implements Part {
         boolean isSuspicion = (from == MemberState.ALIVE && to == MemberState.SUSPECT)
                 || (from == MemberState.SUSPECT && to == MemberState.ALIVE);
         return isSuspicion ? System.Logger.Level.DEBUG : System.Logger.Level.INFO;
+    }
+
+    private void deviceConnected(TunnelKey device, Endpoint from) {
+        synchronized (clones) {
+            if (!clones.isCloned(clock.getAsLong(), device, from)) {
+                return;
+            }
+        }
+        String name = name(device);
+        event(new Warning(Warning.Kind.OTHER, "two devices seem to use the key of " + name
+                + ", and take over each other's connection",
+                "delete the tunnel on one of them, and add that device under another name with `meshd peer add NAME`",
+                name, WarningCode.CLONED_DEVICE), DEVICE_CLONE_RETURNS);
     }
 
     private void trustsAgain(TunnelKey peer) {
@@ -224,16 +250,16 @@ public final class EventLog implements Part {
     }
 
     /** The same for a warning of no special kind. */
-    public void warning(String text) {
-        warning(Warning.of(text));
+    public void warning(WarningCode code, String text) {
+        warning(Warning.of(code, text));
     }
 
     /** Warns of something that has just happened. The warning ends unless that happens again within this time. */
-    public void event(String text, Duration again) {
-        event(Warning.of(text), again);
+    public void event(WarningCode code, String text, Duration again) {
+        event(Warning.of(code, text), again);
     }
 
-    private void event(Warning warning, Duration again) {
+    public void event(Warning warning, Duration again) {
         synchronized (warnings) {
             warning(warning);
             ends.put(warning.text(), clock.getAsLong() + again.toNanos());
@@ -242,7 +268,7 @@ public final class EventLog implements Part {
 
     /** Warns that another program has removed an interface. Network tools that do so repeat it. */
     public void interfaceRemoved(String name) {
-        event("another program removed the interface " + name
+        event(WarningCode.INTERFACE, "another program removed the interface " + name
                 + ", and meshd created it again: exclude it in your network tools", Duration.ofMinutes(10));
     }
 
@@ -268,8 +294,8 @@ public final class EventLog implements Part {
     }
 
     /** The same for warnings of no special kind. */
-    public void replace(@Nullable String before, @Nullable String now) {
-        exchange(before == null ? null : Warning.of(before), now == null ? null : Warning.of(now));
+    public void replace(WarningCode code, @Nullable String before, @Nullable String now) {
+        exchange(before == null ? null : Warning.of(code, before), now == null ? null : Warning.of(code, now));
     }
 
     /** Replaces the warnings about configuration and trust, and logs the new ones. */

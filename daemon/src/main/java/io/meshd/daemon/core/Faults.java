@@ -1,6 +1,7 @@
 package io.meshd.daemon.core;
 
 import io.meshd.daemon.log.Field;
+import io.meshd.protocol.status.WarningCode;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
@@ -52,7 +53,7 @@ public final class Faults {
         LOG.log(System.Logger.Level.ERROR, "a defect of meshd while {0}: {1}: {2}", Field.of("during", during),
                 Field.of("exception", cause), Field.of("stack", stack(cause)));
         // Without the exception's message, which may quote what somebody else sent.
-        log.warning("meshd has a defect, and continues: " + kind + " while " + during
+        log.warning(WarningCode.DEFECT, "meshd has a defect, and continues: " + kind + " while " + during
                 + ": please report it with the output of `meshd log --level error`");
     }
 

@@ -6,6 +6,7 @@ import io.meshd.netio.netlink.HostAddress;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
 import io.meshd.operator.cli.common.CommandException;
+import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -47,7 +48,7 @@ public interface Part {
     default void attached(List<HostAddress> addresses, List<Gateway> routers) {}
 
     /** The warnings for {@code status} that depend on the node's present state. Node thread. */
-    default List<String> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
+    default List<Warning> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
         return List.of();
     }
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.core;
 
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.TimeUnit;
@@ -73,7 +74,7 @@ public final class RestartingLoop implements Runnable {
     private String logFailure(IOException e) {
         try {
             String trouble = what + " failed and starts again: " + e.getMessage();
-            log.warning(trouble);
+            log.warning(WarningCode.DEFECT, trouble);
             return trouble;
         } catch (RuntimeException | Error failure) {
             // Without memory, logging fails too.

@@ -26,6 +26,7 @@ import io.meshd.protocol.Decoded;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.NodeRecordCodec;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.AccessDeniedException;
@@ -128,6 +129,7 @@ public final class StateFiles {
 
     private synchronized void writeAgain() {
         String found = null;
+        WarningCode code = WarningCode.STATE;
         try {
             AtomicFile.makeDirectory(directory, Access.SECRET);
             for (var left = unwritten.entrySet().iterator(); left.hasNext();) {
@@ -138,12 +140,13 @@ public final class StateFiles {
             }
             DiskReserve.fill(directory);
             if (DiskReserve.isDiskFull(directory)) {
+                code = WarningCode.DISK_FULL;
                 found = "the disk with " + directory + " is full: free some space there";
             }
         } catch (IOException e) {
             found = "cannot save the daemon's state, trying again: " + FileException.line(e);
         }
-        log.replace(problem, found);
+        log.replace(code, problem, found);
         problem = found;
     }
 
@@ -348,8 +351,9 @@ public final class StateFiles {
         try {
             boolean _ = AtomicFile.delete(directory.resolve(name));
         } catch (IOException e) {
-            log.warning("cannot delete " + directory.resolve(name) + ", so " + closed + " will be closed at boot until "
-                    + "the daemon runs: " + FileException.line(e));
+            log.warning(WarningCode.STATE,
+                    "cannot delete " + directory.resolve(name) + ", so " + closed + " will be closed at boot until "
+                            + "the daemon runs: " + FileException.line(e));
         }
     }
 
@@ -397,7 +401,8 @@ public final class StateFiles {
         try {
             boolean _ = AtomicFile.delete(directory.resolve(FORWARDING));
         } catch (IOException e) {
-            log.warning("cannot delete " + directory.resolve(FORWARDING) + ": " + FileException.line(e));
+            log.warning(WarningCode.STATE,
+                    "cannot delete " + directory.resolve(FORWARDING) + ": " + FileException.line(e));
         }
     }
 
@@ -419,7 +424,8 @@ public final class StateFiles {
             // Bytes that are no text become characters that nothing here accepts.
             return StateFileReader.text(file, FILE_BYTES_MAX);
         } catch (IOException e) {
-            log.warning("cannot read " + file + ", so the daemon starts without it: " + FileException.line(e));
+            log.warning(WarningCode.STATE,
+                    "cannot read " + file + ", so the daemon starts without it: " + FileException.line(e));
             return null;
         }
     }

@@ -8,6 +8,7 @@ import io.meshd.netio.host.Firewall;
 import io.meshd.netio.host.Sysctls;
 import io.meshd.netio.netlink.NftSets;
 import io.meshd.netio.netlink.RoutingRule;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
@@ -72,7 +73,7 @@ final class ExitForwarding {
     }
 
     private void warn(@Nullable String text) {
-        log.replace(warning, text);
+        log.replace(WarningCode.EXIT_NODE, warning, text);
         warning = text;
     }
 

@@ -16,6 +16,7 @@ import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.netio.netlink.RouteType;
 import io.meshd.node.RouteView;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -152,7 +153,7 @@ final class ExitQueries {
         String device = name(links, index);
         now = null;
         checked = null;
-        log.replace(warning, null);
+        log.replace(WarningCode.EXIT_NODE, warning, null);
         warning = null;
         if (answering == null || !isWanted) {
             unload();
@@ -247,7 +248,7 @@ final class ExitQueries {
         if (text == null && here.isWanted() && here.isFromHost()) {
             text = ExitQueryAdvice.fromHost(here.name());
         }
-        log.replace(warning, text);
+        log.replace(WarningCode.EXIT_NODE, warning, text);
         warning = text;
     }
 
@@ -321,7 +322,7 @@ final class ExitQueries {
         now = null;
         checked = null;
         unload();
-        log.replace(warning, null);
+        log.replace(WarningCode.EXIT_NODE, warning, null);
         warning = null;
     }
 

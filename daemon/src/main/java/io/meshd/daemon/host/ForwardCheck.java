@@ -5,6 +5,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.dns.NameServerCheck;
+import io.meshd.protocol.status.WarningCode;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +66,7 @@ final class ForwardCheck {
 
     private synchronized void report(int of, @Nullable String text) {
         if (of == round) {
-            log.replace(warning, text);
+            log.replace(WarningCode.DNS, warning, text);
             warning = text;
         }
     }

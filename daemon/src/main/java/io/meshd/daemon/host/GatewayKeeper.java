@@ -20,6 +20,7 @@ import io.meshd.operator.doctor.KernelSettings;
 import io.meshd.operator.plan.Devices;
 import io.meshd.operator.plan.ForwardedTraffic;
 import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -313,7 +314,7 @@ final class GatewayKeeper implements Part {
             state.writeForwarding(null);
             report(null);
         } catch (IOException e) {
-            report(Warning.of("cannot restore the host's forwarding: " + e.getMessage()));
+            report(Warning.of(WarningCode.NOT_FORWARDED, "cannot restore the host's forwarding: " + e.getMessage()));
         }
     }
 

@@ -4,6 +4,7 @@ import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.packets.MeshInterface;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +42,7 @@ final class InterfaceSettings implements Part {
         } catch (IOException e) {
             found = "cannot change the interface: " + e.getMessage() + ": `meshd reload` tries again";
         }
-        log.replace(problem, found);
+        log.replace(WarningCode.INTERFACE, problem, found);
         problem = found;
     }
 }

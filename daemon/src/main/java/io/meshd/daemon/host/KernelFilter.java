@@ -5,6 +5,7 @@ import io.meshd.daemon.packets.InterfaceWriter;
 import io.meshd.netio.host.Firewall;
 import io.meshd.netio.netlink.NftSets;
 import io.meshd.netio.tun.PacketBatch;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
@@ -89,7 +90,7 @@ final class KernelFilter {
                 ? null
                 : "tunnel.kernel is set, but the daemon carries the packets, because it cannot load the nftables rules "
                         + "that protect this host: " + error;
-        log.replace(problem, found);
+        log.replace(WarningCode.KERNEL, problem, found);
         problem = found;
         retryNanos = nowNanos + RETRY_NANOS;
         // New rules are open.

@@ -33,6 +33,7 @@ import io.meshd.node.state.HostState;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.RecordExtension;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.protocol.time.Deadlines;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -143,7 +144,7 @@ final class KernelPath implements AutoCloseable {
             path.thread.start();
             return path;
         } catch (IOException e) {
-            context.log().warning(KernelWireGuard.isMissing(e)
+            context.log().warning(WarningCode.KERNEL, KernelWireGuard.isMissing(e)
                     ? "tunnel.kernel is set, but this kernel has no WireGuard, so the daemon carries the packets"
                     : "the daemon carries the packets, because the kernel's WireGuard cannot be used at UDP port "
                             + port + ": " + reason(e, context.home().network() != null));
@@ -267,7 +268,7 @@ final class KernelPath implements AutoCloseable {
                         + ": " + e.getMessage();
             }
         }
-        log.replace(portProblem, found);
+        log.replace(WarningCode.KERNEL, portProblem, found);
         portProblem = found;
     }
 
@@ -348,7 +349,7 @@ final class KernelPath implements AutoCloseable {
                 if (problem == null) {
                     problem = "another program removed the interface " + device.name() + ", so the daemon carries the "
                             + "packets until meshd can create it again: " + e.getMessage();
-                    log.warning(problem);
+                    log.warning(WarningCode.KERNEL, problem);
                 }
                 // Devices that only the kernel has heard are no longer connected.
                 tellNode();

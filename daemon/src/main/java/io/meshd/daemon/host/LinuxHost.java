@@ -30,6 +30,7 @@ import io.meshd.netio.tun.TunSettings;
 import io.meshd.node.RouteView;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.protocol.status.RouteProblem;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -98,7 +99,8 @@ public final class LinuxHost implements HostSetup {
                 context.state().writeExits(ExitGrants.NONE);
             }
         } catch (IOException e) {
-            context.log().warning("the internet is still closed for an exit node: " + e.getMessage());
+            context.log().warning(WarningCode.EXIT_NODE,
+                    "the internet is still closed for an exit node: " + e.getMessage());
         }
     }
 

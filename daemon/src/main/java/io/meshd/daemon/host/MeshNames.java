@@ -21,6 +21,7 @@ import io.meshd.netio.dns.ResolverProgram;
 import io.meshd.netio.host.Firewall;
 import io.meshd.netio.host.HostProgram;
 import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
@@ -209,7 +210,7 @@ final class MeshNames implements Part, AutoCloseable {
             unserved = DevicePort.LOST + "the name server at 127.0.0.1 refuses their queries, or answers late or not at"
                     + " all: let it look up names for this host, or let it listen at another address";
         }
-        log.replace(deviceProblem, unserved);
+        log.replace(WarningCode.DNS, deviceProblem, unserved);
         deviceProblem = unserved;
         String refused = resolver.want(new ResolverRegistration.Registration(device, deviceIndex.getAsInt(),
                 servers.keySet().stream().filter(place -> now != null && place.getPort() == DnsServer.OWN_PORT)
@@ -224,7 +225,7 @@ final class MeshNames implements Part, AutoCloseable {
         refusal = unknown;
         forwardCheck.look(resolver.asksDaemon() ? null : now);
         String silent = now == null ? null : silentServers(now.forwarded());
-        log.replace(silence, silent);
+        log.replace(WarningCode.DNS, silence, silent);
         silence = silent;
         if (problem != null || unknown != null) {
             again = loop.next().schedule(() -> soon(this::turn), retryMillis, TimeUnit.MILLISECONDS);

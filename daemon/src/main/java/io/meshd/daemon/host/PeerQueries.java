@@ -11,6 +11,7 @@ import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.ExitAnswers;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.dns.QueryForwarder;
+import io.meshd.protocol.status.WarningCode;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -99,7 +100,7 @@ final class PeerQueries implements Part, AutoCloseable {
                 }
             }
         }
-        log.replace(problem, found);
+        log.replace(WarningCode.DNS_PORT, problem, found);
         problem = found;
         if (found != null && !isAgain) {
             isAgain = true;

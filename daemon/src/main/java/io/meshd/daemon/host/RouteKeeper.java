@@ -15,6 +15,7 @@ import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.node.RouteView;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.status.RouteProblem;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -174,7 +175,8 @@ final class RouteKeeper {
         } catch (NetlinkException e) {
             if (overlay.address().isV6() && !e.isForbidden() && !e.isMissing()) {
                 keepWarning(overlay,
-                        Warning.about(Warning.NO_IPV6, "no IPv6 address in the mesh: " + e.getMessage()));
+                        Warning.about(WarningCode.INTERFACE, Warning.NO_IPV6,
+                                "no IPv6 address in the mesh: " + e.getMessage()));
                 refused.add(overlay);
                 return false;
             }
@@ -269,7 +271,8 @@ final class RouteKeeper {
             for (Prefix orphan : orphans) {
                 changed |= block(orphan, own.get(orphan));
             }
-            changed |= exits.apply(plan, interfaceIndex, found, this::setWarning);
+            changed |= exits.apply(plan, interfaceIndex, found,
+                    (about, text) -> keepWarning(about, text == null ? null : Warning.of(WarningCode.EXIT_NODE, text)));
             OlderMark.renew(netlink);
             secure();
             removeOlder(mine);
@@ -571,7 +574,7 @@ final class RouteKeeper {
 
     /** Sets the warning about a subject; null withdraws it. */
     private void setWarning(Object about, @Nullable String text) {
-        keepWarning(about, text == null ? null : Warning.of(text));
+        keepWarning(about, text == null ? null : Warning.of(WarningCode.ROUTE, text));
     }
 
     private void keepWarning(Object about, @Nullable Warning warning) {

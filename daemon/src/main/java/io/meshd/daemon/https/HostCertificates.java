@@ -9,6 +9,7 @@ import io.meshd.daemon.trust.TrustService;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.trust.CertificateCommands;
 import io.meshd.trust.certificates.CertificateRequests;
 import io.meshd.trust.replay.RootChoice;
@@ -45,7 +46,8 @@ final class HostCertificates {
         try {
             trust.beginMeshIfAlone();
         } catch (ControlException e) {
-            context.log().event("cannot issue certificates: " + e.getMessage(), Duration.ofMinutes(10));
+            context.log().event(WarningCode.HTTPS, "cannot issue certificates: " + e.getMessage(),
+                    Duration.ofMinutes(10));
         }
     }
 
@@ -81,7 +83,8 @@ final class HostCertificates {
             }
             return told;
         } catch (ControlException e) {
-            context.log().event("cannot issue certificates: " + e.getMessage(), Duration.ofMinutes(10));
+            context.log().event(WarningCode.HTTPS, "cannot issue certificates: " + e.getMessage(),
+                    Duration.ofMinutes(10));
             return CertificateCommands.refusal(asked, Frame.CertificateTold.Outcome.REFUSED);
         }
     }

@@ -23,6 +23,7 @@ import io.meshd.netio.host.ListeningSocket;
 import io.meshd.node.MeshNode;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.services.AdvertisedSites;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.trust.CertificateCommands;
 import io.meshd.trust.TrustMap;
 import io.meshd.trust.certificates.MeshRoot;
@@ -99,13 +100,14 @@ public final class HttpsService implements Part {
         Callers callers = Callers.of(now);
         if (server == null) {
             server = new HttpsServer(callers, ports::httpsVisitor, health,
-                    text -> context.log().event(text, EVENT_AGAIN));
+                    text -> context.log().event(WarningCode.HTTPS, text, EVENT_AGAIN));
         }
         server.follow(callers);
         try {
             ports.exposeHttps(server.open(sites));
         } catch (IOException e) {
-            context.log().event("HTTPS: " + e.getMessage() + ". To try again, run `meshd reload`", Duration.ofHours(1));
+            context.log().event(WarningCode.HTTPS, "HTTPS: " + e.getMessage() + ". To try again, run `meshd reload`",
+                    Duration.ofHours(1));
         }
     }
 
@@ -217,7 +219,8 @@ public final class HttpsService implements Part {
             found.add("HTTPS: " + FileException.line(e));
         }
         warnings.stream().filter(one -> !found.contains(one)).forEach(context.log()::resolved);
-        found.stream().filter(one -> !warnings.contains(one)).forEach(context.log()::warning);
+        found.stream().filter(one -> !warnings.contains(one))
+                .forEach(text -> context.log().warning(WarningCode.HTTPS, text));
         warnings = found;
         return all;
     }

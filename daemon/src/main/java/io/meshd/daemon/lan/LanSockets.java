@@ -14,6 +14,8 @@ import io.meshd.node.LanEvent;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.state.HostState;
+import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.util.Collection;
@@ -100,8 +102,8 @@ public final class LanSockets implements Part {
     }
 
     @Override
-    public List<String> warnings(MeshNode running, long nowNanos, Collection<NeighbourView> peers) {
-        return privacy.warnings();
+    public List<Warning> warnings(MeshNode running, long nowNanos, Collection<NeighbourView> peers) {
+        return Warning.all(WarningCode.LOCAL_DISCOVERY, privacy.warnings());
     }
 
     private void apply() {

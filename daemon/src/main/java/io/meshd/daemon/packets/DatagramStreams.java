@@ -23,6 +23,8 @@ import io.meshd.node.forwarding.DataPlane;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import io.netty.channel.EventLoopGroup;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
@@ -154,7 +156,7 @@ public final class DatagramStreams implements Part, AutoCloseable {
             case null -> null;
             case Parsed.Valid(ProxySetting found) -> found.isAtLocalPort(ownProxyPort) ? null : found;
             case Parsed.Invalid<ProxySetting> invalid -> {
-                log.warning(invalid.message());
+                log.warning(WarningCode.RELAY_TCP, invalid.message());
                 yield null;
             }
         };
@@ -162,13 +164,13 @@ public final class DatagramStreams implements Part, AutoCloseable {
 
     /** Warns of relays that refused a connection, until they are reached without another relay or seem to be off. */
     @Override
-    public List<String> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> neighbours) {
+    public List<Warning> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> neighbours) {
         boolean isAlone = neighbours.stream().allMatch(view -> view.pathClass() == PathClass.NONE);
         refusals.keySet().retainAll(neighbours.stream()
                 .filter(view -> view.pathClass() == PathClass.NONE || view.pathClass() == PathClass.RELAY)
                 .filter(view -> view.state() != MemberState.LEFT && (isAlone || view.state() != MemberState.DEAD))
                 .map(view -> view.grant().tunnelKey()).collect(Collectors.toSet()));
-        return refusals.values().stream().sorted().toList();
+        return Warning.all(WarningCode.RELAY_TCP, refusals.values().stream().sorted().toList());
     }
 
     /** Closes a connection; the node is told. */

@@ -13,6 +13,7 @@ import io.meshd.netio.tun.PacketBatch;
 import io.meshd.node.NodeEnvironment;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Outbox;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -133,7 +134,7 @@ public abstract class HostIo implements NodeEnvironment {
             try {
                 writer.write(packets);
             } catch (IOException e) {
-                log.event("cannot write a packet to the interface: " + e.getMessage()
+                log.event(WarningCode.INTERFACE, "cannot write a packet to the interface: " + e.getMessage()
                         + ": see `meshd doctor`", Duration.ofSeconds(10));
             }
         }

@@ -8,6 +8,7 @@ import io.meshd.daemon.stream.StreamServer;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TunnelKey;
+import io.meshd.protocol.status.WarningCode;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -95,7 +96,7 @@ final class StreamPort implements AutoCloseable {
     }
 
     private void setCrowd(@Nullable String now) {
-        log.replace(crowd, now);
+        log.replace(WarningCode.RELAY_TCP, crowd, now);
         crowd = now;
     }
 
@@ -167,7 +168,7 @@ final class StreamPort implements AutoCloseable {
     }
 
     private void setWarning(@Nullable String now) {
-        log.replace(problem, now);
+        log.replace(WarningCode.RELAY_TCP, problem, now);
         problem = now;
     }
 

@@ -11,6 +11,7 @@ import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.netlink.SocketOwner;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -213,7 +214,8 @@ public final class ConfiguredPorts implements AutoCloseable {
             }
         }
         problems.stream().filter(problem -> !found.contains(problem)).forEach(log::resolved);
-        found.stream().filter(problem -> !problems.contains(problem)).forEach(log::warning);
+        found.stream().filter(problem -> !problems.contains(problem))
+                .forEach(text -> log.warning(WarningCode.PORT, text));
         problems = found;
         status = new StatusReport.Userspace(proxyPort, forwarded, exposed, null);
     }
@@ -239,7 +241,8 @@ public final class ConfiguredPorts implements AutoCloseable {
             port.close();
             removed.remove(port);
             if (missing > 0) {
-                log.event("port " + port.number() + " was removed before at least " + missing + " bytes were delivered",
+                log.event(WarningCode.PORT,
+                        "port " + port.number() + " was removed before at least " + missing + " bytes were delivered",
                         Duration.ZERO);
             }
         });

@@ -3,6 +3,7 @@ package io.meshd.daemon.proxy;
 import io.meshd.config.ports.PortForward;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.identity.IpAddress;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.stack.FourTuple;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -35,7 +36,7 @@ final class LanSocketPolicy {
     boolean tryOpen() {
         boolean isAllowed = sockets.tryAcquire();
         if (!isAllowed) {
-            log.event(
+            log.event(WarningCode.NOT_FORWARDED,
                     "the gateway has refused connections, because it may open no more files: raise `ulimit -Hn` to 10240, "
                             + "and restart the daemon",
                     Duration.ofMinutes(1));

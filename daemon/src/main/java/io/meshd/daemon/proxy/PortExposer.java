@@ -4,6 +4,7 @@ import io.meshd.config.ports.PortForward;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Faults;
 import io.meshd.identity.HostPort;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.DatagramSocket;
@@ -131,7 +132,8 @@ final class PortExposer {
     }
 
     void tell(PortForward forward, String what) {
-        log.event((forward.port().number() == 0 ? "a port of the program" : "port " + forward.port()) + " " + what,
+        log.event(WarningCode.PORT,
+                (forward.port().number() == 0 ? "a port of the program" : "port " + forward.port()) + " " + what,
                 EVENT_AGAIN);
     }
 }

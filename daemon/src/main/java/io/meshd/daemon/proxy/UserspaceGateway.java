@@ -12,6 +12,7 @@ import io.meshd.netio.dns.MeshAnswers;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.dns.QueryForwarder;
 import io.meshd.netio.host.OpenFiles;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -76,7 +77,8 @@ public final class UserspaceGateway {
                     .start(new RestartingLoop("the gateway", log, faults, datagrams::run));
             connections = new GatewayConnections(transit, policy, names, faults);
         } catch (IOException e) {
-            log.event("cannot start the gateway: " + e.getMessage() + ". To try again, run `meshd reload`",
+            log.event(WarningCode.NOT_FORWARDED,
+                    "cannot start the gateway: " + e.getMessage() + ". To try again, run `meshd reload`",
                     Duration.ZERO);
         }
     }

@@ -13,6 +13,7 @@ import io.meshd.operator.history.Interval;
 import io.meshd.operator.history.Recording;
 import io.meshd.operator.history.SeriesId;
 import io.meshd.operator.history.Timeline;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -151,7 +152,7 @@ public final class HistoryKeeper {
             } catch (IOException e) {
                 problem = "cannot save the history, trying again: " + FileException.line(e);
             }
-            log.replace(trouble, problem);
+            log.replace(WarningCode.STATE, trouble, problem);
             trouble = problem;
         }
     }

@@ -6,6 +6,7 @@ import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.metrics.MetricsServer;
 import io.meshd.daemon.metrics.MetricsSnapshot;
 import io.meshd.identity.HostPort;
+import io.meshd.protocol.status.WarningCode;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
@@ -81,7 +82,7 @@ public final class MetricsPort implements Part, AutoCloseable {
                 Thread.ofVirtual().name("metrics").start(this::tryToListen);
             }, retry.toMillis(), TimeUnit.MILLISECONDS);
         }
-        log.replace(problem, found);
+        log.replace(WarningCode.METRICS, problem, found);
         problem = found;
     }
 

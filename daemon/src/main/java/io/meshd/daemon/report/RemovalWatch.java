@@ -8,6 +8,8 @@ import io.meshd.daemon.core.StateFiles;
 import io.meshd.identity.PublicKey;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
+import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
@@ -48,9 +50,9 @@ public final class RemovalWatch implements Part {
     }
 
     @Override
-    public List<String> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
+    public List<Warning> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
         inspect(node, nowNanos);
-        return isAdministrator ? unconfirmed.warnings(peers) : List.of();
+        return isAdministrator ? Warning.all(WarningCode.TRUST, unconfirmed.warnings(peers)) : List.of();
     }
 
     @Override

@@ -87,7 +87,7 @@ public final class ReportBuilder {
                 .toList());
     }
 
-    private PeersReport.Peer peer(NeighbourView view, @Nullable Verdict whyNot, boolean isIdle) {
+    public PeersReport.Peer peer(NeighbourView view, @Nullable Verdict whyNot, boolean isIdle) {
         PublicKey key = view.grant().key();
         List<Prefix> prefixes = view.grant().prefixes();
         return new PeersReport.Peer(view.grant().name(), key == null ? null : key.peerId(),

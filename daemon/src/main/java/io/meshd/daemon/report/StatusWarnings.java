@@ -22,13 +22,13 @@ public final class StatusWarnings {
      * Returns all that the operator should know now.
      *
      * @param logged those of the daemon's parts
-     * @param others further ones of no special kind
+     * @param others those that depend on the node's present state
      */
     public static List<Warning> of(MeshNode node, ReportBuilder reports, Collection<NeighbourView> neighbours,
-            List<Warning> logged, List<String> others) {
+            List<Warning> logged, List<Warning> others) {
         WhyReportBuilder why = new WhyReportBuilder(node, reports);
         return Stream.of(logged.stream().filter(one -> !isInSameLan(one, neighbours)).toList(),
-                others.stream().map(Warning::of).toList(), why.warnings(neighbours), why.refusals(neighbours),
+                others, why.warnings(neighbours), why.refusals(neighbours),
                 why.foreignSources(neighbours), awaitedDecisions(node.plan().access(), neighbours))
                 .flatMap(List::stream).toList();
     }

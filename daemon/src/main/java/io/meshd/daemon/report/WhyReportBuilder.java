@@ -20,6 +20,7 @@ import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
 import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -188,16 +189,18 @@ public final class WhyReportBuilder {
         String overTcp = overTcp(neighbours);
         if (overTcp != null && !hasUdp(neighbours)) {
             // This explains all relayed paths.
-            return List.of(Warning.of(overTcp));
+            return List.of(Warning.of(WarningCode.UDP_BLOCKED, overTcp));
         }
         List<String> astray = neighbours.stream().filter(this::isWorthAWarning)
                 .sorted(Comparator.comparing(view -> view.grant().name(), NaturalOrder.INSTANCE))
                 .flatMap(view -> warning(view).stream()).toList();
-        List<Warning> warnings = Stream.concat(Stream.ofNullable(overTcp).map(Warning::of), astray.stream()
-                .limit(WARNINGS_MAX).map(text -> Warning.of(Warning.Kind.PEER, text))).toList();
+        List<Warning> warnings = Stream.concat(
+                Stream.ofNullable(overTcp).map(text -> Warning.of(WarningCode.UDP_BLOCKED, text)), astray.stream()
+                        .limit(WARNINGS_MAX).map(text -> Warning.of(Warning.Kind.PEER, text)))
+                .toList();
         return astray.size() <= WARNINGS_MAX
                 ? warnings
-                : Stream.concat(warnings.stream(), Stream.of(Warning.of((astray.size() - WARNINGS_MAX)
+                : Stream.concat(warnings.stream(), Stream.of(Warning.of(WarningCode.PATH, (astray.size() - WARNINGS_MAX)
                         + " more peers are not reached directly: see `meshd peers`"))).toList();
     }
 
@@ -208,7 +211,7 @@ public final class WhyReportBuilder {
                 .limit(WARNINGS_MAX).map(view -> view.grant().name()
                         + " sends to addresses that this host does not claim: see `meshd why " + view.grant().name()
                         + "`")
-                .map(text -> Warning.of(Warning.Kind.PEER, text)).toList();
+                .map(text -> Warning.of(Warning.Kind.PEER, text).with(WarningCode.REFUSED_PACKETS)).toList();
     }
 
     /** Warns of peers that send from addresses which are not theirs. */

@@ -48,6 +48,14 @@ final class ControlHandler implements NodeControl {
 
     @Override
     public Object answer(ControlRequest request) throws ControlException, InterruptedException {
+        try {
+            return pass(request);
+        } catch (ControlException e) {
+            throw parts.get(TakeoverHandler.class).withOfflineAdministrators(e);
+        }
+    }
+
+    private Object pass(ControlRequest request) throws ControlException, InterruptedException {
         TrustService trust = parts.get(TrustService.class);
         InvitationService invitations = parts.get(InvitationService.class);
         return switch (request) {
@@ -55,6 +63,7 @@ final class ControlHandler implements NodeControl {
             case ControlRequest.Why(String peer) -> parts.get(PingService.class).why(peer);
             case ControlRequest.Wake(String peer) -> parts.get(WakeService.class).wake(peer);
             case ControlRequest.Sites(var looker) -> parts.get(HttpsService.class).sites(looker);
+            case ControlRequest.Members members -> parts.get(MembersService.class).members(members);
             case PingRequest ping -> parts.get(PingService.class).ping(ping);
             case LogRequest log -> context.logging().logBuffer().last(log);
             case HistoryRequest history -> parts.get(HistoryService.class).history(history);
@@ -65,6 +74,8 @@ final class ControlHandler implements NodeControl {
             case DecideRequest review when review.action() == DecideRequest.Action.REVIEW -> decisions.review(review);
             case DecideRequest decision -> decisions.decide(decision);
             case DeviceRequest device -> DeviceHandler.answer(device, trust);
+            case PolicyRequest why when why.action() == PolicyRequest.Action.WHY ->
+                reports.withLimits(why.words(), new PolicyHandler(trust, decisions).why(why.words()));
             case PolicyRequest policy -> new PolicyHandler(trust, decisions).answer(policy);
             case ControlRequest.DecisionLogs(var host) -> decisions.decisions(host);
             case InviteRequest invite -> invitations.invite(invite);

@@ -18,7 +18,9 @@ import io.meshd.node.NeighbourView;
 import io.meshd.node.dht.DhtView;
 import io.meshd.node.state.Admissions;
 import io.meshd.protocol.MemberState;
+import io.meshd.protocol.Warning;
 import io.meshd.protocol.invitation.DhtHint;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.trust.HostCommands;
 import java.net.InetSocketAddress;
@@ -55,9 +57,10 @@ final class DhtService implements Part {
     }
 
     @Override
-    public List<String> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
-        return DhtStatus.warnings(DhtStatus.of(snapshot.get(), node.inspection().dht(nowNanos), false),
-                peers.stream().anyMatch(peer -> peer.state() != MemberState.ALIVE));
+    public List<Warning> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
+        return Warning.all(WarningCode.DHT,
+                DhtStatus.warnings(DhtStatus.of(snapshot.get(), node.inspection().dht(nowNanos), false),
+                        peers.stream().anyMatch(peer -> peer.state() != MemberState.ALIVE)));
     }
 
     /** Makes an invitation with what the DHT needs. */

@@ -12,6 +12,7 @@ import io.meshd.daemon.log.Logging;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.identity.NodeName;
 import io.meshd.operator.cli.common.CommandException;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -65,7 +66,8 @@ final class FurtherNetworks {
         try {
             first.home().networks().forEach(this::begun);
         } catch (IOException e) {
-            first.log().warning("additional networks do not run: " + FileException.line(e));
+            first.log().warning(WarningCode.ADDITIONAL_NETWORK,
+                    "additional networks do not run: " + FileException.line(e));
         }
     }
 
@@ -147,7 +149,7 @@ final class FurtherNetworks {
 
     private void setWarning(String name, @Nullable String warning) {
         String before = warning == null ? warnings.remove(name) : warnings.put(name, warning);
-        first.log().replace(before, warning);
+        first.log().replace(WarningCode.ADDITIONAL_NETWORK, before, warning);
     }
 
     /** Returns the status of each network; without those that do not answer. */

@@ -16,6 +16,7 @@ import io.meshd.netio.netlink.HostAddress;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NodeSettings;
 import io.meshd.node.forwarding.HostRoutes;
+import io.meshd.protocol.status.WarningCode;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Set;
@@ -129,7 +130,8 @@ final class NetworkEvents implements NetworkWatch.Listener, SharedPort.User {
             context.node().host(state -> state.withLostNetworks(claimed));
             before.stream().filter(prefix -> !claimed.contains(prefix)).map(NetworkEvents::lostText)
                     .forEach(context.log()::resolved);
-            claimed.stream().map(NetworkEvents::lostText).forEach(context.log()::warning);
+            claimed.stream().map(NetworkEvents::lostText)
+                    .forEach(text -> context.log().warning(WarningCode.NETWORK_LOST, text));
             before.stream().filter(prefix -> !claimed.contains(prefix) && claims().contains(prefix))
                     .forEach(prefix -> LOG.log(System.Logger.Level.INFO,
                             "this host has a way to {0} again, and claims it again", prefix));

@@ -8,6 +8,7 @@ import io.meshd.daemon.host.NetworkWatch;
 import io.meshd.daemon.https.HttpsService;
 import io.meshd.daemon.lan.LanSockets;
 import io.meshd.daemon.lan.PortMapper;
+import io.meshd.daemon.members.HealthService;
 import io.meshd.daemon.packets.HostIo;
 import io.meshd.daemon.packets.NodeCiphers;
 import io.meshd.daemon.packets.NodeSockets;
@@ -56,6 +57,8 @@ final class NodeEvents extends HostIo {
             case Frame.CertificateTold told -> parts.get(HttpsService.class).received(peer, told);
             case Frame.WakeAsked asked -> parts.get(WakeService.class).received(peer, asked);
             case Frame.WakeTold told -> parts.get(WakeService.class).received(peer, told);
+            case Frame.HealthAsked asked -> parts.get(HealthService.class).received(peer, asked);
+            case Frame.HealthTold told -> parts.get(HealthService.class).received(peer, told);
         }
     }
 

@@ -7,12 +7,14 @@ import io.meshd.control.DhtReport;
 import io.meshd.control.ExitsReport;
 import io.meshd.control.Overview;
 import io.meshd.control.PeersReport;
+import io.meshd.control.RouterReport;
 import io.meshd.control.RoutesReport;
 import io.meshd.control.SessionsReport;
 import io.meshd.control.SnapshotReport;
 import io.meshd.control.StatusReport;
 import io.meshd.control.WatchReport;
 import io.meshd.control.WhyReport;
+import io.meshd.control.policy.AccessReport;
 import io.meshd.daemon.core.DaemonContext;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Part;
@@ -28,22 +30,31 @@ import io.meshd.daemon.report.ExitNodes;
 import io.meshd.daemon.report.OverviewBuilder;
 import io.meshd.daemon.report.ReportBuilder;
 import io.meshd.daemon.report.StatusWarnings;
+import io.meshd.daemon.report.UserspaceLimits;
 import io.meshd.daemon.report.WhyReportBuilder;
 import io.meshd.discovery.SeedStatus;
+import io.meshd.identity.IpAddress;
+import io.meshd.identity.OverlayAddresses;
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.mapping.MappedPort;
 import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
+import io.meshd.node.RouteView;
+import io.meshd.node.diagnosis.RouterView;
+import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
 import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -51,6 +62,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Reports on the node. All values of one are of one moment, because the node thread collects them in one task. */
 final class NodeReports implements Part {
@@ -80,11 +92,12 @@ final class NodeReports implements Part {
     }
 
     @Override
-    public List<String> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
+    public List<Warning> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
         Snapshot now = snapshot.get();
         ReportBuilder reportBuilder = reports(nowNanos);
-        return Stream.of(StatusWarnings.ownExpiry(now, context.clock().instant()), devices().warnings(),
-                deviceEndpoints(node, reportBuilder).warnings(peers))
+        return Stream.of(Warning.all(WarningCode.TRUST, StatusWarnings.ownExpiry(now, context.clock().instant())),
+                Warning.all(WarningCode.DEVICE, devices().warnings()),
+                Warning.all(WarningCode.DEVICE, deviceEndpoints(node, reportBuilder).warnings(peers)))
                 .flatMap(List::stream).toList();
     }
 
@@ -134,12 +147,21 @@ final class NodeReports implements Part {
                 own.publicEndpoints(reportBuilder.nowNanos()).stream()
                         .filter(seen -> !unconfirmed.contains(seen.endpoint()))
                         .map(seen -> new Endpoint.Direct(seen.endpoint()).toString()).toList(),
-                new StatusReport.Nat(own.mapping(), mapped.containsValue(true), ofDht), daemon.files(),
+                new StatusReport.Nat(own.mapping(), mapped.containsValue(true), ofDht, router(node, reportBuilder)),
+                daemon.files(),
                 daemon.uptimeSeconds(), peers, new StatusReport.RouteCounts(routes.routes().size(), installed),
                 node.inspection().seedStatus().stream().map(seed -> seed(seed, reportBuilder)).toList(),
                 daemon.ciphers().report(),
                 warnings.stream().map(Warning::text).toList(), warnings, context.home().network(), List.of(), overview,
                 snapshot.get().map().exceptions(), parts.stream().flatMap(part -> part.notes().stream()).toList());
+    }
+
+    private static @Nullable RouterReport router(MeshNode node, ReportBuilder reportBuilder) {
+        RouterView router = node.inspection().router(reportBuilder.nowNanos());
+        return router == null
+                ? null
+                : new RouterReport(IpAddress.of(router.local().getAddress()).toString(), router.forwards(),
+                        router.needsForward());
     }
 
     private StatusReport.Seed seed(SeedStatus seed, ReportBuilder reportBuilder) {
@@ -171,8 +193,13 @@ final class NodeReports implements Part {
     }
 
     RoutesReport routes(MeshNode node, ReportBuilder reportBuilder) {
-        return reportBuilder.routes(node.routes(), node.neighbours(reportBuilder.nowNanos()),
-                host::problem);
+        OverlayAddresses ranges = snapshot.get().config().tun().deriveFrom();
+        Set<String> blocks = node.routes().stream().map(RouteView::prefix)
+                .filter(prefix -> prefix.length() < prefix.address().bits() && Devices.isAccepted(ranges, prefix))
+                .map(Prefix::toString).collect(Collectors.toSet());
+        return new RoutesReport(reportBuilder.routes(node.routes(), node.neighbours(reportBuilder.nowNanos()),
+                host::problem).routes().stream()
+                .map(route -> blocks.contains(route.prefix()) ? route.toDevices() : route).toList());
     }
 
     ExitsReport exits(MeshNode node, ReportBuilder reportBuilder) {
@@ -224,7 +251,48 @@ final class NodeReports implements Part {
         if (report.isEmpty()) {
             throw lookup.noPeer(peer);
         }
-        return device == null ? withBlock(report.get()) : devices().why(device, report.get());
+        WhyReport why = device == null ? withBlock(report.get()) : devices().why(device, report.get());
+        String unrouted = unrouted(target);
+        if (unrouted != null) {
+            why = adding(why, "But " + unrouted + ".");
+        }
+        for (Warning warning : log.present()) {
+            if (warning.code() == WarningCode.CLONED_DEVICE && why.peer().equals(warning.subject())) {
+                why = adding(why, "But " + warning.text() + ".");
+            }
+        }
+        return why;
+    }
+
+    private static WhyReport adding(WhyReport report, String sentence) {
+        WhyReport.Verdict way = report.verdict();
+        return report.with(new WhyReport.Verdict(way.cause(), way.text() + " " + sentence, way.remedy()));
+    }
+
+    /** Adds to what the rules say about a source, a destination and ports what user space changes about that. */
+    AccessReport withLimits(List<String> words, AccessReport access) {
+        String target = resolvedOrSame(words.get(1));
+        NeighbourView peer = lookup.find(context.node().peers(), target);
+        return new AccessReport(access.from(), access.to(), access.ports(), access.closed(), access.pairs(),
+                access.obstacles(),
+                Stream.concat(access.notes().stream(),
+                        Stream.of(words.getFirst().isEmpty() ? unrouted(target) : null,
+                                peer == null ? null : UserspaceLimits.ofPeer(peer, target)).filter(Objects::nonNull))
+                        .toList());
+    }
+
+    private @Nullable String unrouted(String target) {
+        return UserspaceLimits.ofApp(host.proxyStatus(), snapshot.get().config().userspace().app().routesLans(),
+                target);
+    }
+
+    private String resolvedOrSame(String typed) {
+        try {
+            return lookup.resolved(typed);
+        } catch (ControlException _) {
+            // It stands for this host.
+            return typed;
+        }
     }
 
     /** A blocked host keeps its tunnel, by which the decision that admits it can arrive. */

@@ -1,6 +1,7 @@
 package io.meshd.daemon.runtime;
 
 import io.meshd.daemon.core.EventLog;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.protocol.time.Deadlines;
 
 /** Warns the operator while membership has slowed down for lack of processor time. Node thread. */
@@ -21,7 +22,7 @@ public final class OverloadWarning {
         if (isOverloaded && warnNanos == Deadlines.NEVER) {
             warnNanos = nowNanos + AFTER_NANOS;
         } else if (isOverloaded && Deadlines.isDue(warnNanos, nowNanos)) {
-            log.warning(TEXT);
+            log.warning(WarningCode.OVERLOADED, TEXT);
         } else if (!isOverloaded && warnNanos != Deadlines.NEVER) {
             warnNanos = Deadlines.NEVER;
             log.resolved(TEXT);

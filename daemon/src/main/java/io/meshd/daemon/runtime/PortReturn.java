@@ -6,6 +6,8 @@ import io.meshd.daemon.packets.SharedPort;
 import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.PeerGrant;
+import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -45,11 +47,12 @@ final class PortReturn implements Part {
     }
 
     @Override
-    public List<String> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
+    public List<Warning> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
         int number = wanted;
         return number == 0
                 ? List.of()
-                : List.of("WireGuard devices cannot reach this host, because UDP port " + number
-                        + " is taken: stop the program that has it");
+                : List.of(Warning.of(WarningCode.DEVICE,
+                        "WireGuard devices cannot reach this host, because UDP port " + number
+                                + " is taken: stop the program that has it"));
     }
 }

@@ -15,6 +15,7 @@ import io.meshd.daemon.host.KernelOffload;
 import io.meshd.daemon.host.NetworkWatch;
 import io.meshd.daemon.https.HttpsService;
 import io.meshd.daemon.lan.LanSockets;
+import io.meshd.daemon.members.HealthService;
 import io.meshd.daemon.packets.NodeCiphers;
 import io.meshd.daemon.packets.NodeSockets;
 import io.meshd.daemon.packets.SharedPort;
@@ -138,6 +139,9 @@ final class RunningDaemon {
 
         parts.add(new HttpsService(context, snapshot, trust, host.ports()));
         parts.add(new WakeService(context, snapshot));
+        HealthService health = parts.add(new HealthService(context, snapshot, trust::administrators,
+                () -> reports.ask(reports::status).warningDetails()));
+        parts.add(new MembersService(context.clock(), snapshot, trust, reports, health));
         if (context.isFirst() && !context.isEmbedded()) {
             parts.add(new KeyStorageWarning(snapshot.get().config().node().identityPath(), trust::isEphemeral, log));
         }

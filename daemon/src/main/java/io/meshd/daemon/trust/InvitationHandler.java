@@ -37,6 +37,7 @@ import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.invitation.DhtHint;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.protocol.invitation.MeetingAnswer;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.trust.Admission;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.Facts;
@@ -114,7 +115,7 @@ public final class InvitationHandler {
         this.invitations = Invitations.asFarAsReadable(home);
         this.unread = invitations.problem();
         if (unread != null) {
-            log.warning(unread);
+            log.warning(WarningCode.TRUST, unread);
         }
         trust.invitations(invitations.all());
     }
@@ -502,7 +503,8 @@ public final class InvitationHandler {
             return trust.command((keeper, local) -> Optional
                     .ofNullable(new FleetHandler(keeper, local).admit(guest, join, names(local, "")))).orElse(null);
         } catch (ControlException e) {
-            log.event("cannot admit a host with the invitation " + TrustText.shortName(guest) + ": " + e.getMessage(),
+            log.event(WarningCode.TRUST,
+                    "cannot admit a host with the invitation " + TrustText.shortName(guest) + ": " + e.getMessage(),
                     Duration.ofMinutes(10));
             return refused(JoinRefusal.FAILED, "");
         }
@@ -585,7 +587,9 @@ public final class InvitationHandler {
                     && !invited.name().equals(known.name()) && hosts.hasRules(invited.guest()) -> {
                 warn(invited, known.name() + " is trusted already, so it cannot take the place of " + invited.name()
                         + ": run `meshd untrust " + known.name() + "` and invite it again, or use `meshd group add`");
-                yield refused(JoinRefusal.CONFLICT, "this host is trusted already, under another name");
+                yield refused(JoinRefusal.CONFLICT,
+                        "this host is trusted already, under another name. If it is a copy of another machine, "
+                                + "run meshd leave --forget-key on it, and join again");
             }
             // Its groups would outlast the time that the operator has chosen.
             case Admission.Known(AuthorizedKey.Member known, var _) when end != null && !setsEnd
@@ -633,10 +637,10 @@ public final class InvitationHandler {
      */
     private void warn(Invited invited, String text) {
         List.copyOf(warned.keySet()).stream().filter(guest -> invitations.of(guest) == null).forEach(this::resolve);
-        log.replace(warned.put(invited.guest(), text), text);
+        log.replace(WarningCode.TRUST, warned.put(invited.guest(), text), text);
     }
 
     private void resolve(PublicKey guest) {
-        log.replace(warned.remove(guest), null);
+        log.replace(WarningCode.TRUST, warned.remove(guest), null);
     }
 }

@@ -22,6 +22,7 @@ import io.meshd.protocol.Capability;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.invitation.RecoveryLine;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.trust.AdministratorCommands;
 import io.meshd.trust.KeySuccession;
 import io.meshd.trust.replay.Mesh;
@@ -79,7 +80,7 @@ public final class KeyRenewalHandler implements Part {
             List<KeyRenewal> known = List.copyOf(keys.read().renewals().values());
             link.decisions(shared -> shared.plusRenewals(known));
         } catch (IOException e) {
-            log.warning("cannot read the new keys of hosts: " + FileException.line(e));
+            log.warning(WarningCode.TRUST, "cannot read the new keys of hosts: " + FileException.line(e));
         }
     }
 
@@ -104,7 +105,8 @@ public final class KeyRenewalHandler implements Part {
                 judge(now, renewal);
             }
         } catch (IOException e) {
-            log.warning(log.name(former) + " has a new key, which cannot be saved: " + FileException.line(e));
+            log.warning(WarningCode.TRUST,
+                    log.name(former) + " has a new key, which cannot be saved: " + FileException.line(e));
         }
     }
 
@@ -141,7 +143,7 @@ public final class KeyRenewalHandler implements Part {
     }
 
     private void warn(String text) {
-        log.replace(conflict, text);
+        log.replace(WarningCode.TRUST, conflict, text);
         conflict = text;
     }
 

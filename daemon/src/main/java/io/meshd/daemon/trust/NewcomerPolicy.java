@@ -9,6 +9,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.trust.TakenNames;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -126,14 +127,14 @@ public final class NewcomerPolicy implements Part {
     }
 
     private void setWarning(@Nullable String now) {
-        log.replace(problem, now);
+        log.replace(WarningCode.TRUST, problem, now);
         problem = now;
     }
 
     private void refuse(String name, Refusal refusal) {
         if (!refusals.containsKey(name) && refusals.size() < REFUSALS_MAX) {
             refusals.put(name, refusal);
-            log.warning(refusal.text);
+            log.warning(WarningCode.TRUST, refusal.text);
         }
     }
 

@@ -4,6 +4,8 @@ import io.meshd.control.ControlException;
 import io.meshd.control.Delivery;
 import io.meshd.control.PolicyChangeReport;
 import io.meshd.control.PolicyRequest;
+import io.meshd.control.policy.AccessReport;
+import io.meshd.control.policy.PolicyReport;
 import io.meshd.trust.PolicyCommands;
 import io.meshd.trust.TrustKeeper;
 import java.time.LocalDate;
@@ -24,21 +26,30 @@ public final class PolicyHandler {
     public Object answer(PolicyRequest request) throws ControlException, InterruptedException {
         List<String> words = request.words();
         return switch (request.action()) {
-            case SHOW -> trust.ask((keeper, local) -> {
-                PolicyCommands commands = new PolicyCommands(keeper, local);
-                commands.requireKnown();
-                return trust.policy(local).report(commands);
-            });
-            case WHY -> trust.ask((keeper, local) -> {
-                new PolicyCommands(keeper, local).requireKnown();
-                PolicyView view = trust.policy(local);
-                return view.why(view.policy, words.get(0), words.get(1), words.get(2));
-            });
+            case SHOW -> show(trust);
+            case WHY -> why(words);
             case ABOUT -> trust.ask((_, local) -> trust.policy(local).about(words.getFirst()));
             // Changes of trust do not wait while the table is computed.
             case TABLE -> trust.ask((_, local) -> trust.policy(local)).table(words.get(0), words.get(1));
             default -> change(request);
         };
+    }
+
+    public static PolicyReport show(TrustService trust) throws ControlException {
+        return trust.ask((keeper, local) -> {
+            PolicyCommands commands = new PolicyCommands(keeper, local);
+            commands.requireKnown();
+            return trust.policy(local).report(commands);
+        });
+    }
+
+    /** {@code words} are the source, the destination and the ports. */
+    public AccessReport why(List<String> words) throws ControlException {
+        return trust.ask((keeper, local) -> {
+            new PolicyCommands(keeper, local).requireKnown();
+            PolicyView view = trust.policy(local);
+            return view.why(view.policy, words.get(0), words.get(1), words.get(2));
+        });
     }
 
     private PolicyChangeReport change(PolicyRequest request) throws ControlException, InterruptedException {

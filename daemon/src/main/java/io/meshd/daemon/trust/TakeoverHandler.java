@@ -20,7 +20,9 @@ import io.meshd.node.PeerGrant;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.MemberState;
+import io.meshd.protocol.Warning;
 import io.meshd.protocol.invitation.InvitationToken;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.MoveCommands;
@@ -34,6 +36,7 @@ import io.meshd.trust.replay.Roster;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -71,7 +74,7 @@ public final class TakeoverHandler implements Part {
         Set<PublicKey> online = request.force() ? Set.of() : online((_, _) -> true);
         Set<PublicKey> moved = request.force()
                 ? Set.of()
-                : online((node, peer) -> node.exchanges().offersOtherLog(peer));
+                : online((node, peer) -> node.exchanges().offersOtherLog(peer, trust.formerLogs()));
         boolean goesBack = request.action() == TakeoverRequest.Action.FORMER;
         boolean onlyInvites = goesBack || request.action() == TakeoverRequest.Action.INVITATION;
         Step step = trust.command((keeper, local) -> {
@@ -167,23 +170,50 @@ public final class TakeoverHandler implements Part {
         return InvitationToken.ofTakeover(now.identity(), guest, invitation, log.encode()).text();
     }
 
-    /** Names the members that are online and have not moved. Node thread. */
+    /** Names the members that are online and have not moved, or that say that they have. Node thread. */
     @Override
-    public List<String> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> neighbours) {
+    public List<Warning> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> neighbours) {
         if (!trust.hasTakenOver()) {
-            return List.of();
+            return claims(node, neighbours);
         }
         List<String> names = neighbours.stream().filter(TakeoverHandler::isOnline).map(NeighbourView::grant)
                 .filter(grant -> grant.key() != null && node.exchanges().followsFormerLog(grant.key()))
                 .map(PeerGrant::name).toList();
         return names.isEmpty()
                 ? List.of()
-                : List.of("the decisions of this host do not apply on hosts that have not moved since the "
-                        + "takeover: " + TrustText.names(names) + ". `meshd admin takeover` prints the command "
-                        + "to run there");
+                : List.of(Warning.of(WarningCode.TRUST,
+                        "the decisions of this host do not apply on hosts that have not moved since the "
+                                + "takeover: " + TrustText.names(names) + ". `meshd admin takeover` prints the command "
+                                + "to run there"));
+    }
+
+    /** Any member can offer another log, so this is no more than its word. */
+    private List<Warning> claims(MeshNode node, Collection<NeighbourView> neighbours) {
+        Snapshot now = snapshot.get();
+        List<String> names = neighbours.stream().filter(TakeoverHandler::isOnline).map(NeighbourView::grant)
+                .filter(grant -> grant.key() != null && now.parties().member(grant.key()) != null
+                        && node.exchanges().offersOtherLog(grant.key(), trust.formerLogs()))
+                .map(PeerGrant::name).toList();
+        return names.isEmpty()
+                ? List.of()
+                : List.of(Warning.of(WarningCode.TAKEOVER_CLAIM, TrustText.names(names)
+                        + (names.size() == 1 ? " claims" : " claim") + " that the mesh has a new administrator after a "
+                        + "takeover, which this host does not follow. This host cannot check that claim: confirm it with "
+                        + "the mesh's owner. If it is true, the owner has the command to run here"));
     }
 
     // On the other members.
+
+    /** Adds to a refusal that sends the operator to an administrator if none is online. */
+    public ControlException withOfflineAdministrators(ControlException refusal)
+            throws ControlException, InterruptedException {
+        if (!(refusal.getCause() instanceof DecisionRefused cause && cause.needsAdministrator())
+                || !Collections.disjoint(trust.administrators(), online((_, _) -> true))) {
+            return refusal;
+        }
+        return new ControlException(refusal.code(), refusal.getMessage() + ". No administrator is online now. If none "
+                + "will return, restore a backup of one, or see `meshd help admin takeover`");
+    }
 
     /** One at a time, because the keeper fetches one log. */
     public synchronized MoveReport move(MoveRequest request, InvitationHandler invitations)

@@ -36,6 +36,7 @@ import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.services.AdvertisedSites;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.trust.CertificateCommands;
 import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.Facts;
@@ -51,6 +52,7 @@ import io.meshd.trust.log.Change;
 import io.meshd.trust.log.Founders;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.log.LogExchange;
+import io.meshd.trust.log.SignedLog;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Policy;
@@ -111,6 +113,7 @@ public final class TrustService implements Part {
     private volatile Map<PublicKey, FleetGuests.Served> fleets = Map.of();
     private volatile boolean isWaiting;
     private volatile boolean hasTakenOver;
+    private volatile Set<Long> formerLogs = Set.of();
     private volatile boolean isInTrouble;
     private List<Warning> warnings = List.of();
     private List<KeyRenewal> toldKeys = List.of();
@@ -192,8 +195,9 @@ public final class TrustService implements Part {
         try {
             if (Files.exists(IdentityStore.next(snapshot.get().config().node().identityPath()))
                     && ask((_, local) -> keeper.renewals(local.host().key(), local).findAny().isPresent())) {
-                log.warning("`meshd identity renew` was interrupted, and other hosts may know only the new key of this "
-                        + "host: run it again");
+                log.warning(WarningCode.TRUST,
+                        "`meshd identity renew` was interrupted, and other hosts may know only the new key of this "
+                                + "host: run it again");
             }
         } catch (ControlException | IOException _) {
             // The operator has a warning about the files.
@@ -291,6 +295,11 @@ public final class TrustService implements Part {
         return hasTakenOver;
     }
 
+    /** The logs that takeovers have replaced by that of this host's mesh. */
+    Set<Long> formerLogs() {
+        return formerLogs;
+    }
+
     boolean isReusable(PublicKey guest) {
         return fleets.containsKey(guest);
     }
@@ -370,6 +379,9 @@ public final class TrustService implements Part {
             return null;
         }
         hasTakenOver = keeper.meshes().takenOver() != null;
+        formerLogs = keeper.meshes().home() instanceof LoggedMesh mesh
+                ? mesh.lineage().former().stream().map(SignedLog::idOf).collect(Collectors.toSet())
+                : Set.of();
         publish(state.map());
         tellNode(state);
         ticketFile.save(keeper.ephemeral().tickets());
@@ -467,7 +479,7 @@ public final class TrustService implements Part {
 
     private void warn(List<Warning> now) {
         warnings.stream().filter(one -> !now.contains(one)).map(Warning::text).forEach(log::resolved);
-        now.forEach(log::warning);
+        now.forEach(one -> log.warning(one.code() == WarningCode.OTHER ? one.with(WarningCode.TRUST) : one));
         warnings = now;
     }
 

@@ -15,6 +15,7 @@ import io.meshd.node.NeighbourView;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.services.WakeTarget;
+import io.meshd.protocol.status.WarningCode;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -70,7 +71,7 @@ public final class WakeService implements Part {
         WakeLinks.Way way = context.isEmbedded() ? null : links.own(snapshot.get().config().services().wake());
         WakeTarget own = way == null ? null : way.target();
         Warning problem = way != null && way.target().isByConnection() && way.target().isUnarmed()
-                ? Warning.about(Warning.WAKE_UNARMED, advice(way.card()))
+                ? Warning.about(WarningCode.WAKE, Warning.WAKE_UNARMED, advice(way.card()))
                 : null;
         context.log().exchange(unarmed, problem);
         unarmed = problem;

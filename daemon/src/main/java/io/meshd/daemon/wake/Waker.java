@@ -13,6 +13,7 @@ import io.meshd.protocol.Frame;
 import io.meshd.protocol.Frame.WakeTold.Outcome;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.services.WakeTarget;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.trust.policy.ServiceAccess;
 import java.time.Duration;
 import java.util.Comparator;
@@ -81,7 +82,8 @@ final class Waker {
         String problem = recent.computeIfAbsent(call.sleeper(),
                 _ -> new Attempt(nowNanos, ask(nowNanos, now, call))).problem;
         if (problem != null) {
-            log.event("cannot wake " + log.name(call.sleeper()) + ": " + problem, Duration.ofMinutes(2));
+            log.event(WarningCode.WAKE, "cannot wake " + log.name(call.sleeper()) + ": " + problem,
+                    Duration.ofMinutes(2));
         }
         return problem == null;
     }

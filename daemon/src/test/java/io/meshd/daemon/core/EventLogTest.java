@@ -10,6 +10,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ final class EventLogTest {
     @Test
     void whatWasMendedIsNoLongerWarnedOf() {
         log.standing(List.of(Warning.of("beta.pub is broken"), Warning.of("gamma.pub is broken")));
-        log.warning("the interface was removed");
+        log.warning(WarningCode.OTHER, "the interface was removed");
         assertThat(log.warnings()).containsExactly("beta.pub is broken", "gamma.pub is broken",
                 "the interface was removed");
 
@@ -46,10 +47,10 @@ final class EventLogTest {
     void warningOfAnEventEndsUnlessItHappensAgain() {
         AtomicLong now = new AtomicLong();
         EventLog timed = new EventLog(now::get);
-        timed.event("again", Duration.ofNanos(10));
-        timed.event("once", Duration.ofNanos(10));
+        timed.event(WarningCode.OTHER, "again", Duration.ofNanos(10));
+        timed.event(WarningCode.OTHER, "once", Duration.ofNanos(10));
         now.set(8);
-        timed.event("again", Duration.ofNanos(10));
+        timed.event(WarningCode.OTHER, "again", Duration.ofNanos(10));
 
         now.set(11);
 
@@ -111,31 +112,31 @@ final class EventLogTest {
 
     @Test
     void whatRepeatsIsShownOnce() {
-        log.warning("the interface was removed");
-        log.warning("the interface was removed");
+        log.warning(WarningCode.OTHER, "the interface was removed");
+        log.warning(WarningCode.OTHER, "the interface was removed");
 
         assertThat(log.warnings()).containsExactly("the interface was removed");
     }
 
     @Test
     void warningGivesWayToTheNextAboutItsSubject() {
-        log.replace(null, "port 53 is busy");
-        log.replace("port 53 is busy", "port 53 is forbidden");
+        log.replace(WarningCode.OTHER, null, "port 53 is busy");
+        log.replace(WarningCode.OTHER, "port 53 is busy", "port 53 is forbidden");
         assertThat(log.warnings()).containsExactly("port 53 is forbidden");
 
-        log.replace("port 53 is forbidden", null);
+        log.replace(WarningCode.OTHER, "port 53 is forbidden", null);
         assertThat(log.warnings()).isEmpty();
     }
 
     @Test
     void warningThatOthersDisplacedIsShownAgainWhileItHolds() {
-        log.replace(null, "port 53 is busy");
+        log.replace(WarningCode.OTHER, null, "port 53 is busy");
         List<String> others = IntStream.range(0, 32).mapToObj(i -> "route " + i + " is not installed").toList();
-        others.forEach(log::warning);
+        others.forEach(text -> log.warning(WarningCode.OTHER, text));
         others.forEach(log::resolved);
         assertThat(log.warnings()).isEmpty();
 
-        log.replace("port 53 is busy", "port 53 is busy");
+        log.replace(WarningCode.OTHER, "port 53 is busy", "port 53 is busy");
         assertThat(log.warnings()).containsExactly("port 53 is busy");
     }
 

@@ -143,6 +143,7 @@ class DocumentsIT {
         typed.follow(Page.guide("install"));
         typed.follow(Page.of("docs/quick-start.md"));
 
+        typed.follow(Page.guide("members"));
         typed.follow(Page.of("docs/guides/outages.md"));
 
         typed.follow(Page.guide("phone"));

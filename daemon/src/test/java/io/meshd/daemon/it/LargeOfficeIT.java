@@ -87,6 +87,10 @@ class LargeOfficeIT {
             IO.println("  warnings of idle new hosts: " + warnings.size());
             office.warnings(true).forEach(warning -> IO.println("  warning of the old host " + warning));
 
+            Attempt list = office.listMembers();
+            IO.println("  the list of members: " + Attempt.summary(List.of(list)));
+            softly.assertThat(list.failure()).as("members that are not healthy").isEmpty();
+
             judge("first connections", plan.pairsBeforeCrash(), office.connect(plan.pairsBeforeCrash()), byVersion);
 
             office.crashRelay();

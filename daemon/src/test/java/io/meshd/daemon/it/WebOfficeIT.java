@@ -279,20 +279,44 @@ class WebOfficeIT {
 
     @Test
     @Order(10)
+    void membersShowTheirSystemsWarningsAndDevices() throws IOException {
+        String said = nas.meshd("peer", "add", "tablet", "--out", lab.folder().resolve("tablet").toString()).orThrow()
+                .err();
+        hq.meshd(said.replaceFirst("(?s).*meshd (peer add \\S+ --via [^\\n]*).*", "$1").split(" ", -1)).orThrow();
+        Path config = nas.host().home().resolve("meshd.toml");
+        String valid = Files.readString(config);
+        Files.writeString(config, "not toml\n" + valid);
+
+        page.click("nav a", "Members").awaitText("#hosts .warned .system", "Linux")
+                .awaitText("#hosts .health", "nas: its configuration is invalid in line 1")
+                .awaitText("#hosts .health code", "sudo meshd config validate")
+                .awaitText("#hosts .health + .device", "offline on nas").look("health");
+        Files.writeString(config, valid);
+        page.awaitTrue("!document.querySelector('#hosts').textContent.includes('configuration is invalid')");
+
+        page.click("nav a", "Map").awaitText("[aria-label^='tablet, behind nas']", "device").look("devices");
+        assertThat(page.text("#drawing")).doesNotContain("/28", "/124");
+        page.click("nav a", "Services").awaitText("#unserved", "printer.mesh");
+        assertThat(page.text("#services")).doesNotContain("No services");
+    }
+
+    @Test
+    @Order(11)
     void aSearchFindsEachOfHundredsOfHosts() throws IOException {
         SplittableRandom random = new SplittableRandom(47);
         List<String> command = new ArrayList<>(List.of("group", "add", "servers"));
-        for (int i = 0; i < 300; i++) {
+        for (int i = 0; i < 500; i++) {
             command.add("branch-" + i);
             Files.writeString(hq.host().home().resolve("authorized_keys/branch-" + i + ".pub"),
                     new OpenSshKey(Identity.generate(random).publicKey(), "").line() + "\n");
         }
         await(SOON, () -> assertSucceeds(hq.meshd(command.toArray(String[]::new))));
 
-        page.click("nav a", "Access").awaitText(".grid th", "group of 302").fill("to", "servers").fill("from", "s")
-                .awaitText("#reach", "263 destinations").look("access-many").fill("to", "branch-299")
+        page.click("nav a", "Access").awaitText(".grid th", "group of 502").fill("to", "servers").fill("from", "s")
+                .awaitText("#reach", "463 destinations").look("access-many").fill("to", "branch-299")
                 .awaitText(labelled("staff to branch-299"), "tcp/445");
-        page.click("nav a", "Members").click("#filter", "").type("branch-299");
+        page.click("nav a", "Members").awaitText("#hosts", "50 of 50").look("members-many").click("#filter", "")
+                .type("branch-299");
         click("Remove branch-299").click("dialog button", "End trust").awaitText("dialog", "removed from the mesh")
                 .awaitText("#hosts", "No hosts or devices match");
     }

@@ -2,6 +2,7 @@ package io.meshd.daemon.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.control.Overview;
 import io.meshd.control.StatusReport;
 import io.meshd.operator.demo.NamespaceCall;
@@ -19,10 +20,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** An {@link OfficePlan} with real daemons. The relay founds the mesh, and so is a second administrator. */
@@ -91,6 +94,16 @@ public final class LargeOffice implements MeasuredOffice, AutoCloseable {
             return (status == null ? Stream.of("the daemon does not answer") : status.warnings().stream())
                     .map(warning -> host.name() + ": " + warning);
         }).toList();
+    }
+
+    /** Runs {@code meshd members} on the administrator. It fails if a new host is not listed as healthy. */
+    public Attempt listMembers() {
+        long begun = System.nanoTime();
+        JsonNode list = hosts.getFirst().json("members");
+        Duration took = since(begun);
+        return new Attempt(took, list.get("members").valueStream()
+                .filter(one -> !Set.of("ok", "earlier_version").contains(one.at("/health/answer").asText()))
+                .map(one -> one.get("name").asText() + ": " + one.get("health")).collect(Collectors.joining(", ")));
     }
 
     private Stream<MeshdHost> all() {

@@ -134,6 +134,7 @@ public final class Router {
 
     /** Forwards a UDP port of the outer address to a host, as the router's owner would configure it. */
     public void forward(int outerPort, LabHost to, int port) {
+        forwards.removeIf(rule -> rule.contains(" dport " + outerPort + " "));
         forwards.add("iifname wan udp dport " + outerPort + " dnat ip to " + to.address() + ":" + port);
         translate();
     }

@@ -1,5 +1,6 @@
 package io.meshd.node.diagnosis;
 
+import io.meshd.discovery.SeedStatus;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.PathState;
@@ -28,6 +29,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -68,10 +70,12 @@ public final class PathDiagnosis {
     private final Signalling signalling;
     private final RelayDiagnosis relayDiagnosis;
     private final DhtDiagnosis dhtDiagnosis;
+    private final RouterDiagnosis routerDiagnosis;
 
     public PathDiagnosis(OwnRecord own, Neighbours neighbours, OwnEndpoints endpoints, Signalling signalling,
-            Relaying relaying, NodeDht dht) {
+            Relaying relaying, NodeDht dht, Supplier<List<SeedStatus>> seeds) {
         this.dhtDiagnosis = new DhtDiagnosis(dht, endpoints);
+        this.routerDiagnosis = new RouterDiagnosis(neighbours, endpoints, dht, seeds);
         this.own = own;
         this.neighbours = neighbours;
         this.endpoints = endpoints;
@@ -84,6 +88,11 @@ public final class PathDiagnosis {
         return signalling.view(peer);
     }
 
+    /** Null if this host has a public IPv4 address, or none at all. */
+    public @Nullable RouterView router(long nowNanos) {
+        return routerDiagnosis.view(nowNanos);
+    }
+
     /** Explains how a neighbour is reached. {@code state} is its state in membership. */
     public Verdict about(long nowNanos, Neighbour peer, MemberState state) {
         if (peer.hasEndedTrust) {
@@ -94,7 +103,9 @@ public final class PathDiagnosis {
         }
         Verdict verdict = byPaths(nowNanos, peer, state);
         PublicKey key = peer.key();
-        Verdict amended = key == null || peer.framesOnly ? verdict : dhtDiagnosis.amend(nowNanos, peer, key, verdict);
+        Verdict amended = key == null || peer.framesOnly
+                ? verdict
+                : routerDiagnosis.amend(nowNanos, peer, dhtDiagnosis.amend(nowNanos, peer, key, verdict));
         boolean needsRelay = amended.cause() == Cause.HARD_NATS || amended.cause() == Cause.HARD_NAT;
         Verdict whole = needsRelay && !peer.isPresent() ? relayDiagnosis.withRelays(amended, peer) : amended;
         boolean needsSearch = whole.cause() == Cause.HARD_NAT || whole.cause() == Cause.TRYING;

@@ -27,6 +27,8 @@ import io.meshd.protocol.Removal;
 import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.SignalStatement;
 import io.meshd.protocol.SlotSecret;
+import io.meshd.protocol.services.Health;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.trust.Facts;
 import io.meshd.trust.ephemeral.Ticket;
 import io.meshd.trust.log.Change;
@@ -57,7 +59,7 @@ final class HostileFrames {
     private static final int HEARD_MAX = 8;
     private static final int MESSAGE_BYTES_MAX = 1_300;
     private static final int STRANGERS = 3;
-    private static final int TYPE_UNKNOWN_FIRST = 53;
+    private static final int TYPE_UNKNOWN_FIRST = 55;
 
     private final SplittableRandom random;
     private final BoundaryValues any;
@@ -150,6 +152,11 @@ final class HostileFrames {
         makers.put(Frame.WakeAsked.class, () -> new Frame.WakeAsked(key(), new IpAddress(false, 0, 1),
                 new IpAddress(true, any.number() | 1, any.number()), any.between(0, 65_535)));
         makers.put(Frame.WakeTold.class, () -> new Frame.WakeTold(key(), Frame.WakeTold.Outcome.SENT));
+        makers.put(Frame.HealthAsked.class, () -> new Frame.HealthAsked((int) any.number()));
+        makers.put(Frame.HealthTold.class, () -> new Frame.HealthTold((int) any.number(),
+                new Health(Health.Outcome.TOLD, 0,
+                        List.of(new Health.Finding(WarningCode.DISK_FULL, (int) any.number(), (int) any.number())),
+                        List.of(new Health.Device(any.number(), (int) any.number())))));
         makers.put(Frame.Unknown.class, () -> new Frame.Unknown(any.between(TYPE_UNKNOWN_FIRST, 255)));
     }
 

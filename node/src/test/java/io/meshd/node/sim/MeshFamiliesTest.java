@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.testing.SuccessRate;
 import io.meshd.testing.TestSeeds;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,19 @@ class MeshFamiliesTest {
     @Tag("long")
     void pairsConnectInTimeOrAreToldWhyNot() {
         requireInTime(TestSeeds.of(2, 22, 5016, 5021, 5041));
+    }
+
+    @Test
+    @Tag("slow")
+    void adviceAboutThePortForwardHelpsAfterAMove() {
+        AtomicInteger followed = new AtomicInteger();
+        Simulation.run("forwarded family", TestSeeds.of(6), network -> {
+            ForwardedFamily family = new ForwardedFamily(network);
+            family.run();
+            followed.addAndGet(family.followed);
+        });
+        LOG.log(System.Logger.Level.INFO, "advice was followed {0} times", followed);
+        SuccessRate.assertMostly(PUNCTUAL_STORIES_PERCENT, () -> assertThat(followed).hasPositiveValue());
     }
 
     @Test

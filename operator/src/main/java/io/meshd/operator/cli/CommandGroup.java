@@ -14,7 +14,7 @@ record CommandGroup(String title, List<String> daily, List<String> others) {
     static final List<CommandGroup> ALL = List.of(
             new CommandGroup("First steps", List.of("up", "invite", "join"), List.of("demo")),
             new CommandGroup("Every day", List.of("status", "peers", "web", "why", "doctor", "down"),
-                    List.of("ping", "top", "history", "reload", "plan")),
+                    List.of("members", "ping", "top", "history", "reload", "plan")),
             new CommandGroup("Hosts, networks and services",
                     List.of("peer add", "untrust", "claim", "exit", "allow", "expose"),
                     List.of("approve", "peer config", "trust", "trust list", "rename", "invite list", "invite cancel",

@@ -31,6 +31,7 @@ import io.meshd.operator.cli.report.DaemonStatusCommand;
 import io.meshd.operator.cli.report.DoctorCommand;
 import io.meshd.operator.cli.report.HistoryCommand;
 import io.meshd.operator.cli.report.LogCommand;
+import io.meshd.operator.cli.report.MembersCommand;
 import io.meshd.operator.cli.report.NetcheckCommand;
 import io.meshd.operator.cli.report.PingCommand;
 import io.meshd.operator.cli.report.ReportCommand;
@@ -72,6 +73,7 @@ final class Commands {
         commands.add(new LeaveCommand(runner));
         commands.add(new PlanCommand());
         commands.addAll(ReportCommand.ReportCommands.commands());
+        commands.add(new MembersCommand());
         commands.add(new PingCommand());
         commands.add(new WhyCommand());
         commands.add(new NetcheckCommand());

@@ -9,8 +9,28 @@ import org.jspecify.annotations.Nullable;
  * @param result  whether it passed
  * @param message what was found
  * @param remedy  the command, or the line of a file, that corrects it; null if nothing is wrong
+ * @param isChecked false if the check could not look; its result then says nothing about the host
+ * @param cause   the topic of the fault from which this one follows; null if there is none
  */
-public record Check(Topic topic, Result result, String message, @Nullable String remedy) {
+public record Check(Topic topic, Result result, String message, @Nullable String remedy, boolean isChecked,
+        @Nullable Topic cause) {
+
+    Check(Topic topic, Result result, String message, @Nullable String remedy) {
+        this(topic, result, message, remedy, true, null);
+    }
+
+    /** Whether it has looked, and found something wrong. */
+    public boolean isFault() {
+        return isChecked && result != Result.PASS;
+    }
+
+    Check unchecked() {
+        return new Check(topic, result, message, remedy, false, cause);
+    }
+
+    Check following(Topic fault) {
+        return new Check(topic, result, message, remedy, isChecked, fault);
+    }
     /** Whether a check passed. */
     public enum Result {
         PASS,

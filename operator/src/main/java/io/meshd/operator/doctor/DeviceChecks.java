@@ -155,10 +155,10 @@ final class DeviceChecks {
         String slow = ", so Java encrypts the packets, which takes up to three times as long (" + speeds + ")";
         switch (openssl) {
             case MISSING -> findings.warn(Topic.CIPHERS, "this host has no OpenSSL 3" + slow,
-                    "install libcrypto.so.3 (Debian and Ubuntu: apt install libssl3; Fedora: dnf install "
-                            + "openssl-libs), then " + subject.restart());
+                    "install libcrypto.so.3. On Debian and Ubuntu: apt install libssl3, or on Fedora: dnf install "
+                            + "openssl-libs, then " + subject.restart());
             case UNUSABLE -> findings.warn(Topic.CIPHERS, "the OpenSSL 3 of this host does not work for this cipher"
-                    + slow, "meshd log, which says why; after a change of OpenSSL, " + subject.restart());
+                    + slow, "meshd log, which says why; after a change of OpenSSL: " + subject.restart());
             case SLOWER -> findings.pass(Topic.CIPHERS, speeds + ", which is faster than the OpenSSL of this host");
             case USED -> findings.pass(Topic.CIPHERS, speeds);
             case null -> findings.pass(Topic.CIPHERS, speeds);

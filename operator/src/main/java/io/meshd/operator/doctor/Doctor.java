@@ -7,6 +7,7 @@ import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.PidFile;
 import io.meshd.control.NetcheckReport;
+import io.meshd.control.PeersReport;
 import io.meshd.control.SessionsReport;
 import io.meshd.control.SnapshotReport;
 import io.meshd.identity.IpAddress;
@@ -44,8 +45,15 @@ public final class Doctor {
      * @param snapshot its state and that of its peers
      * @param netcheck how it sees the network; null if it did not report that
      * @param isOnlyAdministrator whether no other host can decide for its mesh
+     * @param administrators the names of its administrators; none if this host is one
      */
-    public record Mesh(SnapshotReport snapshot, @Nullable NetcheckReport netcheck, boolean isOnlyAdministrator) {}
+    public record Mesh(SnapshotReport snapshot, @Nullable NetcheckReport netcheck, boolean isOnlyAdministrator,
+            List<String> administrators) {
+
+        public Mesh {
+            administrators = List.copyOf(administrators);
+        }
+    }
 
     /**
      * Describes why no daemon answers.
@@ -95,6 +103,7 @@ public final class Doctor {
             findings.hide(OF_THE_DAEMON, "the state of the daemon");
         }
         findings.warn(Topic.DAEMON, silence.message, silence.remedy);
+        Causes.fold(findings, null);
         return findings.inOrder();
     }
 
@@ -106,8 +115,24 @@ public final class Doctor {
                 Files.exists(home.revoked()), findings).run();
         new ReachChecks(mesh.snapshot, mesh.netcheck, subject == null || subject.config().policy().allowRelay(),
                 host.container(), findings).run();
+        administrators(mesh, findings);
         backup(mesh, findings);
+        Causes.fold(findings, mesh.snapshot.status());
         return findings.inOrder();
+    }
+
+    private static void administrators(Mesh mesh, Findings findings) {
+        List<String> away = mesh.snapshot.peers().peers().stream().filter(MeshChecks::isAway)
+                .map(PeersReport.Peer::name)
+                .toList();
+        if (!mesh.administrators.isEmpty() && away.containsAll(mesh.administrators)) {
+            findings.warn(Topic.ADMINISTRATORS, "no administrator is reached, so nobody can admit or remove hosts, or "
+                    + "change rules: " + Phrases.list(mesh.administrators),
+                    "meshd why " + mesh.administrators.getFirst() + ", unless it is only switched off. If it is lost "
+                            + "for good, restore its backup, or read: meshd help admin takeover");
+        }
+        findings.passUnlessFound(Topic.ADMINISTRATORS,
+                mesh.administrators.isEmpty() ? "this host depends on no other one" : "one is online");
     }
 
     private void backup(Mesh mesh, Findings findings) {

@@ -12,6 +12,8 @@ import java.util.Set;
 /** Collects the results of checks. */
 final class Findings {
 
+    private static final String NOT_CHECKED = "not checked: ";
+
     private final HomeCommands commands;
     private final List<Check> checks = new ArrayList<>();
 
@@ -34,7 +36,41 @@ final class Findings {
 
     /** Adds a warning that only root can check something. */
     void unseen(Topic topic, String what) {
-        warn(topic, "not checked: " + what, ShellText.forThisSystem("sudo meshd doctor"));
+        unseen(topic, what, ShellText.forThisSystem("sudo meshd doctor"));
+    }
+
+    /** Adds a warning that something could not be checked, with the command that would check it. */
+    void unseen(Topic topic, String what, String remedy) {
+        checks.add(new Check(topic, Check.Result.WARN, NOT_CHECKED + what, commands.in(remedy)).unchecked());
+    }
+
+    /** Says of the passed checks of these topics that there was nothing to look at. They stay passed. */
+    void blind(Set<Topic> topics, String reason) {
+        checks.replaceAll(check -> topics.contains(check.topic()) && check.result() == Check.Result.PASS
+                ? new Check(check.topic(), Check.Result.PASS, NOT_CHECKED + reason, null).unchecked()
+                : check);
+    }
+
+    /** Adds a warning of the daemon, which follows from the fault that another check has found, if there is one. */
+    void repeat(String message, String remedy, List<Topic> causes) {
+        Check check = new Check(Topic.WARNINGS, Check.Result.WARN, message, commands.in(remedy));
+        checks.add(causes.stream().filter(this::hasFault).findFirst().map(check::following).orElse(check));
+    }
+
+    /** Lets the faults of these topics follow from that of another one, if that has a fault. */
+    void fold(Topic cause, Set<Topic> effects) {
+        if (hasFault(cause)) {
+            checks.replaceAll(check -> check.isFault() && check.topic() != cause && check.cause() == null
+                    && effects.contains(check.topic()) ? check.following(cause) : check);
+        }
+    }
+
+    boolean hasFault(Topic topic) {
+        return checks.stream().anyMatch(check -> check.topic() == topic && check.isFault());
+    }
+
+    boolean hasFailed(Topic topic) {
+        return checks.stream().anyMatch(check -> check.topic() == topic && check.result() == Check.Result.FAIL);
     }
 
     /** Replaces the faults of these topics by a warning that only root can check them. */

@@ -154,7 +154,7 @@ final class FirewallChecks {
 
     private void unseen(Topic topic, String what) {
         if (subject.host().isRoot()) {
-            findings.warn(topic, "not checked: " + what, "nft list ruleset, which needs the package nftables, in a "
+            findings.unseen(topic, what, "nft list ruleset, which needs the package nftables, in a "
                     + "container on its host: the rules must accept meshd's UDP port and interface");
         } else {
             findings.unseen(topic, what);

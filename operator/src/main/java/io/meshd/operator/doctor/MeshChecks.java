@@ -15,14 +15,19 @@ import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.status.RouteProblem;
+import io.meshd.protocol.status.WarningCode;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the mesh, based on what the running daemon reports about itself and its peers. */
 final class MeshChecks {
     /** A host that wants to connect tries more often than this. */
     private static final long KNOCK_SECONDS = 60;
+    /** A warning of the daemon, and from its last clause before the first command on, the remedy. */
+    private static final Pattern WITH_COMMAND = Pattern.compile("([^`]+)[:.] ([^`]*`[^`]+ [^`]+`.*)");
     private static final String CONNECTED = "connected";
     /** From this loss on, a relay is better than the path. */
     private static final double LOSS_MAX = 0.05;
@@ -350,13 +355,24 @@ final class MeshChecks {
                     findings.warn(Topic.SOURCES, warning.problem(), String.valueOf(warning.advice()));
                 // Other checks report these, with a remedy.
                 case PEER, FORWARD_DROPPED, NAME_PORT, NAMES_UNKNOWN, NAMES_UNIT_OFF -> {}
-                default -> findings.warn(Topic.WARNINGS, warning.text(),
-                        "follow the warning; `meshd status` shows it until the fault ends");
+                default -> other(warning);
             }
         }
 
         findings.passUnlessFound(Topic.SOURCES, "packets come from addresses of their senders");
         findings.passUnlessFound(Topic.CLONED_KEY, "no two machines seem to use the same key");
         findings.passUnlessFound(Topic.WARNINGS, "no others");
+    }
+
+    private void other(Warning warning) {
+        if (warning.code() == WarningCode.CLONED_DEVICE) {
+            findings.fail(Topic.CLONED_KEY, warning.problem(), String.valueOf(warning.advice()));
+            return;
+        }
+        Matcher parts = WITH_COMMAND.matcher(warning.text());
+        boolean hasCommand = parts.matches();
+        findings.repeat(hasCommand ? parts.group(1) : warning.text(),
+                hasCommand ? parts.group(2) : "follow the warning, and check again with: meshd status",
+                Causes.of(warning.code()));
     }
 }

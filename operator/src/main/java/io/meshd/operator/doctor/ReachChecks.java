@@ -37,7 +37,7 @@ final class ReachChecks {
 
     void run() {
         if (netcheck == null) {
-            findings.warn(Topic.NAT, "the daemon did not report its view of the network", "meshd netcheck");
+            findings.unseen(Topic.NAT, "the daemon did not report its view of the network", "meshd netcheck");
             return;
         }
         nat(netcheck);
@@ -51,24 +51,47 @@ final class ReachChecks {
     private void nat(NetcheckReport look) {
         StatusReport status = snapshot.status();
         int port = status.node().listenPort();
-        String forward = container != null && container.hasOwnNetwork()
-                ? "on the router, forward UDP " + port + " to " + Container.forwardTarget(container, port, "")
-                : "forward UDP " + port + " to this host on its router, or enable UPnP or NAT-PMP there";
+        RouterAdvice router = new RouterAdvice(status, container);
+        boolean isDistrusted = !status.warnings(Warning.Kind.DISTRUSTED).isEmpty();
         if (look.families().stream().noneMatch(NetcheckReport.Family::usable)) {
             findings.fail(Topic.NAT, "this host has no address that others can reach", "ip address");
-        } else if (isSilent(status) && status.warnings(Warning.Kind.DISTRUSTED).isEmpty()) {
-            findings.fail(Topic.NAT, "no seed answers: UDP is blocked on the way, or the seeds do not trust this key",
-                    "open a web page, in case this network wants a login first; otherwise allow outgoing packets of UDP "
-                            + "port " + port + " in its firewall; then: meshd netcheck");
-        } else if (status.peers().alive() > 0 && !status.nat().portMapped() && isHard(status.nat().mapping())) {
+        } else if (router.needsForward() && !isDistrusted) {
+            needsForward(status, router);
+        } else if (isSilent(status) && !isDistrusted && !router.letsPeersIn()) {
+            findings.fail(Topic.NAT,
+                    "no seed answers: the seeds are offline or behind a router that no longer forwards "
+                            + "their port, UDP is blocked on the way, or they do not trust this key",
+                    "if a seed runs, see `meshd doctor` there. Here, open a web page, in case this network wants a login "
+                            + "first; otherwise allow outgoing packets of UDP port " + port
+                            + " in its firewall; then: meshd netcheck");
+        } else if (status.peers().alive() > 0 && !router.letsPeersIn() && isHard(status.nat().mapping())) {
             findings.warn(Topic.NAT,
                     "this NAT uses another port for each destination, so peers behind a similar NAT are reached only "
                             + "by a relay, unless a port is forwarded",
-                    forward);
+                    "let the router " + router.forward()
+                            + (container != null && container.hasOwnNetwork()
+                                    ? ""
+                                    : ", or enable UPnP or NAT-PMP there"));
+        } else if (router.letsPeersIn() && !status.nat().portMapped()) {
+            findings.pass(Topic.NAT, "peers connect through the router from outside");
         }
         findings.passUnlessFound(Topic.NAT, look.families().stream().filter(NetcheckReport.Family::usable)
                 .map(family -> family.family() + ": " + family.nat().meaning()).reduce((a, b) -> a + "; " + b)
                 .orElse("not known yet"));
+    }
+
+    private void needsForward(StatusReport status, RouterAdvice router) {
+        String message = "no peer outside has connected since meshd started. This host is behind a NAT and knows no "
+                + "member with a public address, so they are offline, or the router does not let them in";
+        String remedy = "if they are online, let the router " + router.forward()
+                + ". If the router has a new public address, they need that address, so run there: meshd trust "
+                + status.node().name()
+                + " --add --seed ADDRESS:" + status.node().listenPort();
+        if (isSilent(status)) {
+            findings.fail(Topic.NAT, message, remedy);
+        } else {
+            findings.warn(Topic.NAT, message, remedy);
+        }
     }
 
     private static boolean isSilent(StatusReport status) {

@@ -2,6 +2,7 @@ package io.meshd.operator.doctor;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.meshd.config.files.DiskReserve;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Owner;
 import io.meshd.config.files.PidFile;
@@ -29,7 +30,6 @@ final class StateChecks {
             + "without systemd, start that client; for a container, set the clock of its host";
     private static final long MEBI = 1 << 20;
     /** More than the peers, records and routes of the largest mesh need. The log of a detached daemon may need more. */
-    private static final long ROOM_MIN_BYTES = 16 * MEBI;
     private static final int ROUTES_BYTES_MAX = 16 << 20;
 
     private final ExaminedNode subject;
@@ -105,7 +105,7 @@ final class StateChecks {
             if (room < MEBI) {
                 findings.fail(Topic.STATE, "the disk of " + directory + " is full", "df -h " + there
                         + ", and delete files that you do not need");
-            } else if (room < ROOM_MIN_BYTES) {
+            } else if (room < DiskReserve.LOW_BYTES) {
                 findings.warn(Topic.STATE, "the disk of " + directory + " has only " + room / MEBI + " MiB left",
                         "df -h " + there + ", and delete files that you do not need");
             } else {

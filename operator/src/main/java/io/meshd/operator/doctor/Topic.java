@@ -97,13 +97,13 @@ public enum Topic {
     PREFIXES,
     /** The host's routing table contains the routes of the mesh. */
     ROUTES,
-    /** No two hosts use the same key. */
+    /** No two hosts or devices use the same key. */
     CLONED_KEY,
     /** All packets come from addresses that their senders own. */
     SOURCES,
     /** No path loses many packets. */
     LOSS,
-    /** UDP is not blocked, and the NAT allows direct paths. */
+    /** UDP is not blocked, and the router lets in the peers that need it. */
     NAT,
     /** There is a relay for every peer that needs one. */
     RELAYS,
@@ -115,6 +115,8 @@ public enum Topic {
     PORT_MAPPING,
     /** Paths carry packets of 1280 bytes. */
     PATH_MTU,
+    /** An administrator of the mesh is online. */
+    ADMINISTRATORS,
     /** The mesh's only administrator has a backup with its present key. */
     BACKUP,
     /** The daemon reports no other warnings. */

@@ -108,6 +108,7 @@ final class PageApi {
             case "POST wake" -> ask(new ControlRequest.Wake(request.query().getOrDefault("peer", "")), isLocal);
             case "GET doctor" -> doctor();
             case "GET peers" -> ask(ControlRequest.Simple.PEERS, isLocal);
+            case "GET members" -> ask(new ControlRequest.Members(request.query().containsKey("health")), isLocal);
             case "GET policy" -> ask(PolicyRequest.SHOW, isLocal);
             case "GET reach" -> ask(new PolicyRequest(PolicyRequest.Action.TABLE,
                     Stream.of("from", "to").map(side -> request.query().getOrDefault(side, "")).toList(), null, null),

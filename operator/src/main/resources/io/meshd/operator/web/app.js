@@ -11,6 +11,7 @@ import { count } from './format.js';
 import { prepareMap, showMap } from './map.js';
 import { membersView } from './members.js';
 import { describe, matching, waitingOffers } from './mesh.js';
+import { devicesOf, loadMembers } from './roster.js';
 import { servicesView, sitesOf } from './services.js';
 import { prepareTable, showTable } from './table.js';
 
@@ -115,9 +116,12 @@ function show() {
   showHeader(view);
   showNotices();
   showDetails(selected);
-  const peers = matching(mesh, byId('filter').value, sitesOf);
+  const peers = matching(mesh, byId('filter').value, name => [
+    ...sitesOf(name),
+    ...devicesOf(session, name).map(device => device.name),
+  ]);
   if (view === 'map') {
-    showMap(mesh, peers, selected);
+    showMap(mesh, peers, selected, name => devicesOf(session, name));
   } else if (view === 'table') {
     showTable(mesh, peers);
   } else if (view in managing) {
@@ -166,6 +170,9 @@ async function start() {
     decisions: decisionsView(session),
   };
   document.addEventListener('acted', () => managing[shownView]?.load());
+  if (session.role !== 'peer') {
+    loadMembers().then(show, () => {});
+  }
   prepareMap();
   prepareTable(show);
   byId('filter').addEventListener('input', show);

@@ -1,33 +1,41 @@
 // Shows the findings of `meshd doctor`.
 
 import { get } from './api.js';
-import { advice, announce, byId, copyable, element, prose, replace } from './dom.js';
+import { announce, byId, copyable, element, prose, replace } from './dom.js';
+import { count } from './format.js';
 
 const RESULTS = { fail: 'failed', warn: 'warning', pass: 'passed' };
 
-const PROGRAMS =
-  `apt chmod chown df echo findmnt firewall-cmd getent ip ip6tables iptables journalctl meshd mkdir modprobe
-  mv nft resolvectl rm setpriv ss sudo sysctl systemctl timedatectl tracepath ufw`.split(/\s+/);
+const step = ({ command, text }, index) =>
+  command ? copyable(command) : element('p', {}, prose(index ? text : `To do: ${text}`));
 
-/** A remedy is a sentence, or a command that ends at the first comma, before a condition or a further step. */
-function remedy(text) {
-  const [command, ...rest] = text.split(', ');
-  return PROGRAMS.includes(command.split(/[ ]|-legacy/)[0])
-    ? [copyable(command), rest.length > 0 && advice(rest.join(', '))]
-    : advice(`To do: ${text}`);
-}
+const effects = checks =>
+  checks.length > 0 &&
+  element(
+    'details',
+    {},
+    element('summary', {}, `${count(checks.length, 'finding')} because of this`),
+    checks.map(check => element('p', {}, `${check.name}: `, prose(check.message))),
+  );
 
-const list = checks =>
+const list = (checks, all) =>
   element(
     'ul',
     { class: 'findings' },
     checks.map(check =>
       element(
         'li',
-        { class: check.result },
-        element('h3', {}, element('span', { class: 'result' }, RESULTS[check.result]), ' ', check.name),
-        element('p', {}, prose(check.message)),
-        check.remedy && remedy(check.remedy),
+        { class: check.checked ? check.result : 'idle' },
+        element(
+          'h3',
+          {},
+          element('span', { class: 'result' }, check.checked ? RESULTS[check.result] : 'not checked'),
+          ' ',
+          check.name,
+        ),
+        element('p', {}, prose(check.message.replace(/^not checked: /, ''))),
+        check.steps.map(step),
+        effects(all.filter(other => other.caused_by === check.number)),
       ),
     ),
   );
@@ -49,13 +57,22 @@ export async function runChecks(session) {
     button?.setAttribute('aria-busy', true);
     try {
       const report = await get('doctor');
-      const of = result => report.checks.filter(check => check.result === result);
-      const summary = `${report.failed} failed, ${report.warned} warned, ${report.passed} passed.`;
+      const of = result => report.checks.filter(check => check.checked && check.result === result);
+      const unchecked = report.checks.filter(check => !check.checked);
+      const summary = `${of('fail').length} failed, ${of('warn').length} warned, ${of('pass').length} passed${
+        unchecked.length ? `, ${unchecked.length} not checked` : ''
+      }.`;
+      const folded = (title, checks) =>
+        checks.length > 0 && element('details', {}, element('summary', {}, title), list(checks, []));
       replace(
         findings,
         element('p', {}, summary),
-        list([...of('fail'), ...of('warn')]),
-        element('details', {}, element('summary', {}, 'Checks that passed'), list(of('pass'))),
+        list(
+          [...of('fail'), ...of('warn')].filter(check => !check.caused_by),
+          report.checks,
+        ),
+        folded('Checks that could not look', unchecked),
+        folded('Checks that passed', of('pass')),
       );
       announce(summary);
     } catch (error) {

@@ -3,6 +3,9 @@
 import { act } from './api.js';
 import { copyable, element, prose, refocus, replace, update } from './dom.js';
 
+/** In characters. */
+const NOTES_MAX = 240;
+
 export const NAME = '[a-z0-9][a-z0-9._\\-]{0,62}';
 
 const word = text => (/^[\w./:@%+,=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
@@ -56,6 +59,18 @@ function open(...content) {
     dialog.showModal();
   }
   (dialog.querySelector('input') ?? dialog.querySelector('h2')).focus();
+}
+
+/** What a command has said beside its result. Of a long text, only the first clause of each warning stays unfolded. */
+function notes(text) {
+  const whole = element('p', { class: 'notes' }, prose(text));
+  const warnings = text.split('\n').filter(line => line.startsWith('warning: '));
+  return text.length <= NOTES_MAX
+    ? whole
+    : [
+        warnings.map(line => element('p', { class: 'remark warn' }, prose(line.split(/: |\. /)[1]))),
+        element('details', {}, element('summary', {}, warnings.length ? 'What to do' : 'Details'), whole),
+      ];
 }
 
 /** Opens a dialog that only shows something. */
@@ -120,7 +135,7 @@ export function ask(
       tell(
         title,
         result(done),
-        done.notes && element('p', { class: 'notes' }, prose(done.notes)),
+        done.notes && notes(done.notes),
         element('small', {}, 'This was run:'),
         copyable(done.command),
       );

@@ -9,6 +9,9 @@ export const percent = share =>
 
 export const count = (number, thing) => `${number} ${thing}${number === 1 ? '' : 's'}`;
 
+/** Joins the parts that are there. */
+export const facts = (...all) => all.filter(Boolean).join(' · ');
+
 /** Puts host-9 before host-10. */
 export const ALPHABET = new Intl.Collator('en', { numeric: true });
 

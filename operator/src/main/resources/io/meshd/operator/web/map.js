@@ -13,10 +13,12 @@ const ICONS = {
 };
 /** A gateway may have hundreds; the details list all. */
 const NETWORKS_MAX = 3;
+/** The view Members lists all. */
+const DEVICES_MAX = 8;
 
 const items = new Map();
 
-function behind(peer) {
+function behind(peer, devices) {
   const leaf = (icon, name, note, isUsed) => ({
     id: `${peer.name} ${name}`,
     target: `peer/${peer.name}`,
@@ -37,12 +39,19 @@ function behind(peer) {
     const rest = networks.splice(NETWORKS_MAX - 1);
     networks.push(leaf('network', `${rest.length} more`, 'networks', true));
   }
-  return peer.exit
-    ? [...networks, leaf('internet', 'internet', peer.exit.used ? 'exit in use' : 'exit offered', peer.exit.used)]
-    : networks;
+  const phones = devices.map(({ name, state }) =>
+    leaf('device', name, state === 'expired' ? 'expired' : 'device', state !== 'expired'),
+  );
+  if (phones.length > DEVICES_MAX) {
+    const rest = phones.splice(DEVICES_MAX - 1);
+    phones.push(leaf('device', `${rest.length} more devices`, 'see Members', true));
+  }
+  const exit =
+    peer.exit && leaf('internet', 'internet', peer.exit.used ? 'exit in use' : 'exit offered', peer.exit.used);
+  return [...phones, ...networks, exit].filter(Boolean);
 }
 
-function tree(mesh, peers) {
+function tree(mesh, peers, devicesOf) {
   const { name, addresses } = mesh.status;
   const root = {
     id: '',
@@ -73,7 +82,7 @@ function tree(mesh, peers) {
           kind: peer.kind,
           isLossy: !peer.idle && peer.loss >= 0.05,
           traffic: peer.rx + peer.tx,
-          children: behind(peer),
+          children: behind(peer, devicesOf(peer.name)),
         },
       ];
     }),
@@ -162,9 +171,9 @@ export function prepareMap() {
   );
 }
 
-export function showMap(mesh, peers, selected) {
+export function showMap(mesh, peers, selected, devicesOf) {
   const drawing = byId('drawing');
-  const root = tree(mesh, peers);
+  const root = tree(mesh, peers, devicesOf);
   drawing.style.height = `${layOut(root, drawing.clientWidth)}px`;
   const flatten = node => [node, ...node.children.flatMap(flatten)];
   const nodes = flatten(root);

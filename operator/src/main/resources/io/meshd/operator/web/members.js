@@ -1,146 +1,15 @@
 // Shows who is in the mesh: hosts and devices, invitations, groups, names and administrators.
 
-import { cancelInvitation, untrust } from './actions.js';
+import { cancelInvitation } from './actions.js';
 import { get } from './api.js';
-import { addGroup, addName, forwardDomain, joinGroup, leaveGroup, removeGroup, removeName } from './changes.js';
+import { addGroup, addName, forwardDomain, removeGroup, removeName } from './changes.js';
 import { copyable, element } from './dom.js';
-import { ALPHABET, NOTHING, count, moment, several } from './format.js';
-import { PATHS } from './mesh.js';
-import { View, button, card, entries, entry, mayDecide, note, rights } from './view.js';
+import { count, facts, moment, several } from './format.js';
+import { describeMembers, hostsCard } from './hosts.js';
+import { loadMembers, withHealth } from './roster.js';
+import { View, button, card, entries, entry, mayDecide, note } from './view.js';
 
-const facts = (...all) => all.filter(Boolean).join(' · ');
 const bold = text => element('b', {}, text);
-
-/** The members, and the peers that only this host trusts. A peer may have another name here than in the mesh. */
-function everybody([policy, , { administrators }, trusted], mesh) {
-  const peers = [...mesh.peers.values()];
-  const byAddress = new Map(peers.flatMap(peer => peer.addresses.map(address => [address, peer])));
-  const own = mesh.status.addresses.map(address => address.split('/')[0]);
-  // A daemon of 0.2.0 does not report them.
-  const expired = (policy.ended ?? []).filter(member => member.kind === 'device');
-  const members = [...policy.members, ...expired].map(member => {
-    // The address of another host's device belongs to that host here.
-    const owner = byAddress.get(member.addresses[0]);
-    const peer = owner?.isDevice === (member.kind === 'device') ? owner : undefined;
-    const isSelf = member.kind === 'host' && own.includes(member.addresses[0]);
-    const isAdministrator = member.kind === 'host' && administrators.some(one => one.name === (peer ?? member).name);
-    return {
-      ...member,
-      peer: peer?.name,
-      tone: isSelf ? 'self' : peer?.kind,
-      about: facts(
-        isSelf ? 'this host' : member.kind,
-        isAdministrator && 'administrator',
-        member.ephemeral && 'ephemeral',
-        expired.includes(member) && 'expired',
-        PATHS[peer?.kind],
-      ),
-      // To untrust an administrator is to call it stolen. And the name must not mean another peer here.
-      isRemovable: !isAdministrator && member.kind !== 'invited' && Boolean(peer || !mesh.peers.has(member.name)),
-    };
-  });
-  const listed = new Set(members.map(member => member.peer));
-  // The live report is of another moment than the policy, so it may have a host that has just joined or gone.
-  const known = new Set(trusted.peers.map(peer => peer.name));
-  const others = peers
-    .filter(peer => known.has(peer.name) && !listed.has(peer.name))
-    .map(peer => ({
-      name: peer.name,
-      peer: peer.name,
-      tone: peer.kind,
-      about: facts('no member, trusted here', PATHS[peer.kind]),
-      addresses: peer.addresses,
-      networks: peer.networks.map(route => route.prefix),
-    }));
-  return [...members.sort((a, b) => ALPHABET.compare(a.name, b.name)), ...others];
-}
-
-function row(session, policy, member) {
-  const { name, peer, groups, expires } = member;
-  const may = Boolean(groups) && mayDecide(session, policy);
-  // An ephemeral host has the groups of its invitation.
-  const mayGroup = may && !member.ephemeral;
-  const target = member.tone === 'self' ? 'line' : peer && `peer/${peer}`;
-  const chip = group =>
-    element(
-      'span',
-      { class: 'chip' },
-      group,
-      mayGroup && button('×', `Take ${name} out of ${group}`, () => leaveGroup(session, group, name)),
-    );
-  return element(
-    'tr',
-    {},
-    element(
-      'th',
-      { scope: 'row', class: member.tone ?? null },
-      target ? element('a', { href: `#members/${target}`, 'data-key': target }, name) : name,
-      element('small', {}, member.about),
-    ),
-    element(
-      'td',
-      { class: 'addresses' },
-      member.addresses.map((address, index) => element(index ? 'small' : 'div', {}, address)),
-      member.networks.length > 0 && element('small', {}, `gateway to ${several(member.networks)}`),
-    ),
-    element(
-      'td',
-      {},
-      element(
-        'div',
-        { class: 'chips' },
-        (groups ?? []).map(chip),
-        mayGroup && button('+ group', `Add ${name} to a group`, () => joinGroup(session, policy, member), 'quiet'),
-      ),
-    ),
-    element(
-      'td',
-      { class: expires ? 'expiry' : 'expiry none' },
-      expires ? moment(expires) : member.ephemeral ? 'when it stops' : groups ? 'never' : NOTHING,
-      member.kind === 'invited' && element('small', {}, 'unless it joins'),
-    ),
-    element(
-      'td',
-      { class: 'last' },
-      may &&
-        member.isRemovable &&
-        button('Remove', `Remove ${name}`, () => untrust(session, { name: peer ?? name }), 'quiet'),
-    ),
-  );
-}
-
-const hosts = (view, session, policy, all) =>
-  card(
-    'hosts',
-    'Hosts and devices',
-    [],
-    rights(session, policy),
-    view.list(
-      'hosts or devices',
-      all,
-      one => [one.name, one.about, one.addresses, one.networks, one.groups],
-      some =>
-        element(
-          'table',
-          {},
-          element(
-            'thead',
-            {},
-            element(
-              'tr',
-              {},
-              ['Name', 'Addresses', 'Groups', 'Expires'].map(title => element('th', { scope: 'col' }, title)),
-              element('td'),
-            ),
-          ),
-          element(
-            'tbody',
-            {},
-            some.map(member => row(session, policy, member)),
-          ),
-        ),
-    ),
-  );
 
 function invitation(session, one) {
   // A daemon of an earlier version knows only invitations for one host.
@@ -236,11 +105,14 @@ export function membersView(session) {
   const view = new View(
     'members',
     [main, side],
-    () => Promise.all(['policy', 'invitations', 'administrators', 'peers'].map(report => get(report))),
+    () => Promise.all([...['policy', 'invitations', 'administrators'].map(report => get(report)), loadMembers()]),
     (reports, mesh) => {
-      const [policy] = reports;
-      const all = everybody(reports, mesh);
-      view.update(main, [all, policy.groups, policy.administrator], () => hosts(view, session, policy, all));
+      const [policy, , , list] = reports;
+      const all = describeMembers(
+        withHealth(list, () => view.redraw()),
+        mesh,
+      );
+      view.update(main, [all, policy.groups, policy.administrator], () => hostsCard(view, session, policy, all));
       view.update(side, reports.slice(0, 3), () => others(view, session, reports));
     },
   );

@@ -42,7 +42,9 @@ export function describe(report, before) {
   const offers = new Map(waitingOffers(overview).map(offer => [offer.peer, offer.prefixes]));
   const exits = new Map(report.exits.exits.map(exit => [exit.name, exit]));
   const networks = new Map();
-  for (const route of report.routes.routes.filter(one => !/^[^:]*\/32$|\/128$|\/0$/.test(one.prefix))) {
+  for (const route of report.routes.routes.filter(
+    one => !one.of_devices && !/^[^:]*\/32$|\/128$|\/0$/.test(one.prefix),
+  )) {
     networks.set(route.peer, [...(networks.get(route.peer) ?? []), route]);
   }
   const seconds = before ? (Date.parse(report.at) - Date.parse(before.at)) / 1000 : 0;
@@ -88,10 +90,10 @@ export function figures(peer) {
 }
 
 /** The peers in which the text of the search field occurs. */
-export function matching(mesh, text, sitesOf) {
+export function matching(mesh, text, wordsOf) {
   const wanted = text.trim().toLowerCase();
   return [...mesh.peers.values()].filter(peer =>
-    [peer.name, pathText(peer), ...peer.prefixes, ...sitesOf(peer.name)].some(word =>
+    [peer.name, pathText(peer), ...peer.prefixes, ...wordsOf(peer.name)].some(word =>
       word.toLowerCase().includes(wanted),
     ),
   );

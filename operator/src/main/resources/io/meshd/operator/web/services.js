@@ -2,7 +2,7 @@
 
 import { get } from './api.js';
 import { copyable, element, prose } from './dom.js';
-import { ALPHABET } from './format.js';
+import { ALPHABET, several } from './format.js';
 import { View, button, card, entries, entry, note } from './view.js';
 import { wake } from './wake.js';
 
@@ -83,22 +83,42 @@ const rootCard = (root, session) =>
     entries(Object.entries(PHONES).map(([system, steps]) => entry(element('b', {}, system), steps))),
   );
 
+const namesCard = (view, { names, domain }) =>
+  card(
+    'unserved',
+    'Service names without an HTTPS site',
+    [],
+    view.list(
+      'service names',
+      names,
+      one => [one.name, one.values],
+      some => entries(some.map(one => entry([element('b', {}, one.name), `.${domain}`], `On ${several(one.values)}.`))),
+    ),
+  );
+
 export function servicesView(session) {
   const content = element('div', { class: 'cards' });
-  const view = new View('services', content, load, report =>
+  const fetch = async () => {
+    const [report, policy] = await Promise.all([load(), session.role !== 'peer' && get('policy').catch(() => null)]);
+    const unserved = ({ name }) =>
+      !report.sites.some(site => new URL(site.url).hostname === `${name}.${policy.domain}`);
+    return { ...report, domain: policy?.domain, names: policy?.names?.filter(unserved) ?? [] };
+  };
+  const view = new View('services', content, fetch, report =>
     view.update(content, report, () => [
       card(
         'sites',
         'Services',
         [],
         view.list(
-          'services',
+          report.names.length ? 'HTTPS sites' : 'services',
           report.sites,
           site => [site.url, site.host, STATES[site.state], site.allowed],
           some => entries(some.map(site => row(site, report.urls.includes(site.url), session))),
         ),
         session.role !== 'peer' && note('To add one, run `meshd expose --https NAME PORT` on its host.'),
       ),
+      report.names.length > 0 && namesCard(view, report),
       Boolean(report.root) && rootCard(report.root, session),
     ]),
   );

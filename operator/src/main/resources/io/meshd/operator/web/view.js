@@ -67,7 +67,7 @@ export class View {
   show(mesh, isOpened) {
     const hasOtherPeers = mesh.peers.size !== this.#mesh?.peers.size;
     this.#mesh = mesh;
-    this.#redraw();
+    this.redraw();
     if (isOpened || hasOtherPeers || (!this.#isLoading && performance.now() >= this.#due)) {
       this.load();
     }
@@ -90,13 +90,13 @@ export class View {
     update(this.#error, problem, () => prose(problem));
     this.#isLoading = false;
     this.#due = begun + Math.min(REFRESH_MS_MAX, Math.max(REFRESH_MS, (performance.now() - begun) / SHARE));
-    this.#redraw();
+    this.redraw();
     if (this.#isOutdated) {
       this.load();
     }
   }
 
-  #redraw() {
+  redraw() {
     if (this.#reports) {
       this.#content.hidden = false;
       this.#draw(this.#reports, this.#mesh);
@@ -115,7 +115,7 @@ export class View {
     const limit = this.#limits[what] ?? ROWS_STEP;
     const more = () => {
       this.#limits[what] = limit * 4;
-      this.#redraw();
+      this.redraw();
     };
     return [
       found.length ? draw(found.slice(0, limit)) : note(`No ${what}${all.length ? ' match the search' : ''}.`),

@@ -11,6 +11,7 @@ import io.meshd.control.DhtReport;
 import io.meshd.control.NetcheckReport;
 import io.meshd.control.Overview;
 import io.meshd.control.PeersReport;
+import io.meshd.control.RouterReport;
 import io.meshd.control.RoutesReport;
 import io.meshd.control.SessionsReport;
 import io.meshd.control.SnapshotReport;
@@ -47,6 +48,9 @@ final class HealthyNode {
     /** What the daemon reports, if it is running. */
     boolean running;
     boolean isOnlyAdministrator;
+    List<String> administrators = List.of();
+    @Nullable
+    RouterReport router;
     String version = VERSION;
     String peerId;
     int port = 51821;
@@ -169,7 +173,7 @@ final class HealthyNode {
     List<Check> examine() {
         Doctor doctor = new Doctor(host, home, new ConfigLoader(home, null, Overrides.NONE), VERSION, now);
         return running
-                ? doctor.examine(new Doctor.Mesh(snapshot(), netcheck, isOnlyAdministrator))
+                ? doctor.examine(new Doctor.Mesh(snapshot(), netcheck, isOnlyAdministrator, administrators))
                 : doctor.examine(new Doctor.Silence("not running", "meshd up", false));
     }
 
@@ -183,7 +187,8 @@ final class HealthyNode {
         StatusReport status = new StatusReport(new StatusReport.Program(version, StatusReport.Phase.RUNNING, 4711),
                 new StatusReport.Node("alpha", "home-net", peerId, device, List.of("10.42.0.1/24"), "mesh", false,
                         port, null, false),
-                publicEndpoints, new StatusReport.Nat(mapping, mapped, dht), new StatusReport.Files(null, null), 60,
+                publicEndpoints, new StatusReport.Nat(mapping, mapped, dht, router), new StatusReport.Files(null, null),
+                60,
                 new StatusReport.PeerCounts(1, alive, 1, 0, 0, 0), new StatusReport.RouteCounts(1, 1), seeds,
                 ciphers, warnings.stream().map(Warning::text).toList(), warnings, null, List.of(),
                 new Overview(List.of(), List.of(), null, offers, List.of()), AccessExceptions.NONE, List.of());

@@ -6,6 +6,7 @@ import io.meshd.control.DhtReport;
 import io.meshd.control.NetcheckReport;
 import io.meshd.control.Overview;
 import io.meshd.control.PeersReport;
+import io.meshd.control.RouterReport;
 import io.meshd.control.RoutesReport;
 import io.meshd.control.StatusReport;
 import io.meshd.identity.OverlayAddresses;
@@ -21,6 +22,7 @@ import io.meshd.protocol.PathClass;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.status.Distrust;
 import io.meshd.protocol.status.RouteProblem;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -33,6 +35,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -373,7 +376,7 @@ final class PlantedFaultsTest {
                 }),
                 fails(Topic.NAT, "no address that others can reach", "ip address",
                         p -> p.up().netcheck = HealthyNode.look(false, List.of(), List.of(), List.of(), 1420)),
-                warns(Topic.NAT, "another port for each destination", "forward UDP 51821 to this host",
+                warns(Topic.NAT, "another port for each destination", "forward UDP port 51821 to this host",
                         p -> p.up().mapping = MappingBehaviour.ADDRESS_AND_PORT_DEPENDENT),
                 warns(Topic.NAT, "did not report", " netcheck", p -> p.up().netcheck = null),
                 fails(Topic.RELAYS, "beta can only be reached by a relay, but no peer is trusted as a relay", "--relay",
@@ -405,6 +408,14 @@ final class PlantedFaultsTest {
                                 "192.0.2.1", "100.64.7.7:51821", false, false, 3600L)), List.of(), List.of(), 1420)),
                 warns(Topic.PATH_MTU, "the path to beta carries only 1200 bytes", "tracepath 203.0.113.9",
                         p -> p.up().netcheck = HealthyNode.look(true, List.of(), List.of(), List.of(), 1200)),
+                warns(Topic.NAT, "no peer outside has connected", "forward UDP port 51821 to 192.168.1.3",
+                        p -> p.up().router = new RouterReport("192.168.1.3", false, true)),
+                fails(Topic.CLONED_KEY, "two devices", "delete the tunnel", p -> p.up().warnings.add(new Warning(
+                        Warning.Kind.OTHER, "two devices", "delete the tunnel", "phone", WarningCode.CLONED_DEVICE))),
+                warns(Topic.ADMINISTRATORS, "no administrator is reached", "admin takeover", p -> {
+                    p.up().administrators = List.of("beta");
+                    p.peers.set(0, HealthyNode.peer(MemberState.DEAD, PeersReport.Path.NONE, null));
+                }),
                 warns(Topic.BACKUP, "only administrator", " backup FILE", p -> p.up().isOnlyAdministrator = true),
                 warns(Topic.WARNINGS, "the interface was removed", " status",
                         p -> p.up().warnings.add(Warning.of("the interface was removed by somebody else"))));
@@ -424,6 +435,16 @@ final class PlantedFaultsTest {
         assertThat(found).as(found.toString()).anyMatch(check -> check.topic() == fault.topic
                 && check.result() == fault.result && check.message().contains(fault.message)
                 && Objects.requireNonNull(check.remedy()).contains(fault.remedy));
+        for (RemedyStep step : found.stream().flatMap(check -> Stream.ofNullable(check.remedy()))
+                .flatMap(remedy -> RemedyStep.of(remedy).stream()).toList()) {
+            if (step.isCommand()) {
+                assertThat(step.text()).as("a command has no words of a sentence")
+                        .doesNotContainPattern("\\b(which|unless|the|that|here|there)\\b|[,`]");
+            } else {
+                assertThat(step.text()).as("words have no command")
+                        .doesNotContainPattern("meshd (--home|[a-z]+ -)| -[a-z]");
+            }
+        }
     }
 
     @Test

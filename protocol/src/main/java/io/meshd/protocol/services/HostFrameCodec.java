@@ -9,7 +9,7 @@ import io.meshd.protocol.WireReader;
 import io.meshd.protocol.WireWriter;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and writes the frames about certificates and waking. An unknown outcome reads as a refusal. */
+/** Reads and writes the frames about certificates, waking and health. An unknown outcome reads as a refusal. */
 public final class HostFrameCodec {
 
     private HostFrameCodec() {}
@@ -23,6 +23,8 @@ public final class HostFrameCodec {
             case Frame.WakeAsked(PublicKey sleeper, IpAddress source, IpAddress destination, int port) ->
                 writer.key(sleeper).address(source).address(destination).u16(port);
             case Frame.WakeTold(PublicKey sleeper, var outcome) -> writer.key(sleeper).u8(outcome.ordinal());
+            case Frame.HealthAsked(int id) -> writer.i32(id);
+            case Frame.HealthTold(int id, Health health) -> health.write(writer.i32(id));
         }
     }
 
@@ -32,7 +34,7 @@ public final class HostFrameCodec {
     }
 
     public static Frame readCertificateTold(WireReader body) {
-        return new Frame.CertificateTold(name(body), outcome(body, Frame.CertificateTold.Outcome.values()),
+        return new Frame.CertificateTold(name(body), known(body, Frame.CertificateTold.Outcome.values()),
                 Integer.toUnsignedLong(body.i32()), body.bytes(body.u8()));
     }
 
@@ -46,7 +48,11 @@ public final class HostFrameCodec {
     }
 
     public static Frame readWakeTold(WireReader body) {
-        return new Frame.WakeTold(body.key(), outcome(body, Frame.WakeTold.Outcome.values()));
+        return new Frame.WakeTold(body.key(), known(body, Frame.WakeTold.Outcome.values()));
+    }
+
+    public static Frame readHealthTold(WireReader body) {
+        return new Frame.HealthTold(body.i32(), Health.read(body));
     }
 
     private static String name(WireReader body) {
@@ -57,7 +63,8 @@ public final class HostFrameCodec {
         return name;
     }
 
-    private static <T> T outcome(WireReader body, T[] known) {
+    /** Reads the number of a constant. One that this version lacks reads as the first. */
+    static <T> T known(WireReader body, T[] known) {
         int number = body.u8();
         return known[number < known.length ? number : 0];
     }

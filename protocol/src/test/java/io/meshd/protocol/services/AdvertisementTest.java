@@ -9,6 +9,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.RecordExtension;
+import io.meshd.protocol.status.Platform;
 import io.meshd.testing.TestSeeds;
 import java.util.HexFormat;
 import java.util.List;
@@ -46,7 +47,8 @@ class AdvertisementTest {
     @Test
     void allSitesFitBesideTheOtherFields() {
         NodeRecord record = record(FULL.after(RecordExtension.with(
-                RecordExtension.of(new HostPort("relay.example.org", 443), 51_820), RecordExtension.Release.UNTOLD)));
+                RecordExtension.of(new HostPort("relay.example.org", 443), 51_820), RecordExtension.Release.UNTOLD,
+                Platform.UNKNOWN)));
 
         assertThat(WakeTarget.of(record)).isEqualTo(TARGET);
         assertThat(Advertisement.addressesIn(record)).isEqualTo(FULL.addresses());

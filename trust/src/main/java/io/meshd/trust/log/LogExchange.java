@@ -249,10 +249,11 @@ public final class LogExchange {
         return partner != null && partner.ignores;
     }
 
-    /** Whether the peer offers this host a log that it does not exchange. */
-    public boolean offersOther(PublicKey peer) {
+    /** Whether the peer offers this host a log that it does not exchange, apart from these. */
+    public boolean offersOther(PublicKey peer, Set<Long> ignored) {
         Partner partner = partners.get(peer);
-        return partner != null && !logs().keySet().containsAll(partner.heard.keySet());
+        return partner != null
+                && partner.heard.keySet().stream().anyMatch(id -> !logs().containsKey(id) && !ignored.contains(id));
     }
 
     /** Whether the peer has some of the logs that it may read, but none that this host follows. */

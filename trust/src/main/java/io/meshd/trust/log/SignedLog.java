@@ -51,7 +51,12 @@ public final class SignedLog {
     public SignedLog(Founders founders, PublicKey self) {
         this.founders = founders;
         this.self = self;
-        this.id = SignedDecision.shortHash(Digests.sha256(founders.encode().toArray()));
+        this.id = idOf(founders);
+    }
+
+    /** The {@link #id} of the log with these founders. */
+    public static long idOf(Founders founders) {
+        return SignedDecision.shortHash(Digests.sha256(founders.encode().toArray()));
     }
 
     public Founders founders() {

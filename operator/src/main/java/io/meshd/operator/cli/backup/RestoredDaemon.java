@@ -7,7 +7,9 @@ import io.meshd.config.files.PidFile;
 import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
 import io.meshd.control.ControlRequest;
+import io.meshd.control.PeersReport;
 import io.meshd.control.Readiness;
+import io.meshd.control.StatusReport;
 import io.meshd.operator.backup.HostFiles;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
@@ -16,6 +18,7 @@ import io.meshd.operator.cli.daemon.DetachedDaemon;
 import io.meshd.operator.cli.daemon.DownCommand;
 import io.meshd.operator.cli.daemon.Supervisor;
 import io.meshd.operator.cli.daemon.UpCommand;
+import io.meshd.operator.doctor.RouterAdvice;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -119,18 +122,41 @@ final class RestoredDaemon {
             Readiness found = Readiness
                     .await(() -> daemon.ask(ControlRequest.Simple.READINESS, Readiness.class), ANSWER_MAX);
             if (!found.answered()) {
-                invocation.warn(
-                        where + "no member has answered yet, so this host may lack later decisions. Members can take a "
-                                + "minute to accept a restored host: see `meshd peers`, and then `meshd doctor`. If they "
-                                + "know only its former address, run `meshd trust NAME --add --seed ADDRESS:PORT` there");
+                invocation.warn(where + "no member has answered yet, so this host may lack later decisions. "
+                        + advice(daemon.ask(ControlRequest.Simple.STATUS, StatusReport.class)));
             } else if (found.decisions() && !found.member()) {
                 invocation
                         .warn(where + "the mesh no longer admits this host: ask an administrator for a new invitation");
             } else {
                 invocation.line(where + "connected to the mesh");
+                tellOfForward(daemon.ask(ControlRequest.Simple.STATUS, StatusReport.class),
+                        daemon.ask(ControlRequest.Simple.PEERS, PeersReport.class));
             }
         } catch (ControlException | IOException _) {
             invocation.warn(where + "the daemon has not answered yet: see `meshd status`");
+        }
+    }
+
+    private static String advice(StatusReport status) {
+        RouterAdvice router = RouterAdvice.ofThisHost(status);
+        return (router.mayBlockPeers() && !router.usesDht()
+                ? (router.needsForward()
+                        ? "They must connect to this host, so let the router "
+                        : "If they reached the former machine through a port forward, let the router ")
+                        + router.forward() + ". "
+                : "")
+                + "Members can take a minute to accept a restored host: see `meshd peers`, and then `meshd doctor`. If "
+                + "its public address has changed, run `meshd trust " + status.node().name()
+                + " --add --seed ADDRESS:PORT` on each member";
+    }
+
+    /** A member in the same LAN, or one with a public address, answers without the forward that others need. */
+    private void tellOfForward(StatusReport status, PeersReport peers) {
+        RouterAdvice router = RouterAdvice.ofThisHost(status);
+        boolean hasDevices = peers.peers().stream().anyMatch(peer -> peer.peerId() == null);
+        if (router.needsForward() || (hasDevices && router.mayBlockPeers())) {
+            invocation.note("for " + (router.needsForward() ? "members" : "WireGuard devices")
+                    + " outside this network, the router must " + router.forward());
         }
     }
 }

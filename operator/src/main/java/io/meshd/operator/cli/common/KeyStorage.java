@@ -6,6 +6,7 @@ import io.meshd.control.ControlRequest;
 import io.meshd.control.StatusReport;
 import io.meshd.netio.host.Container;
 import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -45,7 +46,8 @@ public final class KeyStorage {
                         ? BACKUP_FROM_HOST + ", remove the container, run `docker run --rm -i` with volumes for its "
                                 + "key and configuration and the command `restore - <FILE`, and create it with these"
                         : "run `meshd backup FILE` with a file on a disk, stop meshd, set MESHD_HOME to a directory on a "
-                                + "disk, and run `meshd restore FILE`");
+                                + "disk, and run `meshd restore FILE`")
+                .with(WarningCode.KEY_STORAGE);
     }
 
     /** Warns if a backup, which has the key, ends with this container. */

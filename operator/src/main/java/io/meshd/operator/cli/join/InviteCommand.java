@@ -178,20 +178,7 @@ public final class InviteCommand implements Command {
             tellPlace(invocation, name, request);
         }
 
-        String places = LocalInvitation.places(report.token());
-        if (places != null && Container.hasThisOwnNetwork()) {
-            int port = invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).node().listenPort();
-            invocation.note("no other machine can join with it, because it has only the address of this container, "
-                    + places + ". Add --dht, or " + Container.publish(port) + ", and add --endpoint HOST:" + port
-                    + " with the address of the container's host or router");
-        } else if (places != null) {
-            invocation.note("only a host in the same local network can join with it, because this host knows no other "
-                    + "address than " + places
-                    + ". To invite a host elsewhere, do one of these:");
-            invocation.note("- add --dht to meet through BitTorrent's DHT; a company's firewall will see BitTorrent");
-            invocation.note("- forward the UDP port on the router, and add --endpoint HOST:PORT");
-            invocation.note("- add --meet to exchange the addresses by hand");
-        }
+        InvitationReach.tell(invocation, request, report.token());
         if (request.isByDht()) {
             invocation.note(DhtCommand.WHAT_IT_MEANS);
         }

@@ -303,16 +303,25 @@ public final class JoinCommand implements Command {
                                                 + "port, "
                                         : ", nor through " + contacts + ": check that " + inviter + " is online, ")
                                 + "and that `meshd invite list` there still shows the invitation"
-                                + (contacts != null || token.dht() != null || LocalInvitation.places(invitation) == null
-                                        ? ""
-                                        : ". Only hosts in the same local network reach this address: for others, "
-                                                + "`meshd invite` needs --dht or --endpoint HOST:PORT")
+                                + (contacts != null || token.dht() != null ? "" : routerAdvice(invitation))
                                 + (tcpProblem == null ? "" : ". Over TCP: " + tcpProblem)
                                 + (SudoEnvironment.hidesProxy(System.getenv())
                                         ? ". Sudo hides your HTTPS_PROXY, and the service does not have it either: set "
                                                 + "nat.proxy in the configuration"
                                         : ""));
         };
+    }
+
+    /** For an invitation that names no other member, and does not use the DHT. */
+    private static String routerAdvice(Invitation invitation) {
+        if (LocalInvitation.places(invitation) != null) {
+            return ". Only hosts in the same local network reach this address: for others, `meshd invite` needs --dht or "
+                    + "--endpoint HOST:PORT";
+        }
+        return invitation.meeting() != null
+                ? ""
+                : ". If " + invitation.inviterName() + " is behind a router, that must forward the UDP port to its "
+                        + "present local address, which `meshd invite` there names; else add --dht to that command";
     }
 
     private static String text(JoinRefusal reason, Invitation invitation) {

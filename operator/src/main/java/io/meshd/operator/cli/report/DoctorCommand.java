@@ -34,8 +34,6 @@ import org.jspecify.annotations.Nullable;
 /** Checks this host, and the mesh as the daemon sees it, for faults. */
 public final class DoctorCommand implements Command {
     private static final String ALL = "all";
-    /** The width of a result and the gap after it. */
-    private static final int INDENT = 6;
 
     private final HostView host;
 
@@ -48,7 +46,8 @@ public final class DoctorCommand implements Command {
         return CommandSpec.of("doctor", "Check this host and, if the daemon runs, the mesh.")
                 .saying("Each check passes, warns or fails, and the remedy is printed below the fault. The command",
                         "changes nothing. The exit status is 1 if a check fails. As root it checks more, such as the",
-                        "firewall.",
+                        "firewall. A fault that follows from another one stands below it, and has no remedy of its own.",
+                        "SKIP marks a check that could not look.",
                         "",
                         "On a terminal it prints the checks that warn or fail, and counts those that pass. A pipe, a",
                         "file and JSON get all checks, numbered.")
@@ -63,14 +62,17 @@ public final class DoctorCommand implements Command {
     public int run(Invocation invocation) throws CommandException, IOException {
         boolean asJson = invocation.isJson();
         List<Check> checks = examine(invocation);
+        DoctorOutput output = new DoctorOutput(invocation, checks);
         if (asJson) {
-            invocation.json(document(checks));
+            invocation.json(output.document());
         } else if (invocation.environment().isTerminal()) {
-            showOnTerminal(invocation, checks);
+            output.showOnTerminal(invocation.has(ALL));
         } else {
-            show(invocation, checks);
+            output.showNumbered();
         }
-        return count(checks, Check.Result.FAIL) == 0 ? ExitStatus.DONE : ExitStatus.FAILED;
+        return checks.stream().anyMatch(check -> check.result() == Check.Result.FAIL)
+                ? ExitStatus.FAILED
+                : ExitStatus.DONE;
     }
 
     private Doctor doctor(Invocation invocation, ConfigLoader loader) throws CommandException {
@@ -88,7 +90,11 @@ public final class DoctorCommand implements Command {
             AdministratorsReport administrators = AdminCommand.administrators(invocation);
             return doctor(invocation, invocation.usedLoader())
                     .examine(new Doctor.Mesh(snapshot, netcheck(invocation),
-                            administrators != null && administrators.hasOnlyThisHost()));
+                            administrators != null && administrators.hasOnlyThisHost(),
+                            administrators == null || administrators.includesThisHost()
+                                    ? List.of()
+                                    : administrators.administrators().stream()
+                                            .map(AdministratorsReport.Administrator::name).toList()));
         } catch (NotRunningException _) {
             return doctor.examine(new Doctor.Silence("not running, so the mesh was not checked",
                     doctor.start(), false));
@@ -113,74 +119,5 @@ public final class DoctorCommand implements Command {
             // The NAT check reports that this is missing.
             return null;
         }
-    }
-
-    private static void showOnTerminal(Invocation invocation, List<Check> checks) {
-        boolean isAll = invocation.has(ALL);
-        for (Check check : checks) {
-            if (isAll || check.result() != Check.Result.PASS) {
-                indented(invocation, result(invocation, check) + "  " + check.topic().label() + ": " + check.message());
-            }
-            if (check.remedy() != null) {
-                indented(invocation, " ".repeat(INDENT) + "do: " + check.remedy());
-            }
-        }
-        invocation.line(summary(checks) + (isAll ? "" : "; `meshd doctor --all` shows all checks"));
-    }
-
-    private static void indented(Invocation invocation, String line) {
-        invocation.verbatim(
-                LineBreaks.hanging(invocation.commands().inResult(line), invocation.columns(), INDENT) + "\n");
-    }
-
-    private static void show(Invocation invocation, List<Check> checks) {
-        TextTable table = new TextTable();
-        for (int i = 0; i < checks.size(); i++) {
-            Check check = checks.get(i);
-            table.row(String.valueOf(i + 1), result(invocation, check), check.topic().label(), check.message());
-            if (check.remedy() != null) {
-                table.row("", "", "", "do: " + check.remedy());
-            }
-        }
-        invocation.text(table.text());
-        invocation.line(summary(checks));
-    }
-
-    private static String result(Invocation invocation, Check check) {
-        return invocation.coloured(switch (check.result()) {
-            case PASS -> Colour.GREEN;
-            case WARN -> Colour.YELLOW;
-            case FAIL -> Colour.RED;
-        }, check.result().name());
-    }
-
-    private static String summary(List<Check> checks) {
-        return count(checks, Check.Result.PASS) + " passed, " + count(checks, Check.Result.WARN) + " warned, "
-                + count(checks, Check.Result.FAIL) + " failed";
-    }
-
-    private static Map<String, Object> document(List<Check> checks) {
-        List<Map<String, Object>> list = new ArrayList<>();
-        for (int i = 0; i < checks.size(); i++) {
-            Check check = checks.get(i);
-            Map<String, Object> one = new LinkedHashMap<>();
-            one.put("number", i + 1);
-            one.put("id", check.topic().label());
-            one.put("name", check.topic().label().replace('-', ' '));
-            one.put("result", check.result());
-            one.put("message", check.message());
-            one.put("remedy", check.remedy());
-            list.add(one);
-        }
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("checks", list);
-        document.put("passed", count(checks, Check.Result.PASS));
-        document.put("warned", count(checks, Check.Result.WARN));
-        document.put("failed", count(checks, Check.Result.FAIL));
-        return document;
-    }
-
-    private static long count(List<Check> checks, Check.Result result) {
-        return checks.stream().filter(check -> check.result() == result).count();
     }
 }

@@ -10,6 +10,7 @@ import io.meshd.operator.cli.common.LineBreaks;
 import io.meshd.operator.cli.common.Paint;
 import io.meshd.operator.cli.common.TextTable;
 import io.meshd.operator.cli.common.Texts;
+import io.meshd.protocol.PathClass;
 import io.meshd.trust.policy.Party;
 import java.time.Instant;
 import java.util.Comparator;
@@ -78,9 +79,13 @@ final class ReportText {
         }
         TextTable table = new TextTable().row("PREFIX", "PEER", "PATH", "INSTALLED", "REASON")
                 .leavingOut("PATH", "INSTALLED").wrapping("REASON").below("REASON", "PEER");
-        report.routes().forEach(route -> table.row(route.prefix(), route.peer(), Texts.constant(route.pathClass()),
-                route.installed() ? paint.in(Colour.GREEN, "yes") : paint.in(Colour.YELLOW, "no"),
-                Texts.orDash(route.reason())));
+        report.routes()
+                .forEach(route -> table.row(route.prefix(), route.peer(),
+                        route.pathClass() == PathClass.SIGNALING_THEN_DIRECT && paint.columns() > 0
+                                ? "punched"
+                                : Texts.constant(route.pathClass()),
+                        route.installed() ? paint.in(Colour.GREEN, "yes") : paint.in(Colour.YELLOW, "no"),
+                        Texts.orDash(route.reason())));
         return table.text(paint.columns());
     }
 

@@ -17,6 +17,7 @@ import io.meshd.operator.cli.common.Prompt;
 import io.meshd.operator.cli.common.Texts;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.invitation.RecoveryLine;
+import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -112,6 +113,9 @@ public final class AdminCommand implements Command {
             invocation.note(target + " was an administrator already. If you have no recovery key, run `meshd admin "
                     + "recovery` on two administrators");
         }
+        if (action == Action.LIST && !asJson) {
+            warnOfTakeover(invocation);
+        }
         if (action == Action.REMOVE) {
             warnOfHold(invocation);
             warnOfRoot(invocation);
@@ -185,6 +189,11 @@ public final class AdminCommand implements Command {
                 + (isLine
                         ? "admin recovery"
                         : (proposal.stolen() ? "untrust " : adds ? "admin add " : "admin remove ") + name);
+    }
+
+    private static void warnOfTakeover(Invocation invocation) throws CommandException, ControlException, IOException {
+        invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class).warnings(WarningCode.TAKEOVER_CLAIM)
+                .forEach(invocation::warn);
     }
 
     /** Repeats the daemon's warning about hosts on hold. */

@@ -1,5 +1,6 @@
 package io.meshd.operator.cli.trust;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.InterfaceAddress;
 import io.meshd.control.ControlException;
 import io.meshd.control.ControlRequest;
@@ -14,6 +15,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.netio.host.Container;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.Invocation;
+import io.meshd.operator.doctor.RouterAdvice;
 import io.meshd.operator.plan.ComparedSetup;
 import io.meshd.operator.plan.DeviceProfile;
 import io.meshd.protocol.MappingBehaviour;
@@ -75,12 +77,15 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
             throws CommandException {
         int port = node.config().node().listenPort();
         try {
-            port = invocation.daemon().report("status").path("listen_port").asInt(port);
+            JsonNode status = invocation.daemon().report("status");
+            port = status.path("listen_port").asInt(port);
             NodeEndpoint seen = seen(invocation.daemon().ask(ControlRequest.Simple.NETCHECK, NetcheckReport.class),
                     port,
                     option);
             if (seen != null) {
-                return seen;
+                return status.path("nat").path("router").path("forwards").asBoolean()
+                        ? seen.throughForward(node, port)
+                        : seen;
             }
         } catch (IOException | ControlException _) {
             // The daemon does not run, so use the configured port.
@@ -102,12 +107,28 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
                         + " HOST:PORT");
     }
 
+    /** The same address with the port that the router forwards already: that of other devices, or else this host's. */
+    private NodeEndpoint throughForward(ComparedSetup node, int port) {
+        IpAddress address = HostPort.parse(hostPort).orThrow().address();
+        if (reachabilityWarning == null || address == null || address.isV6()) {
+            return this;
+        }
+        return new NodeEndpoint(text(address, node.trust().peers().stream()
+                .flatMap(peer -> Stream.ofNullable(DeviceProfile.of(peer.entry())))
+                .flatMap(profile -> Stream.ofNullable(profile.endpoint())).filter(at -> address.equals(at.address()))
+                .map(HostPort::port).findFirst().orElse(port)), kind, null);
+    }
+
     /** An endpoint that the operator has named. */
     static NodeEndpoint chosen(Invocation invocation, HostPort at) throws CommandException {
         IpAddress address = at.address();
         Kind kind = address == null ? Kind.LASTING : Kind.OTHER;
         try {
             StatusReport status = invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class);
+            RouterAdvice router = RouterAdvice.ofThisHost(status);
+            if (router.mayBlockPeers() && (address == null || (isPublic(at.toString()) && !address.isV6()))) {
+                invocation.note("the device reaches " + at + " only if the router is set to " + router.forward());
+            }
             if (address != null && isPublic(at.toString()) && status.publicEndpoints().stream()
                     .anyMatch(seen -> address.equals(HostPort.parse(seen).orThrow().address()))) {
                 kind = status.nat().mapping() == MappingBehaviour.NONE ? Kind.LASTING : Kind.OF_PROVIDER;

@@ -83,9 +83,9 @@ final class InviteCommandTest {
         daemon.node.asked().clear();
         shell.run("invite", "--name", "Beta's Laptop").done();
         assertThat(daemon.node.asked().take()).contains("name=beta-s-laptop,");
-        daemon.node.asked().clear();
         for (List<String> pair : List.of(List.of("30s", "30"), List.of("24h", "86400"), List.of("7d", "604800"),
                 List.of("2026-11-22T12:00:00Z", "86400"))) {
+            daemon.node.asked().clear();
             shell.run("invite", "--expires", pair.getFirst()).done();
             assertThat(daemon.node.asked().take()).contains("expiresSeconds=" + pair.getLast() + ",");
         }
@@ -130,6 +130,7 @@ final class InviteCommandTest {
         daemon.serve();
         shell.run("invite", "--for", "7d").done();
         assertThat(daemon.node.asked().take()).contains("expiresSeconds=86400,", "trustSeconds=604800,");
+        daemon.node.asked().clear();
         shell.run("invite").done();
         assertThat(daemon.node.asked().take()).contains("trustSeconds=0,");
 

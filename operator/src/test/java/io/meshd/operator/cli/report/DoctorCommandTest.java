@@ -41,7 +41,7 @@ final class DoctorCommandTest {
 
         Shell.Outcome text = shell.run("doctor");
         assertThat(text.out()).containsPattern("(?m)^1 +PASS +config ").contains("WARN  daemon", " up --detach\n",
-                " failed\n");
+                " failed");
         write("authorized_keys/beta.pub", "nonsense");
         Shell.Outcome sick = shell.run("doctor");
         assertThat(sick.status()).isEqualTo(1);
@@ -102,7 +102,9 @@ final class DoctorCommandTest {
     void terminalGetsWhatNeedsAttentionAndAllChecksOnRequest() throws Exception {
         write("authorized_keys/beta.pub", "nonsense");
         JsonNode document = shell.run("doctor", "--json").json();
-        int passed = document.path("passed").asInt();
+        long passed = document.path("checks").valueStream()
+                .filter(check -> check.path("checked").asBoolean() && check.path("result").asText().equals("pass"))
+                .count();
         String piped = shell.run("doctor").out();
         assertThat(shell.run("doctor", "--all").out()).isEqualTo(piped);
         shell.atTerminal().with("COLUMNS", "80").with("NO_COLOR", "1");
@@ -114,7 +116,8 @@ final class DoctorCommandTest {
                 "`meshd doctor --all`").doesNotContain("PASS");
         assertThat(brief.out().lines().filter(line -> line.length() > 80))
                 .allMatch(line -> line.matches(" *(\\S+|(meshd|sudo|sysctl) .*)"), "one word or command");
-        assertThat(shell.run("doctor", "--all").out().lines().filter(line -> line.startsWith("PASS"))).hasSize(passed);
+        assertThat(shell.run("doctor", "--all").out().lines().filter(line -> line.startsWith("PASS")))
+                .hasSize((int) passed);
         assertThat(shell.run("doctor", "--json").json().path("checks")).hasSize(document.path("checks").size());
     }
 }

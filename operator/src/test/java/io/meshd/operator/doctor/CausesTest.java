@@ -1,0 +1,88 @@
+package io.meshd.operator.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.control.PeersReport;
+import io.meshd.control.RouterReport;
+import io.meshd.protocol.MappingBehaviour;
+import io.meshd.protocol.MemberState;
+import io.meshd.protocol.Warning;
+import io.meshd.protocol.status.WarningCode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One fault gives one finding with a remedy, and a check that could not look says so. */
+final class CausesTest {
+
+    private final HealthyNode node;
+
+    CausesTest(@TempDir Path directory) throws IOException {
+        node = new HealthyNode(directory).up();
+    }
+
+    private List<Topic> leading() {
+        return node.examine().stream().filter(check -> check.isFault() && check.cause() == null).map(Check::topic)
+                .toList();
+    }
+
+    private void loseAllPeers() {
+        node.alive = 0;
+        node.publicEndpoints = List.of();
+        node.administrators = List.of("beta");
+        node.peers.set(0, HealthyNode.peer(MemberState.UNKNOWN, PeersReport.Path.NONE, null));
+        for (int i = 0; i < 6; i++) {
+            node.seed("disk", "203.0.113." + i + ":51821", "beta", "trying", "no answer");
+        }
+    }
+
+    @Test
+    void aMissingPortForwardExplainsAllSilence() {
+        loseAllPeers();
+        node.router = new RouterReport("192.168.1.3", false, true);
+
+        assertThat(leading()).containsExactly(Topic.NAT);
+        assertThat(node.examine()).filteredOn(check -> check.cause() == Topic.NAT).hasSizeGreaterThanOrEqualTo(8);
+        assertThat(node.found(Topic.NAT, Check.Result.FAIL).message()).doesNotContain("trust", "blocked");
+    }
+
+    @Test
+    void checksWithoutPeersStayPassedButAreNotChecked() {
+        assertThat(node.found(Topic.CLONED_KEY, Check.Result.PASS).isChecked()).isTrue();
+        loseAllPeers();
+
+        Check check = node.found(Topic.CLONED_KEY, Check.Result.PASS);
+        assertThat(check.isChecked()).isFalse();
+        assertThat(check.message()).isEqualTo("not checked: no peer is connected");
+    }
+
+    @Test
+    void aForwardInUseIsNotAdvised() {
+        node.mapping = MappingBehaviour.ADDRESS_AND_PORT_DEPENDENT;
+        node.router = new RouterReport("192.168.1.3", false, false);
+        assertThat(node.found(Topic.NAT, Check.Result.WARN).remedy()).contains("to 192.168.1.3");
+
+        node.router = new RouterReport("192.168.1.3", true, false);
+        assertThat(leading()).isEmpty();
+    }
+
+    @Test
+    void theDaemonsWarningFollowsTheCheckOfTheSameThing() {
+        node.warnings.add(Warning.of(WarningCode.DISK_FULL, "the disk is full"));
+        assertThat(leading()).containsExactly(Topic.WARNINGS);
+
+        node.host.usableBytes = 4096;
+        assertThat(leading()).containsExactly(Topic.STATE);
+    }
+
+    @Test
+    void independentFaultsKeepTheirRemedies() {
+        loseAllPeers();
+        node.router = new RouterReport("192.168.1.3", false, true);
+        node.host.usableBytes = 4096;
+
+        assertThat(leading()).containsExactly(Topic.STATE, Topic.NAT);
+    }
+}
