@@ -549,6 +549,23 @@ final class ConfigLoaderTest {
         assertThat(config.allowedPeers()).hasSize(1);
     }
 
+    @Test
+    void aTableThatIsPastedASecondTimeIsNamedWithBothLines() {
+        assertThat(problems("[node]\nname = \"a\"\n[nat]\n\n[node]\nlisten_port = 7\n")).singleElement().asString()
+                .startsWith("5:").contains("the table [node] begins in line 1 already");
+    }
+
+    @Test
+    void aFileThatAnEditorHasGivenAnotherNameIsPointedOut() throws Exception {
+        Files.writeString(directory.resolve("meshd.conf"), "");
+        assertThat(loader(Overrides.NONE).load().warnings()).singleElement().asString()
+                .contains("meshd.conf", "rename it");
+        assertThat(load("").warnings()).isEmpty();
+
+        Files.writeString(directory.resolve("meshd.toml.txt"), "");
+        assertThat(load("").warnings()).singleElement().asString().contains("meshd.toml.txt", "move its settings");
+    }
+
     private Config load(String text) throws Exception {
         AtomicFile.write(file(), text, Access.PUBLIC);
         return loader(Overrides.NONE).load();

@@ -1,6 +1,7 @@
 package io.meshd.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
@@ -29,6 +30,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -136,6 +138,13 @@ final class SavedFormsTest {
     private TrustFile described() throws ConfigException, IOException {
         TrustStore store = Setup.store(home(), new ConfigLoader(home(), null, Overrides.NONE).load(), Setup.NOBODY);
         return store.described(store.find().all().getFirst());
+    }
+
+    @Test
+    void anEmptyIdentityLeadsToTheBackup() throws Exception {
+        AtomicFile.write(home().identity(), "", Access.SECRET);
+
+        assertThatThrownBy(() -> IdentityStore.load(home().identity())).hasMessageContaining("meshd restore");
     }
 
     @ParameterizedTest

@@ -31,6 +31,8 @@ final class TomlLineTest {
             "listen_port = 51821 // the port | a comment begins with # | listen_port = 51821 # the port",
             "port_mapping = Yes | write true or false | port_mapping = true",
             "port_mapping = FALSE | write true or false | port_mapping = false",
+            "identity_path = \"C:\\Users\\key\" | put a path with backslashes in single quotes "
+                    + "| identity_path = 'C:\\Users\\key'",
             "[node | the bracket is not closed | [node]"})
     void namesTheCauseAndTheRightLine(String line, String cause, String right) {
         assertThat(TomlLine.correction(line)).isEqualTo(cause + ", as in: " + right);
