@@ -3,13 +3,12 @@ package io.meshd.operator.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.meshd.config.files.FileException;
+import io.meshd.config.files.ShellText;
 import io.meshd.config.files.StateFileReader;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.PushbackInputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -17,9 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
-import java.util.Arrays;
 import java.util.Map;
-import java.util.Set;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import java.util.zip.ZipException;
@@ -29,7 +26,6 @@ import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.apache.commons.compress.archivers.tar.TarConstants;
 import org.apache.commons.compress.compressors.bzip2.BZip2CompressorInputStream;
 import org.apache.commons.io.input.CloseShieldInputStream;
-import org.apache.commons.io.input.ProxyInputStream;
 
 /**
  * The format of a backup: a tar file of {@code etc/meshd} and {@code var/lib/meshd}. The checksum of gzip shows damage.
@@ -101,7 +97,8 @@ public final class BackupArchive {
             return unpack(in, new UnpackedBytes(), LAYERS_MAX);
         } catch (IOException | RuntimeException e) {
             throw (IOException) new FileException(name + switch (e) {
-                case OtherFormat _ -> " is not a backup of meshd that can be read: " + e.getMessage();
+                case OtherFormat _ -> " is not a backup of meshd that can be read: "
+                        + String.valueOf(e.getMessage()).replace("FILE |", ShellText.word(name) + " |");
                 case FileException _ -> " cannot be restored: " + e.getMessage();
                 case EOFException _ -> " is truncated: copy it again, or use another backup";
                 case ZipException _ -> " is damaged (" + ArchiveEntries.printable(String.valueOf(e.getMessage()))

@@ -23,9 +23,19 @@ final class HomeReader {
 
     /** Reads a directory that is laid out as the root file system. */
     static HomeReader ofRoot(Path root) throws IOException {
+        return ofFolders(root.resolve(BackupPath.ETC), root.resolve(BackupPath.LIB));
+    }
+
+    /** Reads copies of {@code /etc/meshd} and {@code /var/lib/meshd}, which may have been merged into one folder. */
+    static HomeReader ofFolders(Path etc, Path lib) throws IOException {
         HomeReader reader = new HomeReader();
-        reader.directory(root.resolve(BackupPath.ETC), BackupPath.ETC);
-        reader.directory(root.resolve(BackupPath.LIB), BackupPath.LIB);
+        if (!etc.equals(lib)) {
+            reader.directory(etc, BackupPath.ETC);
+        }
+        reader.directory(lib, BackupPath.LIB);
+        if (etc.equals(lib)) {
+            reader.host.separate();
+        }
         return reader;
     }
 

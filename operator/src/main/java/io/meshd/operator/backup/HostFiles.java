@@ -35,7 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,9 +52,9 @@ public final class HostFiles {
     /** Marks a backup of a version that lists each untrusted device. Only archives have this file. */
     static final BackupPath FORMAT = BackupPath.state("", "backup_format");
 
-    final SortedMap<BackupPath, SavedFile> files = new TreeMap<>();
+    final NavigableMap<BackupPath, SavedFile> files = new TreeMap<>();
     /** The files whose content is missing, each with a message. */
-    final SortedMap<BackupPath, String> unread = new TreeMap<>();
+    final NavigableMap<BackupPath, String> unread = new TreeMap<>();
     /** Those beside the configuration of a home in one directory, which are none of its files. */
     final List<String> nearMisses = new ArrayList<>();
     private long packedBytes;
@@ -123,7 +123,8 @@ public final class HostFiles {
     /** The files that were probably meant to be this one. */
     private Stream<String> nearMisses(BackupPath right) {
         return NearMisses.of(right.name(), files.containsKey(right)).stream()
-                .map(name -> new BackupPath(right.network(), right.isState(), name)).filter(files::containsKey)
+                .map(name -> new BackupPath(right.network(), right.isState(), name))
+                .filter(files::containsKey)
                 .map(BackupPath::toString);
     }
 
@@ -227,6 +228,17 @@ public final class HostFiles {
     List<AuthorizedKey> configured(String network) throws IOException {
         Config config = readableConfig(network);
         return config == null ? List.of() : config.allowedPeers().stream().map(TrustEntry::key).toList();
+    }
+
+    /** Takes the operator's configurations and trust files out of the state, in which all files of one folder were put. */
+    void separate() {
+        for (BackupPath path : List.copyOf(files.keySet())) {
+            BackupPath ofOperator = new BackupPath(path.network(), false, path.name());
+            if (!ofOperator.isExtra()) {
+                files.put(ofOperator, files.remove(path));
+            }
+        }
+        networks().forEach(this::moveAdmitted);
     }
 
     /** For the files of a home in one directory. The package's daemon can change only those in its own directory. */

@@ -24,14 +24,8 @@ final class RescuedDirectory {
     /** Returns no files if the directory has none. */
     static HostFiles read(Path named) throws IOException {
         Path source = named.toAbsolutePath().normalize();
-        List<Path> found = isRoot(source) || isHome(source) ? List.of(source) : above(source);
-        if (found.isEmpty() && Files.exists(source.resolve(BackupPath.IDENTITY))) {
-            throw new FileException(named + " has a key, but not in the directories of meshd. Put the files from /"
-                    + BackupPath.LIB + " into DIR/" + BackupPath.LIB + " and those from /" + BackupPath.ETC
-                    + " into DIR/"
-                    + BackupPath.ETC + ", and restore DIR");
-        }
-        found = found.isEmpty() ? below(source) : found;
+        List<Path> found = above(source);
+        found = !found.isEmpty() ? found : isPlace(source) ? List.of(source) : below(source);
         if (found.size() > 1) {
             throw new FileException(named + " has the files of several hosts: name one of "
                     + found.stream().limit(DEPTH_MAX).map(Path::toString).map(ArchiveEntries::printable)
@@ -42,7 +36,32 @@ final class RescuedDirectory {
             return new HostFiles();
         }
         Path place = found.getFirst();
+        if (!isRoot(place) && !isHome(place)) {
+            return ofLooseFolders(place);
+        }
         return (isRoot(place) ? HomeReader.ofRoot(place) : HomeReader.ofCopy(Home.at(place))).host;
+    }
+
+    /** The two directories were copied under other names, or into one. {@code state} has the key. */
+    private static HostFiles ofLooseFolders(Path state) throws IOException {
+        List<Path> configured = hasConfig(state)
+                ? List.of(state)
+                : folders(state.resolveSibling(""), FOLDERS_MAX).stream()
+                        .filter(folder -> hasConfig(folder) && !isPlace(folder)).toList();
+        if (configured.size() != 1) {
+            throw new FileException(state + " has a key, but no single meshd.toml is in it or beside it. Put the files "
+                    + "from /" + BackupPath.LIB + " into DIR/" + BackupPath.LIB + " and those from /" + BackupPath.ETC
+                    + " into DIR/" + BackupPath.ETC + ", and restore DIR");
+        }
+        return HomeReader.ofFolders(configured.getFirst(), state).host;
+    }
+
+    private static boolean hasConfig(Path folder) {
+        return Files.isRegularFile(Home.at(folder).config());
+    }
+
+    private static boolean isPlace(Path folder) {
+        return isRoot(folder) || Files.isRegularFile(folder.resolve(BackupPath.IDENTITY));
     }
 
     private static boolean isRoot(Path folder) {
@@ -74,7 +93,7 @@ final class RescuedDirectory {
             for (Path folder : level) {
                 next.addAll(folders(folder, FOLDERS_MAX - next.size()));
             }
-            List<Path> found = next.stream().filter(folder -> isRoot(folder) || isHome(folder)).sorted().toList();
+            List<Path> found = next.stream().filter(RescuedDirectory::isPlace).sorted().toList();
             if (!found.isEmpty()) {
                 return found;
             }

@@ -160,6 +160,13 @@ final class RepackedBackupTest {
         assertWhole(BackupArchive.read(unpacked(plain()).resolve(named)));
     }
 
+    @ParameterizedTest
+    @CsvSource({"usb/etc-meshd, usb/lib-meshd", "usb/meshd, usb/meshd"})
+    void theTwoDirectoriesMayHaveOtherNamesOrBeMerged(String etc, String lib) throws IOException {
+        assertWhole(BackupArchive.read(
+                unpacked(files(name -> name.replace(BackupPath.ETC, etc).replace(BackupPath.LIB, lib), List.of()))));
+    }
+
     @Test
     void directoriesThatCouldMeanSomethingElseAreRefused() throws IOException {
         Map<String, byte[]> two = files(name -> "two/a/" + name, List.of("flat/identity", "mail/alpha.tar.gz"));
