@@ -8,22 +8,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices two WireGuard devices with one key. Each gets no answers while the other has the session, and begins a
- * handshake after 15 s (WireGuard paper section 6.5), so handshakes alternate between two endpoints. One device that
- * changes its network keeps its session.
+ * Notices two WireGuard devices with one key. The host proves each new address of a device by a handshake, so with two
+ * of them the handshakes alternate between two endpoints every few seconds.
  */
 final class ClonedDevices {
 
-    /** A device renews its session after 120 s, so handshakes at this pace have another cause. */
-    private static final long APART_NANOS_MAX = 60_000_000_000L;
-    /** A third handshake from the first endpoint could be a phone that returns to its Wi-Fi. */
-    private static final int TURNS = 4;
+    /** A single phone at the edge of its Wi-Fi changes networks too, but not so often in a row at this pace. */
+    private static final long APART_NANOS_MAX = 30_000_000_000L;
+    private static final int TURNS = 6;
 
     private record Handshakes(Endpoint last, @Nullable Endpoint before, int turns, long lastNanos) {}
 
     private final Map<TunnelKey, Handshakes> byDevice = new HashMap<>();
 
-    /** Notes a handshake that a device has begun, and returns whether two devices seem to have its key. */
+    /** Notes a handshake with a device, and returns whether two devices seem to have its key. */
     boolean isCloned(long nowNanos, TunnelKey device, Endpoint from) {
         Handshakes known = byDevice.get(device);
         Handshakes next;

@@ -13,8 +13,9 @@ final class ClonedDevicesTest {
 
     /** Each letter is a handshake from one endpoint. */
     @ParameterizedTest
-    @CsvSource({"abab, 15, true", "aabbaab, 8, true", "cabab, 15, true", "aba, 15, false", "aaaaaa, 5, false",
-            "abcdefg, 15, false", "abababab, 120, false"})
+    @CsvSource({"ababab, 15, true", "aabbaabaaaba, 5, true", "cababab, 5, true", "ababa, 5, false",
+            "aaaaaaaa, 5, false",
+            "abcdefg, 15, false", "abababab, 45, false"})
     void onlyQuickTurnsOfTwoEndpointsCount(String handshakes, long seconds, boolean isCloned) {
         ClonedDevices clones = new ClonedDevices();
         boolean found = false;
