@@ -1,5 +1,6 @@
 package io.meshd.daemon.trust;
 
+import io.meshd.trust.log.SignedLog;
 import io.meshd.control.ControlException;
 import io.meshd.control.Delivery;
 import io.meshd.control.MoveRequest;
@@ -190,9 +191,20 @@ public final class TakeoverHandler implements Part {
     /** Any member can offer another log, so this is no more than its word. */
     private List<Warning> claims(MeshNode node, Collection<NeighbourView> neighbours) {
         Snapshot now = snapshot.get();
-        List<String> names = neighbours.stream().filter(TakeoverHandler::isOnline).map(NeighbourView::grant)
+        List<PeerGrant> offering = neighbours.stream().filter(TakeoverHandler::isOnline).map(NeighbourView::grant)
                 .filter(grant -> grant.key() != null && now.parties().member(grant.key()) != null
                         && node.exchanges().offersOtherLog(grant.key(), trust.formerLogs()))
+                .toList();
+        if (offering.isEmpty()) {
+            return List.of();
+        }
+        // The log that a member begins with its first invitation of its own is never that of a takeover.
+        Set<Long> ordinary = Stream.concat(trust.formerLogs().stream(),
+                neighbours.stream().flatMap(peer -> Stream.ofNullable(peer.grant().key()))
+                        .map(key -> SignedLog.idOf(Founders.of(key))))
+                .collect(Collectors.toSet());
+        List<String> names = offering.stream()
+                .filter(grant -> grant.key() != null && node.exchanges().offersOtherLog(grant.key(), ordinary))
                 .map(PeerGrant::name).toList();
         return names.isEmpty()
                 ? List.of()

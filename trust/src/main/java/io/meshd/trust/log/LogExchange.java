@@ -151,8 +151,11 @@ public final class LogExchange {
                 }
             }
         }
-        if (before.values().stream().anyMatch(one -> !one.isFollowed && !logs().containsKey(one.log.id()))) {
-            // Peers would go on believing that this host follows a log which it has only fetched.
+        boolean hasReturned = logs().values().stream().anyMatch(one -> one.isFollowed
+                && Stream.ofNullable(before.get(one.log.id())).anyMatch(former -> !former.isFollowed));
+        if (before.values().stream()
+                .anyMatch(one -> (hasReturned || !one.isFollowed) && !logs().containsKey(one.log.id()))) {
+            // Peers would go on believing that this host follows a log which it has only fetched, or has given up.
             all.forEach(peer -> send(peer, true, outbox));
         }
         startTransfers(nowNanos, outbox);
