@@ -1,7 +1,7 @@
 package io.meshd.control.members;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.meshd.control.PeersReport;
+import io.meshd.control.PeersReport.Path;
 import io.meshd.protocol.status.WarningCode;
 import java.time.Instant;
 import java.util.List;
@@ -38,7 +38,7 @@ public record MembersReport(boolean administrator, List<Member> members) {
             @JsonProperty("is_this_host") boolean isThisHost, boolean administrator, boolean ephemeral,
             List<String> addresses, List<String> networks, List<String> groups, @Nullable Instant expires,
             @Nullable String system, @Nullable String version, boolean outdated, State state,
-            PeersReport.@Nullable Path path, @Nullable Instant lastSeen, @Nullable MemberHealth health) {
+            @Nullable Path path, @Nullable Instant lastSeen, @Nullable MemberHealth health) {
 
         public Member {
             addresses = List.copyOf(addresses);

@@ -35,7 +35,7 @@ final class HealthPoll {
     HealthPoll(long nowNanos, int id, List<PublicKey> members) {
         this.id = id;
         for (PublicKey member : members) {
-            open.put(member, new Question(nowNanos + open.size() / AT_ONCE * AT_ONCE * SPACING_NANOS, 0));
+            open.put(member, new Question(nowNanos + (open.size() - open.size() % AT_ONCE) * SPACING_NANOS, 0));
         }
     }
 

@@ -5,6 +5,8 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.meshd.daemon.lab.LabHost;
+import io.meshd.control.Json;
 import io.meshd.control.members.MembersReport;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
@@ -15,6 +17,7 @@ import io.meshd.operator.demo.NamespaceCall;
 import io.meshd.protocol.status.WarningCode;
 import io.meshd.testing.Needs;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -67,7 +70,11 @@ class MembersIT {
     }
 
     private static List<MembersReport.Member> list(MeshdHost on) {
-        return Objects.requireNonNull(on.look("members", MembersReport.class)).members();
+        try {
+            return Json.read(on.json("members"), MembersReport.class).members();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private MembersReport.Member member(String name) {
@@ -133,7 +140,7 @@ class MembersIT {
             configure(pc, WarningCode.METRICS, "printf '[metrics]\\nlisten = \"127.0.0.1:9000\"\\n' >>meshd.toml",
                     "m reload");
             configure(box, WarningCode.PORT,
-                    "printf '[userspace]\\nforward = [\"tcp/9000=nas:80\"]\\n' >>meshd.toml", "m reload");
+                    "sed -i '/^.userspace/a forward = [\"tcp/9000=nas:80\"]' meshd.toml", "m reload");
         }
         String lan = "ip link add lan type veth peer far; ip addr add 192.168.50.%d/24 dev lan; ip link set far up; "
                 + "ip link set lan up";
@@ -159,13 +166,15 @@ class MembersIT {
     @Test
     @Order(5)
     void theDeviceOfAnotherHostStandsBelowItAndIsSeenThere() {
-        String said = pc.meshd("peer", "add", "phone", "--node-endpoint", pc.seed(), "--out", file("phone")).orThrow()
+        String said = pc.meshd("peer", "add", "phone", "--node-endpoint", pc.seed(), "--out", file("phone.conf"))
+                .orThrow()
                 .err();
         alpha.meshd(said.replaceFirst("(?s).*meshd (peer add \\S+ --via [^\\n]*).*", "$1").split(" ", -1)).orThrow();
         await(SOON, () -> assertThat(member("phone").state()).isEqualTo(MembersReport.State.OFFLINE));
 
-        StockWireGuard.importing(lab.host("phone"), alpha.host().run("cat", file("phone")).out());
-        lab.host("phone").ping(pc.overlay(false));
+        LabHost phone = lab.host("phone");
+        StockWireGuard.importing(phone, alpha.host().run("cat", file("phone.conf")).out());
+        phone.ping(pc.overlay(false));
 
         await(SOON, () -> assertThat(member("phone").state()).isEqualTo(MembersReport.State.ONLINE));
         assertThat(member("phone").lastSeen()).isNotNull();
@@ -225,5 +234,10 @@ class MembersIT {
         await(SOON, () -> assertThat(box.meshd("status").out()).doesNotContain("claims"));
         assertThat(list(gamma)).filteredOn(one -> one.name().equals("box")).extracting(MembersIT::answer)
                 .containsAnyOf(MembersReport.Answer.OK, MembersReport.Answer.WARNINGS);
+
+        box.meshd("admin", "takeover", "--undo", "--yes").orThrow();
+        await(SOON, () -> assertThat(box.meshd("status").out()).contains("gamma claims"));
+        gamma.meshd("admin", "takeover", "--undo", "--yes").orThrow();
+        assertWithin(PROMISE, () -> assertThat(box.meshd("status").out()).doesNotContain("claims"));
     }
 }

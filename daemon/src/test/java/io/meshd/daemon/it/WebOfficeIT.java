@@ -249,6 +249,7 @@ class WebOfficeIT {
 
         hq.meshd("trust", "anna", "--add", "--no-introducer").orThrow();
         page.awaitTrue("document.querySelector('#exceptions').textContent === ''");
+        assertThat(hq.meshd("status").out()).as("anna's own log").doesNotContain("takeover");
 
         // Only an upgraded host has notes, so one is added to the reports that arrive.
         page.evaluate("""

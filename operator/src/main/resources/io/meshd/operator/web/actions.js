@@ -159,5 +159,6 @@ export const untrust = (session, { name }) =>
     isDangerous: true,
     request: () => ({ action: 'untrust', name }),
     words: () => ['untrust', name],
-    result: said(`${name} is no longer trusted.`),
+    result: ({ report }) =>
+      element('p', {}, `${name} is no longer trusted${report.everywhere ? ', and is removed from the mesh' : ''}.`),
   });

@@ -52,7 +52,7 @@ function showHeader(view) {
       hosts.length
         ? `${hosts.filter(peer => peer.kind !== 'down').length} of ${count(hosts.length, 'host')} reached`
         : 'no hosts yet',
-      devices && count(devices, 'device'),
+      devices && `${count(devices, 'device')} of this host`,
       overview.exit_node &&
         `internet through ${overview.exit_node.name}${overview.exit_node.available ? '' : ', which is down'}`,
     ]
@@ -68,11 +68,17 @@ function showNotices() {
   const { warnings, overview, notes = [] } = mesh.status;
   const waiting = waitingOffers(overview);
   const offers = () =>
-    waiting.map(({ peer, prefixes }) =>
+    waiting.map(({ peer, prefixes, ofDevices }) =>
       element(
         'li',
         {},
-        element('span', {}, `${peer} offers ${prefixes.join(', ')}`),
+        element(
+          'span',
+          {},
+          prefixes.every(one => ofDevices.includes(one))
+            ? `${peer} has WireGuard devices at ${prefixes.join(', ')}`
+            : `${peer} offers ${prefixes.join(', ')}`,
+        ),
         session.role === 'operator' &&
           element('button', { click: () => approve(session, { name: peer, offered: prefixes }) }, 'Approve'),
       ),

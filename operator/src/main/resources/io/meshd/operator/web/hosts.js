@@ -36,7 +36,7 @@ function described(member, mesh) {
       member.is_this_host ? 'this host' : member.member ? kind : 'no member, trusted here',
       member.administrator && 'administrator',
       ephemeral && 'ephemeral',
-      member.state === 'expired' && 'expired',
+      member.state === 'expired' ? 'expired' : via && !addresses.length && 'addresses not approved',
       peer ? PATHS[peer.kind] : via && (member.state === 'unknown' ? `on ${via}` : `${member.state} on ${via}`),
       isAway && member.last_seen && `last seen ${moment(member.last_seen)}`,
       member.health?.answer === 'ok' ? 'healthy' : UNTOLD[member.health?.answer],

@@ -31,9 +31,16 @@ function behind(peer, devices) {
   });
   const networks = [
     ...peer.networks.map(route =>
-      leaf('network', route.prefix, route.installed ? 'network' : 'no route', route.installed),
+      leaf(
+        'network',
+        route.prefix,
+        route.installed ? 'network' : route.cause === 'own_route' ? 'also a network here' : 'no route',
+        route.installed,
+      ),
     ),
-    ...peer.offered.map(prefix => leaf('network', prefix, 'offered', false)),
+    ...peer.offered
+      .filter(prefix => !peer.offeredDevices.includes(prefix))
+      .map(prefix => leaf('network', prefix, 'offered', false)),
   ];
   if (networks.length > NETWORKS_MAX) {
     const rest = networks.splice(NETWORKS_MAX - 1);
@@ -42,6 +49,9 @@ function behind(peer, devices) {
   const phones = devices.map(({ name, state }) =>
     leaf('device', name, state === 'expired' ? 'expired' : 'device', state !== 'expired'),
   );
+  if (peer.offeredDevices.some(prefix => peer.offered.includes(prefix))) {
+    phones.push(leaf('device', 'new devices', 'not approved', false));
+  }
   if (phones.length > DEVICES_MAX) {
     const rest = phones.splice(DEVICES_MAX - 1);
     phones.push(leaf('device', `${rest.length} more devices`, 'see Members', true));

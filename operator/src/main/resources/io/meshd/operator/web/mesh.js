@@ -31,7 +31,11 @@ function rates(peer, before, seconds) {
 /** The offers without the networks that an administrator has withdrawn, which no button opens again. */
 export const waitingOffers = ({ offers }) =>
   offers
-    .map(({ peer, prefixes, withdrawn = [] }) => ({ peer, prefixes: prefixes.filter(one => !withdrawn.includes(one)) }))
+    .map(({ peer, prefixes, withdrawn = [], of_devices: ofDevices = [] }) => ({
+      peer,
+      prefixes: prefixes.filter(one => !withdrawn.includes(one)),
+      ofDevices,
+    }))
     .filter(offer => offer.prefixes.length > 0);
 
 /** Describes the mesh. `before` is the last description, from which rates are computed. */
@@ -39,7 +43,7 @@ export function describe(report, before) {
   const { overview } = report.status;
   const reached = new Set(overview.reached);
   const byName = new Map(report.peers.peers.map(peer => [peer.name, peer]));
-  const offers = new Map(waitingOffers(overview).map(offer => [offer.peer, offer.prefixes]));
+  const offers = new Map(waitingOffers(overview).map(offer => [offer.peer, offer]));
   const exits = new Map(report.exits.exits.map(exit => [exit.name, exit]));
   const networks = new Map();
   for (const route of report.routes.routes.filter(
@@ -64,7 +68,8 @@ export function describe(report, before) {
             rtt: hasPath ? (peer.pings?.rtt_ms ?? peer.path.rtt_ms) : null,
             loss: hasPath ? (peer.pings?.loss ?? peer.path.loss) : null,
             networks: networks.get(peer.name) ?? [],
-            offered: offers.get(peer.name) ?? [],
+            offered: offers.get(peer.name)?.prefixes ?? [],
+            offeredDevices: offers.get(peer.name)?.ofDevices ?? [],
             exit: exits.get(peer.name) ?? null,
           },
         ];

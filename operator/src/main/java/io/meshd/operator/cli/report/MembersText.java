@@ -43,7 +43,7 @@ final class MembersText {
                     version(member, paint), path(member, paint),
                     member.lastSeen() == null ? "-" : Texts.ago(member.lastSeen(), now), expiry(member)));
         }
-        return table.text(paint.columns()) + warnings(report, paint) + "\n"
+        return table.text(paint.columns()) + unapproved(report, paint) + warnings(report, paint) + "\n"
                 + LineBreaks.text(summary(report), paint.columns()) + "\n";
     }
 
@@ -72,9 +72,14 @@ final class MembersText {
             case EXPIRED -> paint.in(Colour.FAINT, "expired");
             case UNKNOWN -> member.via() == null ? "not trusted" : "via " + member.via();
             case ONLINE -> paint.in(Colour.GREEN, path == null
-                    ? member.via() == null ? "idle" : "via " + member.via()
+                    ? member.via() == null ? idle(member) : "via " + member.via()
                     : path.pathClass() == PathClass.RELAY ? "relay " + path.relay() : "direct");
         };
+    }
+
+    /** A question would have opened a path. */
+    private static String idle(Member host) {
+        return host.health() != null && host.health().answer() == MembersReport.Answer.NO_ANSWER ? "none" : "idle";
     }
 
     private static String expiry(Member member) {
@@ -93,6 +98,17 @@ final class MembersText {
             case REFUSED -> "refused";
             case NO_ANSWER -> paint.in(Colour.YELLOW, "no answer");
         };
+    }
+
+    private static String unapproved(MembersReport report, Paint paint) {
+        List<String> devices = report.members().stream().filter(one -> one.via() != null && one.addresses().isEmpty()
+                && one.networks().isEmpty() && one.state() != MembersReport.State.EXPIRED).map(Member::name).toList();
+        return devices.isEmpty()
+                ? ""
+                : "\n" + LineBreaks.hanging(
+                        paint.in(Colour.YELLOW, Texts.list(devices) + ":") + " this host has no route "
+                                + "there until the addresses are approved. `meshd status` here prints the command",
+                        paint.columns(), INDENT) + "\n";
     }
 
     private static String warnings(MembersReport report, Paint paint) {
