@@ -72,17 +72,19 @@ public record Overview(List<String> reached, List<Missing> notReached, @Nullable
      * @param withdrawnHere whether only this host has withdrawn any
      * @param failoverMetric a metric with which the peer comes after the gateways that have one of these networks; null
      *                       if an approval needs none
+     * @param ofDevices those of the prefixes that are the addresses of its WireGuard devices, and no networks
      */
     public record Offer(String peer, List<String> prefixes, List<String> withdrawn, boolean withdrawnHere,
-            @Nullable Integer failoverMetric) {
+            @Nullable Integer failoverMetric, List<String> ofDevices) {
         public Offer {
             prefixes = List.copyOf(prefixes);
             // A daemon of version 0.2.0 reports none.
             withdrawn = List.copyOf(Objects.requireNonNullElse(withdrawn, List.of()));
+            ofDevices = List.copyOf(Objects.requireNonNullElse(ofDevices, List.of()));
         }
 
         public Offer(String peer, List<String> prefixes, List<String> withdrawn, boolean withdrawnHere) {
-            this(peer, prefixes, withdrawn, withdrawnHere, null);
+            this(peer, prefixes, withdrawn, withdrawnHere, null, List.of());
         }
 
         /** The command that grants the {@link #undecided} networks. */

@@ -36,7 +36,7 @@ final class ReportJsonTest {
                 "network":null,"networks":[],"overview":{"reached":["beta"],\
                 "not_reached":[{"name":"phone","last_seen":null}],"exit_node":null,\
                 "offers":[{"peer":"beta","prefixes":["192.168.50.0/24"],"withdrawn":[],"withdrawn_here":false,\
-                "failover_metric":null}],\
+                "failover_metric":null,"of_devices":[]}],\
                 "removed":[{"name":"gamma","peer_id":"%s","at":"2026-11-21T01:02:03.456Z"}],"devices":[],\
                 "older":[],"relaying":[]},"exceptions":{"outside_policy":[],"other_administrators":[],\
                 "kept_limits":[]},\

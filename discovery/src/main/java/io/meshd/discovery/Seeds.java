@@ -7,6 +7,7 @@ import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MeshSize;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.time.Deadlines;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -45,6 +46,8 @@ public final class Seeds {
      */
     private static final long IN_COMPANY_NANOS = 60 * SECOND;
     private static final long IN_COMPANY_NANOS_MAX = 900 * SECOND;
+    /** A peer behind a port forward cannot call when it returns, and its owner waits after correcting the router. */
+    private static final long FORWARDED_NANOS_MAX = 120 * SECOND;
     /** Time between two keys that are tried at a seed that does not name its peer. */
     private static final long GUESS_NANOS = SECOND / 20;
     /** Each source starts this much later than the one before it. */
@@ -439,7 +442,12 @@ public final class Seeds {
         }
         // A name is looked up again when it is tried and may have another address by then, so its interval does not
         // grow.
-        return entry.isName ? IN_COMPANY_NANOS : Math.min(IN_COMPANY_NANOS_MAX, IN_COMPANY_NANOS << doublings);
+        boolean mayBeForwarded = entry.seed.source() != SeedSource.DISK
+                && entry.addresses().stream().anyMatch(at -> at.getAddress() instanceof Inet4Address address
+                        && !address.isSiteLocalAddress());
+        return entry.isName
+                ? IN_COMPANY_NANOS
+                : Math.min(mayBeForwarded ? FORWARDED_NANOS_MAX : IN_COMPANY_NANOS_MAX, IN_COMPANY_NANOS << doublings);
     }
 
     /** When to call {@link #handleTimeout}, or {@code Deadlines.NEVER}. */

@@ -2,6 +2,7 @@ package io.meshd.node;
 
 import io.meshd.discovery.MemberSnapshot;
 import io.meshd.discovery.SeedStatus;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.PathCounters;
 import io.meshd.nat.Paths;
@@ -136,6 +137,11 @@ public final class NodeInspection {
         return diagnosis.router(nowNanos);
     }
 
+    /** Returns this node's address behind a NAT, if a WireGuard device has reached it there from outside; else null. */
+    public @Nullable IpAddress reachedByDevices(long nowNanos) {
+        return diagnosis.reachedByDevices(nowNanos);
+    }
+
     /** Returns the results of asking relays for a channel to a peer. */
     public List<ClientChannelView> relayChannels(PublicKey peer) {
         return relaying.channels(peer);
@@ -144,6 +150,11 @@ public final class NodeInspection {
     /** Returns whether a port search for this peer has to wait, because too many have failed. */
     public boolean isOutOfSearches(long nowNanos, PublicKey peer) {
         return search.isExhausted(nowNanos, peer);
+    }
+
+    /** Returns whether this node has lately refused to relay because of its limit on peers. */
+    public boolean isRelayFull(long nowNanos) {
+        return relaying.isTooSmall(nowNanos);
     }
 
     /** Returns the channels for which this node is the relay. */

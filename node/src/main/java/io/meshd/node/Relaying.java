@@ -296,6 +296,12 @@ public final class Relaying {
         return relays.of(peer);
     }
 
+    /** Earlier versions also ask for channels to idle peers, so to refuse them need not harm anybody. */
+    boolean isTooSmall(long nowNanos) {
+        return server.keptOut(nowNanos).stream().map(neighbours::of)
+                .anyMatch(peer -> peer != null && peer.hasCapability(Capability.ROUTES_SIGNALS));
+    }
+
     /** Returns the channels for which this node is the relay. */
     List<ServedChannel> served() {
         return List.copyOf(server.channels());

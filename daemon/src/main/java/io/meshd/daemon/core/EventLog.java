@@ -37,7 +37,7 @@ public final class EventLog implements Part {
     private static final int CLAIMS_MAX = 1024;
     /** Two daemons with one key replace each other about every half minute. */
     private static final Duration CLONE_RETURNS = Duration.ofMinutes(3);
-    private static final Duration DEVICE_CLONE_RETURNS = Duration.ofMinutes(1);
+    private static final Duration DEVICE_CLONE_RETURNS = Duration.ofMinutes(2);
 
     private final LongSupplier clock;
     /** By their texts, oldest first. */
@@ -112,7 +112,7 @@ public final class EventLog implements Part {
         switch (event) {
             case Event.SessionEstablished(var peer, var via, var initiator) -> {
                 trustsAgain(peer);
-                if (!initiator && devices.contains(peer)) {
+                if (devices.contains(peer)) {
                     deviceConnected(peer, via);
                 }
                 LOG.log(System.Logger.Level.DEBUG, "session with {0} by {1}, {2}", peer(peer),

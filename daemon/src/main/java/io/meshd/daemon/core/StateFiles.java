@@ -17,6 +17,7 @@ import io.meshd.config.files.StateFileReader;
 import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
@@ -70,6 +71,7 @@ public final class StateFiles {
     private static final String ROUTES = "routes";
     private static final String DHT = "dht.json";
     private static final String REMOVALS = "unconfirmed_removals";
+    private static final String FORWARDED_TO = "forwarded_to";
     private static final String TIMESTAMP = "timestamp";
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int FILE_BYTES_MAX = 16 << 20;
@@ -384,6 +386,15 @@ public final class StateFiles {
 
     public void writeUnconfirmedRemovals(String text) {
         keep(REMOVALS, text);
+    }
+
+    /** The local address at which a device last reached this host through its router; null if none has. */
+    public @Nullable IpAddress forwardedTo() {
+        return IpAddress.parse(Objects.requireNonNullElse(read(FORWARDED_TO), "").strip()).orNull();
+    }
+
+    public void writeForwardedTo(IpAddress address) {
+        keep(FORWARDED_TO, address + "\n");
     }
 
     /** What {@code GatewayKeeper} has changed on this host; null if nothing is left. */

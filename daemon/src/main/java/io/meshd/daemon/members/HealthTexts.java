@@ -92,7 +92,8 @@ final class HealthTexts {
             case NOT_FORWARDED -> new Text("it does not forward packets to its networks or devices", DETAILS, DOCTOR);
             case FORWARD_DROPPED -> new Text("its firewall drops the packets that it forwards",
                     "add the firewall rule that this prints", DOCTOR);
-            case EXIT_NODE -> new Text("internet traffic through an exit node does not work as configured", DETAILS,
+            case EXIT_NODE -> new Text("its exit node is not available, or traffic through an exit node is disturbed",
+                    "see which it is",
                     STATUS);
             case DNS_PORT -> new Text("it cannot open a port for DNS queries",
                     "find the program that has the port", DOCTOR);
@@ -108,12 +109,16 @@ final class HealthTexts {
             case REFUSED_PACKETS -> new Text("it drops packets of a peer because of their addresses", DETAILS, STATUS);
             case UDP_BLOCKED -> new Text("UDP is blocked there, so its packets go over TCP",
                     "allow UDP in the firewall of its network, and check with this", "meshd netcheck");
-            case RELAY_TCP -> new Text("a relay does not work over TCP", DETAILS, STATUS);
+            case RELAY_TCP -> new Text("it cannot use a relay over TCP, or cannot serve as one", DETAILS, STATUS);
+            case RELAY_FULL -> new Text("it refuses to relay for more peers", DETAILS, STATUS);
             case DHT -> new Text("it does not reach the DHT", "see whether its network blocks BitTorrent",
                     "meshd netcheck");
             case LOCAL_DISCOVERY -> new Text("its system does not let it use the local network", DETAILS, STATUS);
             case WIREGUARD_APP ->
                 new Text("its WireGuard app is not connected, or has an outdated file", DETAILS, STATUS);
+            case PORT_FORWARD ->
+                new Text("its local address has changed, and its devices no longer get through the router",
+                        "see to which address the router must forward the port", STATUS);
             case ADDITIONAL_NETWORK -> new Text("an additional network of its daemon does not run", DETAILS, STATUS);
         };
     }

@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the first lines of {@code status}. */
@@ -38,7 +39,7 @@ public final class OverviewBuilder {
     /** {@code ownNetworks} are granted, and left out because this host is in them. So they are no offers. */
     public Overview build(Collection<NeighbourView> neighbours, List<RouteView> routes, ExitGrants exits,
             List<Overview.Removed> removed, List<DevicesReport.Device> devices, List<Prefix> ownNetworks,
-            WithdrawnNetworks withdrawn, List<Overview.Older> older) {
+            WithdrawnNetworks withdrawn, List<Overview.Older> older, Predicate<Prefix> isOfDevices) {
         List<String> reached = new ArrayList<>();
         List<Overview.Missing> notReached = new ArrayList<>();
         List<Overview.Offer> offers = new ArrayList<>();
@@ -58,7 +59,8 @@ public final class OverviewBuilder {
                 offers.add(new Overview.Offer(name, offered.stream().map(Prefix::toString).toList(),
                         closed.stream().map(Prefix::toString).toList(), withdrawn.isOnlyOwn(view.grant().key()),
                         failoverMetric(view.grant(), offered.stream().filter(one -> !closed.contains(one)).toList(),
-                                neighbours.stream().map(NeighbourView::grant).toList())));
+                                neighbours.stream().map(NeighbourView::grant).toList()),
+                        offered.stream().filter(isOfDevices).map(Prefix::toString).toList()));
             }
         }
         return new Overview(reached, notReached, exit(routes, exits), offers, removed,

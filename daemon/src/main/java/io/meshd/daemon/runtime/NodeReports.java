@@ -34,7 +34,6 @@ import io.meshd.daemon.report.UserspaceLimits;
 import io.meshd.daemon.report.WhyReportBuilder;
 import io.meshd.discovery.SeedStatus;
 import io.meshd.identity.IpAddress;
-import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.mapping.MappedPort;
@@ -138,7 +137,8 @@ final class NodeReports implements Part {
                 snapshot.get().map().withdrawn(),
                 snapshot.get().map().isAdministrator()
                         ? OverviewBuilder.olderThan(node.plan().settings().release(), neighbours)
-                        : List.of());
+                        : List.of(),
+                this::isOfDevices);
         DhtReport ofDht = DhtStatus.of(snapshot.get(), node.inspection().dht(reportBuilder.nowNanos()), false);
         List<Warning> warnings = StatusWarnings.of(node, reportBuilder, neighbours, log.present(),
                 parts.stream().flatMap(part -> part.warnings(node, reportBuilder.nowNanos(), neighbours).stream())
@@ -161,7 +161,7 @@ final class NodeReports implements Part {
         return router == null
                 ? null
                 : new RouterReport(IpAddress.of(router.local().getAddress()).toString(), router.forwards(),
-                        router.needsForward());
+                        router.needsForward(), router.beside());
     }
 
     private StatusReport.Seed seed(SeedStatus seed, ReportBuilder reportBuilder) {
@@ -193,13 +193,18 @@ final class NodeReports implements Part {
     }
 
     RoutesReport routes(MeshNode node, ReportBuilder reportBuilder) {
-        OverlayAddresses ranges = snapshot.get().config().tun().deriveFrom();
         Set<String> blocks = node.routes().stream().map(RouteView::prefix)
-                .filter(prefix -> prefix.length() < prefix.address().bits() && Devices.isAccepted(ranges, prefix))
+                .filter(this::isOfDevices)
                 .map(Prefix::toString).collect(Collectors.toSet());
         return new RoutesReport(reportBuilder.routes(node.routes(), node.neighbours(reportBuilder.nowNanos()),
                 host::problem).routes().stream()
                 .map(route -> blocks.contains(route.prefix()) ? route.toDevices() : route).toList());
+    }
+
+    /** Whether this is a block of addresses for WireGuard devices. */
+    private boolean isOfDevices(Prefix prefix) {
+        return prefix.length() < prefix.address().bits()
+                && Devices.isAccepted(snapshot.get().config().tun().deriveFrom(), prefix);
     }
 
     ExitsReport exits(MeshNode node, ReportBuilder reportBuilder) {
@@ -256,8 +261,10 @@ final class NodeReports implements Part {
         if (unrouted != null) {
             why = adding(why, "But " + unrouted + ".");
         }
-        for (Warning warning : log.present()) {
-            if (warning.code() == WarningCode.CLONED_DEVICE && why.peer().equals(warning.subject())) {
+        boolean isDevice = why.peerId() == null;
+        for (Warning warning : isDevice ? ask(this::status).warningDetails() : List.<Warning>of()) {
+            if (warning.code() == WarningCode.PORT_FORWARD
+                    || (warning.code() == WarningCode.CLONED_DEVICE && why.peer().equals(warning.subject()))) {
                 why = adding(why, "But " + warning.text() + ".");
             }
         }

@@ -21,6 +21,7 @@ import io.meshd.daemon.packets.NodeSockets;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.daemon.report.HistoryKeeper;
 import io.meshd.daemon.report.MetricsPort;
+import io.meshd.daemon.report.PortForwardWatch;
 import io.meshd.daemon.report.RemovalWatch;
 import io.meshd.daemon.trust.InvitationHandler;
 import io.meshd.daemon.trust.KeyRenewalHandler;
@@ -122,6 +123,7 @@ final class RunningDaemon {
         NodeReports reports = parts
                 .add(new NodeReports(context, snapshot, status, host, parts.get(KernelOffload.class), parts.all()));
         parts.add(new RemovalWatch(context.state(), log.removed(), context.clock()));
+        parts.add(new PortForwardWatch(context.state()));
         parts.add(new MetricsPort(log, port.group(), reports::reading));
         parts.add(new HistoryService(new HistoryKeeper(context.home().state(), clock.bootNanos(), context.clock(), log,
                 parts.get(StateWriter.class)::history), lookup, reports));

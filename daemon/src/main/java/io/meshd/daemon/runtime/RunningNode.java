@@ -1,5 +1,7 @@
 package io.meshd.daemon.runtime;
 
+import org.jspecify.annotations.Nullable;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.control.ControlException;
 import io.meshd.daemon.core.CleanupStack;
 import io.meshd.daemon.core.DaemonContext;
@@ -23,6 +25,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs the node with its thread and the reader threads, and replaces it if it fails. */
 final class RunningNode implements Part, NodeThread.NodeReplacement {
+    private static final String RELAY_FULL = "this relay refuses peers, because it serves as many as relay.max_peers "
+            + "allows: raise that setting to the number of members, and run `meshd reload`";
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
     private static final long LEAVE_MILLIS_MAX = 3_500;
     private static final long REMEMBER_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -42,6 +46,7 @@ final class RunningNode implements Part, NodeThread.NodeReplacement {
     private final NodeThread thread;
     /** These are used only by the node thread. */
     private List<KnownPeer> lastKnown = List.of();
+    private @Nullable String relayFull;
     private long rememberNanos;
     private long recordsRemembered;
 
@@ -101,6 +106,9 @@ final class RunningNode implements Part, NodeThread.NodeReplacement {
     private void doHousekeeping(MeshNode node, long now) {
         prompt.check(now);
         overload.check(now, node.inspection().isOverloaded());
+        String wasFull = relayFull;
+        relayFull = node.inspection().isRelayFull(now) ? RELAY_FULL : null;
+        context.log().replace(WarningCode.RELAY_FULL, wasFull, relayFull);
         context.notifier().nodeLives(now, () -> ReportBuilder.line(node.neighbours(now)));
         factory.followClock(node, now);
         factory.rememberDht(node, memory);

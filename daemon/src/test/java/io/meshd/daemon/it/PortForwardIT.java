@@ -4,7 +4,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -14,7 +13,6 @@ import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -88,6 +86,12 @@ class PortForwardIT {
         await(SOON, () -> assertThat(alpha.meshd("doctor").out()).doesNotContain("forward UDP"));
         assertThat(alpha.meshd("peer", "add", "tablet").orThrow().err()).doesNotContain("forward UDP", "forwards UDP");
         assertThat(alpha.check("cloned-key").get("result").asText()).isEqualTo("pass");
+
+        alpha.host().renumber();
+        await(SOON, () -> assertThat(alpha.meshd("status").out()).contains("its former address", forwardTo(alpha)));
+        home.forward(PORT, alpha.host(), PORT);
+        home.restart();
+        await(SOON, () -> assertThat(alpha.meshd("status").out()).doesNotContain("its former address"));
 
         connect(lab.host("copy"), file, alpha);
 

@@ -311,6 +311,8 @@ class WireGuardAppIT {
         alpha.meshd("allow", "all", lan, "all").orThrow();
         assertThat(laptop.type("meshd status")).contains("its file is outdated", "has no route to " + lan,
                 "delete the tunnel");
+        assertThat(laptop.type("meshd why " + printer.address() + " || true"))
+                .contains("does not route " + lan, "--lans");
         assertThat(laptop.type("meshd wireguard-app --lans --out mesh.conf")).contains("delete it before the import");
         activate();
         String counter = "table inet loop { chain c { type filter hook %s priority 0; %s udp sport 51831 counter; }; }";

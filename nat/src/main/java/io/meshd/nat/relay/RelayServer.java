@@ -32,6 +32,7 @@ public final class RelayServer {
      * the end that requested it.
      */
     static final long IDLE_NANOS = 120_000_000_000L;
+    private static final long KEPT_OUT_NANOS = 600_000_000_000L;
     private static final long SWEEP_NANOS = 10_000_000_000L;
     /** Requests accepted from one peer at once: for all peers of a small mesh, twice. */
     private static final int ASKING_BURST = 64;
@@ -67,6 +68,7 @@ public final class RelayServer {
     private static final class Requester {
         final TokenBucket questions = new TokenBucket(ASKING_BURST, ASKING_RATE);
         final Map<PublicKey, Long> refusedNanos = new LinkedHashMap<>();
+        long keptOutNanos = Deadlines.NEVER;
 
         void refusedBy(PublicKey far, long nowNanos) {
             if (refusedNanos.size() >= REFUSALS_MAX) {
@@ -96,6 +98,9 @@ public final class RelayServer {
      */
     public void serve(boolean isServing, int mostPeers, Outbox out) {
         serves = isServing;
+        if (!isServing || mostPeers > peersMax) {
+            requesters.values().forEach(requester -> requester.keptOutNanos = Deadlines.NEVER);
+        }
         peersMax = mostPeers;
         if (!serves) {
             List.copyOf(byChannel.values())
@@ -137,6 +142,9 @@ public final class RelayServer {
                 : isWilling ? refusal(from, to, relayReachability) : RelayReason.NOT_SERVING;
         if (refusal != null) {
             refused++;
+            if (refusal == RelayReason.QUOTA && !request.isFallback() && peersMax > 0 && !isFull(from) && !isFull(to)) {
+                requester(from).keptOutNanos = nowNanos;
+            }
             out.send(from, new Frame.RelayClose(true, 0, refusal, to));
             return;
         }
@@ -275,6 +283,12 @@ public final class RelayServer {
 
     public Collection<ServedChannel> channels() {
         return Collections.unmodifiableCollection(byChannel.values());
+    }
+
+    /** The peers that have marked this relay and that its limit on peers has lately kept out, unless it has risen. */
+    public List<PublicKey> keptOut(long nowNanos) {
+        return requesters.entrySet().stream().filter(one -> one.getValue().keptOutNanos != Deadlines.NEVER
+                && nowNanos - one.getValue().keptOutNanos < KEPT_OUT_NANOS).map(Map.Entry::getKey).toList();
     }
 
     /** Returns how many peers are served now. */

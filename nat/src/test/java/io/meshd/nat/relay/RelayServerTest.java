@@ -74,9 +74,14 @@ class RelayServerTest {
         opened(1, 2);
         opened(3, 4);
         opened(1, 3);
+        assertThat(server.keptOut(now)).isEmpty();
         assertRefused(key(5), key(1), RelayReachability.DIRECT, RelayReason.QUOTA);
         assertThat(server.peersServed()).isEqualTo(4);
         assertThat(server.counters().refused()).isEqualTo(5);
+        assertThat(server.keptOut(now)).containsExactly(key(5));
+        assertThat(server.keptOut(now + 3_600 * SECONDS)).isEmpty();
+        server.serve(true, 5, out);
+        assertThat(server.keptOut(now)).isEmpty();
     }
 
     @Test

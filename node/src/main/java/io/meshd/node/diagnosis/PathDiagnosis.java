@@ -1,6 +1,7 @@
 package io.meshd.node.diagnosis;
 
 import io.meshd.discovery.SeedStatus;
+import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.AddressScope;
 import io.meshd.nat.PathState;
@@ -91,6 +92,10 @@ public final class PathDiagnosis {
     /** Null if this host has a public IPv4 address, or none at all. */
     public @Nullable RouterView router(long nowNanos) {
         return routerDiagnosis.view(nowNanos);
+    }
+
+    public @Nullable IpAddress reachedByDevices(long nowNanos) {
+        return routerDiagnosis.reachedByDevices(nowNanos);
     }
 
     /** Explains how a neighbour is reached. {@code state} is its state in membership. */

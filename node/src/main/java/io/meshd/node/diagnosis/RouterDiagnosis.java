@@ -32,30 +32,54 @@ import org.jspecify.annotations.Nullable;
 record RouterDiagnosis(Neighbours neighbours, OwnEndpoints endpoints, NodeDht dht, Supplier<List<SeedStatus>> seeds) {
 
     private static final Set<Cause> SILENT = Set.of(Cause.LEFT, Cause.GONE, Cause.NO_ANSWER, Cause.UDP_BLOCKED,
-            Cause.NO_RELAY);
+            Cause.NO_RELAY, Cause.PATH_DIED, Cause.HARD_NAT, Cause.HARD_NATS, Cause.RELAY_REFUSES);
+    private static final int BESIDE_MAX = 3;
     /** The addresses at which a peer accepts a handshake without hole punching. */
     private static final Set<CandidateKind> OPEN = Set.of(CandidateKind.RECORD, CandidateKind.PORT_MAPPED);
 
     /** Null if this host has a public IPv4 address, or none at all. */
     @Nullable
     RouterView view(long nowNanos) {
-        List<OwnEndpoint> own = endpoints.all(nowNanos).stream()
-                .filter(one -> one.endpoint().getAddress() instanceof Inet4Address).toList();
-        List<OwnEndpoint> local = own.stream().filter(one -> one.kind() == CandidateKind.LOCAL
-                && AddressScope.of(one.endpoint()) != AddressScope.USELESS).toList();
-        if (local.isEmpty() || local.stream().anyMatch(one -> isPublic(one.endpoint()))) {
+        OwnEndpoint first = local(nowNanos);
+        if (first == null) {
             return null;
         }
-        OwnEndpoint first = local.getFirst();
         boolean canCall = dht.view(nowNanos) != null || outsideSeeds().findAny().isPresent()
                 || paths(nowNanos).anyMatch(path -> isOutside(path.endpoint())
                         && path.evidence().stream().anyMatch(OPEN::contains));
         boolean forwards = neighbours.all().stream().anyMatch(
                 peer -> hasConnectedSince(peer, first.sinceNanos()) && hasCalled(nowNanos, peer, canCall));
-        boolean isMapped = own.stream()
+        boolean isMapped = endpoints.all(nowNanos).stream()
                 .anyMatch(one -> one.kind() == CandidateKind.PORT_MAPPED && isPublic(one.endpoint()));
         return new RouterView(first.endpoint(), forwards, !canCall && !forwards && !isMapped
-                && neighbours.all().stream().anyMatch(peer -> !peer.isPresent() && wasOutside(nowNanos, peer)));
+                && neighbours.all().stream().anyMatch(
+                        peer -> !hasConnectedSince(peer, first.sinceNanos()) && wasOutside(nowNanos, peer)),
+                neighbours.all().stream().filter(peer -> isBeside(peer, first.endpoint())).map(Neighbour::name).sorted()
+                        .limit(BESIDE_MAX).toList());
+    }
+
+    /** The address of this host, if a WireGuard device has reached it there through the router; else null. */
+    @Nullable
+    IpAddress reachedByDevices(long nowNanos) {
+        OwnEndpoint own = local(nowNanos);
+        return own != null && neighbours.all().stream().anyMatch(
+                peer -> peer.isStock() && hasConnectedSince(peer, own.sinceNanos()) && hasCalled(nowNanos, peer, true))
+                        ? IpAddress.of(own.endpoint().getAddress())
+                        : null;
+    }
+
+    private @Nullable OwnEndpoint local(long nowNanos) {
+        List<OwnEndpoint> local = endpoints.all(nowNanos).stream()
+                .filter(one -> one.kind() == CandidateKind.LOCAL && one.endpoint().getAddress() instanceof Inet4Address
+                        && AddressScope.of(one.endpoint()) != AddressScope.USELESS)
+                .toList();
+        return local.isEmpty() || local.stream().anyMatch(one -> isPublic(one.endpoint())) ? null : local.getFirst();
+    }
+
+    private static boolean isBeside(Neighbour peer, InetSocketAddress own) {
+        InetSocketAddress at = address(peer.chosen());
+        return !peer.isStock() && peer.isPresent() && at != null && AddressScope.of(at) != AddressScope.GLOBAL
+                && at.getPort() == own.getPort();
     }
 
     private Stream<PathView> paths(long nowNanos) {
@@ -80,8 +104,8 @@ record RouterDiagnosis(Neighbours neighbours, OwnEndpoints endpoints, NodeDht dh
         if (peer.paths == null) {
             return peer.grant().endpoint() == null;
         }
-        // Without a host to call, nobody could have arranged hole punching.
-        return !canCall || (peer.paths.pathClass() == PathClass.DIRECT && isOnlyObserved(nowNanos, from.getAddress()));
+        return peer.paths.label(new Endpoint.Direct(from)) == PathClass.DIRECT
+                && (!canCall || isOnlyObserved(nowNanos, from.getAddress()));
     }
 
     /** Some NATs let in all ports of an address to which this host has sent. */
@@ -98,29 +122,45 @@ record RouterDiagnosis(Neighbours neighbours, OwnEndpoints endpoints, NodeDht dh
 
     /** Adds the port forward, here or there, on which the way to a silent peer depends. */
     Verdict amend(long nowNanos, Neighbour peer, Verdict verdict) {
-        if (peer.isPresent() || !SILENT.contains(verdict.cause()) || dht.view(nowNanos) != null) {
+        boolean isReached = peer.isPresent() && peer.tunnel.hasSession(nowNanos) && peer.paths != null
+                && peer.paths.pathClass() != PathClass.NONE;
+        if (isReached || !SILENT.contains(verdict.cause()) || dht.view(nowNanos) != null) {
             return verdict;
         }
         HostPort there = forwardedTo(peer);
         if (there != null) {
-            return verdict.advising("If it has moved to another machine or local address, its router must forward UDP "
-                    + "port " + there.port() + " to the new address, which `meshd doctor` there names.");
+            return verdict.advising("If it runs, its router must forward UDP "
+                    + "port " + there.port()
+                    + " to its present local address, which changes with a new machine. After that, `meshd ping "
+                    + peer.name() + "` here tries again at once.");
         }
         RouterView here = verdict.cause() == Cause.LEFT || !wasOutside(nowNanos, peer) ? null : view(nowNanos);
         if (here == null) {
             return verdict;
         }
         String forward = "UDP port " + here.local().getPort() + " to " + IpAddress.of(here.local().getAddress())
-                + ", the present address of this machine.";
-        if (here.needsForward()) {
+                + ", the present address of this machine"
+                + (here.beside().isEmpty()
+                        ? "."
+                        : ", unless that port leads to " + String.join(" or ", here.beside()) + ".");
+        if (here.needsForward() && !peer.isPresent()) {
             return new Verdict(verdict.cause(), verdict.reached(),
                     "Both hosts are behind NATs, and this host knows no member with a public address, so " + peer.name()
                             + " must connect to it. No peer outside has done so: " + peer.name()
                             + " is offline, or the router here does not let it in.",
                     "Check that " + peer.name() + " is online. If it is, let the router here forward " + forward);
         }
+        boolean needsPort = verdict.cause() == Cause.HARD_NAT || verdict.cause() == Cause.HARD_NATS;
+        if (here.needsForward() || (needsPort && !here.forwards())) {
+            return verdict.advising("Or let the router here forward " + forward);
+        }
+        // A member can also have come through a flow that an earlier run has left in the router.
+        if (needsPort && reachedByDevices(nowNanos) == null) {
+            return verdict.advising("Check that the router here still forwards " + forward);
+        }
         boolean isAnyOutside = neighbours.all().stream().anyMatch(
-                other -> other.tunnel.hasSession(nowNanos) && other != peer && isOutside(other.chosen()));
+                other -> other != peer && other.tunnel.hasSession(nowNanos) && isOutside(other.chosen())
+                        && (other.paths == null || other.paths.pathClass() != PathClass.NONE));
         return here.forwards() && !isAnyOutside
                 ? verdict.advising(
                         "If all peers outside stay away, check that the router here still forwards " + forward)

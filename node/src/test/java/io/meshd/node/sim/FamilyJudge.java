@@ -1,11 +1,14 @@
 package io.meshd.node.sim;
 
 import io.meshd.node.sim.FamilyStep.Event;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Compares who connects after an event in a {@link Family} with what the {@link Oracle} demands. */
@@ -28,12 +31,14 @@ final class FamilyJudge {
         int slowCases;
         int withoutSearches;
         int diagnoses;
+        int forwards;
 
         @Override
         public String toString() {
             return ("%d pairs: %d within 30 s, %d late; also late: %d after a missed removal, %d at the limit of "
-                    + "searches; %d diagnoses").formatted(pairs, withinGoal, late.size(), slowCases, withoutSearches,
-                            diagnoses);
+                    + "searches; %d diagnoses, %d port forwards on advice").formatted(pairs, withinGoal, late.size(),
+                            slowCases, withoutSearches,
+                            diagnoses, forwards);
         }
     }
 
@@ -69,6 +74,7 @@ final class FamilyJudge {
     private final Family family;
     private final Tally tally;
     private final List<String> events = new ArrayList<>();
+    private List<Pair> stillApart = List.of();
 
     FamilyJudge(Family family, Tally tally) {
         this.family = family;
@@ -122,10 +128,51 @@ final class FamilyJudge {
             }
             family.network.run(SimulatedNetwork.SECOND);
         }
+        stillApart = open;
         for (Pair pair : open) {
             requireTrueVerdict(pair.first, pair.second, pair);
             requireTrueVerdict(pair.second, pair.first, pair);
         }
+    }
+
+    /**
+     * Forwards the port for a pair that is still apart and is advised to, and demands that this helps. Nobody can
+     * do that at the carrier's NAT.
+     */
+    void followAdvice(NatBox carrier) {
+        for (Pair apart : stillApart) {
+            List<SimulatedHost> ends = List.of(apart.first, apart.second);
+            SimulatedHost owner = ends.stream().filter(host -> !routers(host).contains(carrier)).findFirst()
+                    .orElse(null);
+            if (owner == null || !ends.stream().allMatch(SimulatedHost::isAwake)
+                    || !apart.first.shouldKnow(apart.second)
+                    || !verdict(apart.first, apart.second).contains("forward the UDP port")) {
+                continue;
+            }
+            InetSocketAddress at = owner.addresses().stream().filter(one -> one.getAddress() instanceof Inet4Address)
+                    .findFirst().orElseThrow();
+            for (NatBox router : routers(owner)) {
+                at = router.open(at, SimulatedHost.PORT);
+            }
+            events.add("the port of " + owner + " is forwarded");
+            Pair pair = new Pair(apart.first, apart.second);
+            while (!pair.connects()) {
+                if (++pair.seconds > APART_SECONDS) {
+                    throw new AssertionError("the advice does not help: " + describe(pair));
+                }
+                family.network.run(SimulatedNetwork.SECOND);
+            }
+            tally.forwards++;
+            return;
+        }
+    }
+
+    private static List<NatBox> routers(SimulatedHost host) {
+        return Stream.iterate(host.segment().gateway, Objects::nonNull, box -> box.outside().gateway).toList();
+    }
+
+    private static String verdict(SimulatedHost host, SimulatedHost peer) {
+        return Objects.requireNonNull(host.node().inspection().verdict(host.clockNanos(), host.view(peer))).text();
     }
 
     private void requireTrueVerdict(SimulatedHost host, SimulatedHost peer, Pair pair) {
@@ -134,8 +181,7 @@ final class FamilyJudge {
             return;
         }
         VerdictCheck check = VerdictCheck.of(host, peer);
-        String text = Objects.requireNonNull(host.node().inspection().verdict(host.clockNanos(), host.view(peer)))
-                .text();
+        String text = verdict(host, peer);
         if (!check.faults(text).isEmpty()) {
             throw new AssertionError(check.faults(text) + " in what " + host + " says: " + text + " " + describe(pair));
         }

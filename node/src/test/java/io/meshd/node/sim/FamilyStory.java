@@ -46,6 +46,19 @@ final class FamilyStory {
 
     void run() {
         run(random.nextInt(1, 8), EVENTS);
+        moveToNewMachine(any(family.hosts()));
+        judge.followAdvice(carrier);
+    }
+
+    /** The host's files are restored on another machine in its home. */
+    private void moveToNewMachine(SimulatedHost host) {
+        judge.after(Event.STARTS, host, () -> {
+            if (host.isUp()) {
+                host.crash();
+            }
+            takeAddresses(host);
+            host.start();
+        });
     }
 
     void run(int allJoins, int allEvents) {

@@ -74,18 +74,18 @@ final class ForwardedFamily {
 
     private String happen() {
         SimulatedHost member = remote.get(random.nextInt(remote.size()));
-        switch (random.nextInt(4)) {
+        return switch (random.nextInt(4)) {
             case 0 -> {
                 router.close(SimulatedHost.PORT);
                 router.restart();
-                return "the router has lost its forward";
+                yield "the router has lost its forward";
             }
             case 1 -> {
                 member.crash();
                 network.run(MINUTE);
                 assertThat(why(administrator, member)).doesNotContain("let the router");
                 member.start();
-                return "a member has restarted";
+                yield "a member has restarted";
             }
             default -> {
                 Runnable end = random.nextBoolean() ? administrator::crash : administrator::leave;
@@ -93,9 +93,9 @@ final class ForwardedFamily {
                 network.run(10 * SECOND + random.nextLong(5 * MINUTE));
                 administrator.move(List.of(router.inside().v4(router.inside().nextNumber())));
                 administrator.start();
-                return "the administrator has moved to a new machine";
+                yield "the administrator has moved to a new machine";
             }
-        }
+        };
     }
 
     private void judge(String event) {
@@ -106,7 +106,8 @@ final class ForwardedFamily {
             return;
         }
         SimulatedHost member = apart.getFirst();
-        assertThat(why(member, administrator)).as("after %s", event).contains("router must forward UDP port");
+        assertThat(why(member, administrator)).as("after %s", event).contains("router must forward UDP port",
+                "`meshd ping administrator`");
         String said = why(administrator, member);
         Matcher advice = ADVICE.matcher(said);
         assertThat(advice.find()).as("advice after %s: %s", event, said).isTrue();
@@ -114,6 +115,8 @@ final class ForwardedFamily {
         router.close(port);
         router.open(new InetSocketAddress(InetAddress.ofLiteral(advice.group(2)), port), port);
         followed++;
+        // Flows that the administrator's own attempts keep in its NAT can swallow the answers to single handshakes.
+        apartAfter(LIMIT_NANOS).forEach(waiting -> waiting.ping(administrator));
         assertThat(apartAfter(LIMIT_NANOS)).as("apart after %s, and after following: %s", event, said).isEmpty();
         assertThat(view().needsForward()).isFalse();
     }

@@ -89,6 +89,31 @@ class MeshTrafficTest {
     }
 
     @Test
+    void aSizeLimitIsReportedForANarrowPathButNotForADeadOne() {
+        for (boolean isDead : List.of(false, true)) {
+            Simulation.run("size-limit-" + isDead, 5, network -> {
+                List<SimulatedHost> hosts = network.mesh(2);
+                SimulatedHost alpha = hosts.get(0);
+                SimulatedHost beta = hosts.get(1);
+                network.mtu(alpha, beta, isDead ? 1_500 : 1_400);
+                network.formMesh(5 * SECOND);
+                network.run(35 * SECOND);
+                if (isDead) {
+                    network.cut(alpha, beta);
+                }
+
+                for (int i = 0; i < 80; i++) {
+                    alpha.send(beta, beta.overlay(false), 1_420);
+                    network.run(100 * MILLI);
+                }
+
+                assertThat(alpha.view(beta).decisions().stream().filter(one -> one.reason().contains("packets above")))
+                        .hasSize(isDead ? 0 : 1);
+            });
+        }
+    }
+
+    @Test
     void noLargePacketIsLostWhenTheNetworkHasNotReallyChanged() {
         Simulation.run("same-mtu", 3, network -> {
             SimulatedHost alpha = network.mesh(2).get(0);

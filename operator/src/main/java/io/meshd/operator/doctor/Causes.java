@@ -39,13 +39,14 @@ final class Causes {
 
     private static void foldMesh(Findings findings, StatusReport status) {
         boolean isAlone = status.peers().alive() == 0;
+        Set<Topic> all = EnumSet.copyOf(OF_SILENCE);
+        all.addAll(OF_OFFLINE);
+        // Peers stay alive without a default route here, because their packets still arrive.
+        if (findings.hasFault(Topic.SEED_ADDRESSES)) {
+            findings.fold(Topic.DEFAULT_ROUTE, all);
+        }
         if (isAlone && status.peers().configured() > 0) {
             findings.blind(NEED_PEERS, "no peer is connected");
-            Set<Topic> all = EnumSet.copyOf(OF_SILENCE);
-            all.addAll(OF_OFFLINE);
-            if (findings.hasFault(Topic.SEED_ADDRESSES) || findings.hasFailed(Topic.NAT)) {
-                findings.fold(Topic.DEFAULT_ROUTE, all);
-            }
             if (findings.hasFailed(Topic.FIREWALL)) {
                 findings.fold(Topic.FIREWALL, all);
             }

@@ -69,6 +69,11 @@ final class Findings {
         return checks.stream().anyMatch(check -> check.topic() == topic && check.isFault());
     }
 
+    boolean hasPassed(Topic topic) {
+        return hasFound(topic) && checks.stream().filter(check -> check.topic() == topic)
+                .allMatch(check -> check.isChecked() && check.result() == Check.Result.PASS);
+    }
+
     boolean hasFailed(Topic topic) {
         return checks.stream().anyMatch(check -> check.topic() == topic && check.result() == Check.Result.FAIL);
     }

@@ -16,8 +16,10 @@ import io.meshd.protocol.PathClass;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.status.RouteProblem;
 import io.meshd.protocol.status.WarningCode;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -254,10 +256,12 @@ final class MeshChecks {
         for (Overview.Offer offer : overview == null ? List.<Overview.Offer>of() : overview.offers()) {
             if (!offer.undecided().isEmpty()) {
                 findings.warn(Topic.PREFIXES, offer.peer() + " claims " + Phrases.list(offer.undecided())
+                        + (offer.ofDevices().containsAll(offer.undecided()) ? " for its WireGuard devices" : "")
                         + ", which the trust here does not grant",
                         offer.command() + (offer.failoverMetric() == null
                                 ? ", if it belongs there"
-                                : ", if it is a further gateway to the same LAN"));
+                                : ", if it is a further gateway to the same LAN")
+                                + ". On an administrator, this applies to all hosts");
             }
         }
         Long quiet = snapshot.secondsSinceRejectedHandshake();
@@ -345,7 +349,12 @@ final class MeshChecks {
     }
 
     private void warnings() {
+        Set<String> told = new HashSet<>();
         for (Warning warning : status.warningDetails()) {
+            // An exit node that is away has one warning for each address family.
+            if (warning.code() == WarningCode.EXIT_NODE && !told.add(warning.text().replaceFirst("\\(.*\\)", ""))) {
+                continue;
+            }
             switch (warning.kind()) {
                 // Do not propose a command: on the wrong host, or after a false alarm, a new key would cut that host off.
                 case CLONED_KEY -> findings.fail(Topic.CLONED_KEY, "two daemons use the key of " + warning.subject(),
@@ -367,6 +376,14 @@ final class MeshChecks {
     private void other(Warning warning) {
         if (warning.code() == WarningCode.CLONED_DEVICE) {
             findings.fail(Topic.CLONED_KEY, warning.problem(), String.valueOf(warning.advice()));
+            return;
+        }
+        if (warning.code() == WarningCode.PORT_FORWARD) {
+            findings.warn(Topic.NAT, warning.problem(), String.valueOf(warning.advice()));
+            return;
+        }
+        if (warning.code() == WarningCode.DISK_FULL && findings.hasPassed(Topic.STATE)) {
+            // The daemon notices the free space only at its next write.
             return;
         }
         Matcher parts = WITH_COMMAND.matcher(warning.text());

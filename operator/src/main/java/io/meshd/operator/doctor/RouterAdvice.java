@@ -39,7 +39,14 @@ public record RouterAdvice(StatusReport status, @Nullable Container container) {
     public String forward() {
         int port = status.node().listenPort();
         RouterReport router = status.nat().router();
-        return "forward UDP port " + port + " to " + Container.forwardTarget(container, port,
-                router == null ? "this host" : router.localAddress() + ", the present address of this machine");
+        String target = router == null ? "this host" : router.localAddress() + ", the present address of this machine";
+        return "forward UDP port " + port + " to " + Container.forwardTarget(container, port, target)
+                + (beside().isEmpty() ? "" : ", unless that port leads to " + beside());
+    }
+
+    /** The members behind the same router, whose forward a new one would replace; empty if there are none. */
+    public String beside() {
+        RouterReport router = status.nat().router();
+        return router == null ? "" : String.join(" or ", router.beside());
     }
 }

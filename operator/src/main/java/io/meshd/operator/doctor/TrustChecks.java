@@ -112,7 +112,8 @@ final class TrustChecks {
         } catch (IOException e) {
             if (Files.notExists(path) && running != null) {
                 findings.fail(Topic.IDENTITY, path + " is gone, so the next start makes a key that no peer knows",
-                        "restore the file from a backup, or join by a new invitation after that start");
+                        "meshd restore FILE, with a backup of this host. Without one, invite it again, on an administrator: "
+                                + "meshd invite --replace " + running.node().name());
             } else if (Files.notExists(path)) {
                 findings.warn(Topic.IDENTITY, path + " does not exist yet: the first `meshd up` creates it",
                         "meshd identity init");

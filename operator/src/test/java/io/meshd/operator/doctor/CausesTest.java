@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.control.PeersReport;
 import io.meshd.control.RouterReport;
+import io.meshd.netio.netlink.Route;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.Warning;
@@ -41,11 +42,21 @@ final class CausesTest {
     @Test
     void aMissingPortForwardExplainsAllSilence() {
         loseAllPeers();
-        node.router = new RouterReport("192.168.1.3", false, true);
+        node.router = new RouterReport("192.168.1.3", false, true, List.of());
 
         assertThat(leading()).containsExactly(Topic.NAT);
         assertThat(node.examine()).filteredOn(check -> check.cause() == Topic.NAT).hasSizeGreaterThanOrEqualTo(8);
         assertThat(node.found(Topic.NAT, Check.Result.FAIL).message()).doesNotContain("trust", "blocked");
+    }
+
+    @Test
+    void aMissingDefaultRouteExplainsPeersThatAreOnlyHeard() {
+        node.config("[[bootstrap_peers]]\naddress = \"203.0.113.9:51821\"");
+        node.host.routes.removeIf(Route::isDefault);
+        node.host.routeFaults.put("203.0.113.9", "Network is unreachable");
+        node.peers.set(0, HealthyNode.peer(MemberState.ALIVE, PeersReport.Path.NONE, "No answer."));
+
+        assertThat(leading()).containsExactly(Topic.DEFAULT_ROUTE);
     }
 
     @Test
@@ -61,16 +72,16 @@ final class CausesTest {
     @Test
     void aForwardInUseIsNotAdvised() {
         node.mapping = MappingBehaviour.ADDRESS_AND_PORT_DEPENDENT;
-        node.router = new RouterReport("192.168.1.3", false, false);
+        node.router = new RouterReport("192.168.1.3", false, false, List.of());
         assertThat(node.found(Topic.NAT, Check.Result.WARN).remedy()).contains("to 192.168.1.3");
 
-        node.router = new RouterReport("192.168.1.3", true, false);
+        node.router = new RouterReport("192.168.1.3", true, false, List.of());
         assertThat(leading()).isEmpty();
     }
 
     @Test
     void theDaemonsWarningFollowsTheCheckOfTheSameThing() {
-        node.warnings.add(Warning.of(WarningCode.DISK_FULL, "the disk is full"));
+        node.warnings.add(Warning.of(WarningCode.STATE, "cannot save"));
         assertThat(leading()).containsExactly(Topic.WARNINGS);
 
         node.host.usableBytes = 4096;
@@ -80,7 +91,7 @@ final class CausesTest {
     @Test
     void independentFaultsKeepTheirRemedies() {
         loseAllPeers();
-        node.router = new RouterReport("192.168.1.3", false, true);
+        node.router = new RouterReport("192.168.1.3", false, true, List.of());
         node.host.usableBytes = 4096;
 
         assertThat(leading()).containsExactly(Topic.STATE, Topic.NAT);

@@ -409,7 +409,7 @@ final class PlantedFaultsTest {
                 warns(Topic.PATH_MTU, "the path to beta carries only 1200 bytes", "tracepath 203.0.113.9",
                         p -> p.up().netcheck = HealthyNode.look(true, List.of(), List.of(), List.of(), 1200)),
                 warns(Topic.NAT, "no peer outside has connected", "forward UDP port 51821 to 192.168.1.3",
-                        p -> p.up().router = new RouterReport("192.168.1.3", false, true)),
+                        p -> p.up().router = new RouterReport("192.168.1.3", false, true, List.of())),
                 fails(Topic.CLONED_KEY, "two devices", "delete the tunnel", p -> p.up().warnings.add(new Warning(
                         Warning.Kind.OTHER, "two devices", "delete the tunnel", "phone", WarningCode.CLONED_DEVICE))),
                 warns(Topic.ADMINISTRATORS, "no administrator is reached", "admin takeover", p -> {

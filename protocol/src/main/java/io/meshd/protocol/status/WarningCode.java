@@ -70,5 +70,9 @@ public enum WarningCode {
     LOCAL_DISCOVERY,
     WIREGUARD_APP,
     /** An additional network does not run. */
-    ADDITIONAL_NETWORK
+    ADDITIONAL_NETWORK,
+    /** The router forwards the port to a former address of this host. */
+    PORT_FORWARD,
+    /** A relay refuses peers because of its limit. */
+    RELAY_FULL
 }

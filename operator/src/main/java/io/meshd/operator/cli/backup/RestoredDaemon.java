@@ -133,7 +133,7 @@ final class RestoredDaemon {
                         daemon.ask(ControlRequest.Simple.PEERS, PeersReport.class));
             }
         } catch (ControlException | IOException _) {
-            invocation.warn(where + "the daemon has not answered yet: see `meshd status`");
+            invocation.warn(where + "the daemon has not answered yet: see `meshd status`, and then `meshd doctor`");
         }
     }
 

@@ -10,14 +10,11 @@ import io.meshd.control.ControlRequest;
 import io.meshd.control.NetcheckReport;
 import io.meshd.control.NotRunningException;
 import io.meshd.control.SnapshotReport;
-import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
-import io.meshd.operator.cli.common.LineBreaks;
-import io.meshd.operator.cli.common.TextTable;
 import io.meshd.operator.cli.common.Version;
 import io.meshd.operator.cli.services.SiteCommand;
 import io.meshd.operator.cli.trust.AdminCommand;
@@ -25,10 +22,7 @@ import io.meshd.operator.doctor.Check;
 import io.meshd.operator.doctor.Doctor;
 import io.meshd.operator.doctor.HostView;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Checks this host, and the mesh as the daemon sees it, for faults. */

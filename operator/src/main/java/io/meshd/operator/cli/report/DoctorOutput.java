@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Prints the checks of {@code doctor}, each fault above those that follow from it. */
@@ -58,8 +59,9 @@ final class DoctorOutput {
     /** Failures come first, and among equals those that explain the most. */
     void showOnTerminal(boolean isAll) {
         List<Integer> heads = new ArrayList<>(heads());
-        heads.sort(Comparator.comparing((Integer head) -> -rank(checks.get(head)))
-                .thenComparing(head -> -effects(head).size()));
+        heads.sort(Comparator.comparingInt((Integer head) -> -Stream.concat(Stream.of(head), effects(head).stream())
+                .mapToInt(index -> rank(checks.get(index))).max().orElseThrow())
+                .thenComparingInt(head -> -effects(head).size()));
         for (int head : heads) {
             Check check = checks.get(head);
             if (isAll || check.result() != Check.Result.PASS) {
@@ -143,7 +145,7 @@ final class DoctorOutput {
 
     private String summary() {
         List<Check> checked = checks.stream().filter(Check::isChecked).toList();
-        long followers = checks.size() - heads().size();
+        int followers = checks.size() - heads().size();
         int unchecked = checks.size() - checked.size();
         return count(checked, Check.Result.PASS) + " passed, " + count(checked, Check.Result.WARN) + " warned, "
                 + count(checked, Check.Result.FAIL) + " failed"

@@ -42,9 +42,9 @@ final class OverviewText {
                     .toList(), paint, Colour.FAINT));
         }
         if (!overview.relaying().isEmpty()) {
-            table.row("relay for", names(overview.relaying().stream()
+            table.row("relay for", first(paint.sorted(overview.relaying().stream()
                     .map(pair -> pair.first() + " and " + pair.second() + (pair.fallback() ? " (as fallback)" : ""))
-                    .toList(), paint, Colour.FAINT));
+                    .toList(), pair -> pair), paint, Colour.FAINT, "meshd status --json"));
         }
         Overview.Exit exit = overview.exitNode();
         if (exit != null) {
@@ -95,9 +95,13 @@ final class OverviewText {
     }
 
     private static String first(List<String> names, Paint paint, Colour colour) {
+        return first(names, paint, colour, "meshd peers");
+    }
+
+    private static String first(List<String> names, Paint paint, Colour colour, String allIn) {
         return names.stream().limit(NAMES_MAX).map(name -> paint.in(colour, name)).collect(Collectors.joining(", "))
                 + (names.size() > NAMES_MAX
-                        ? " and " + (names.size() - NAMES_MAX) + " more: see `meshd peers`"
+                        ? " and " + (names.size() - NAMES_MAX) + " more: see `" + allIn + "`"
                         : "");
     }
 }

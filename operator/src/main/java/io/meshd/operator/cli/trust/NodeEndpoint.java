@@ -1,6 +1,5 @@
 package io.meshd.operator.cli.trust;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.InterfaceAddress;
 import io.meshd.control.ControlException;
 import io.meshd.control.ControlRequest;
@@ -77,15 +76,13 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
             throws CommandException {
         int port = node.config().node().listenPort();
         try {
-            JsonNode status = invocation.daemon().report("status");
-            port = status.path("listen_port").asInt(port);
+            StatusReport status = invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class);
+            port = status.node().listenPort();
             NodeEndpoint seen = seen(invocation.daemon().ask(ControlRequest.Simple.NETCHECK, NetcheckReport.class),
                     port,
                     option);
             if (seen != null) {
-                return status.path("nat").path("router").path("forwards").asBoolean()
-                        ? seen.throughForward(node, port)
-                        : seen;
+                return seen.behind(RouterAdvice.ofThisHost(status), node);
             }
         } catch (IOException | ControlException _) {
             // The daemon does not run, so use the configured port.
@@ -107,12 +104,20 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
                         + " HOST:PORT");
     }
 
-    /** The same address with the port that the router forwards already: that of other devices, or else this host's. */
-    private NodeEndpoint throughForward(ComparedSetup node, int port) {
+    /** Takes account of what the router forwards already: to this host, or perhaps to another member. */
+    private NodeEndpoint behind(RouterAdvice router, ComparedSetup node) {
         IpAddress address = HostPort.parse(hostPort).orThrow().address();
         if (reachabilityWarning == null || address == null || address.isV6()) {
             return this;
         }
+        if (!router.letsPeersIn()) {
+            return router.beside().isEmpty()
+                    ? this
+                    : new NodeEndpoint(hostPort, kind, "if the router forwards a port to " + router.beside()
+                            + ", keep that forward, and add the device there. Otherwise, " + reachabilityWarning);
+        }
+        // The router's port may have another number, which the configurations of other devices have.
+        int port = router.status().node().listenPort();
         return new NodeEndpoint(text(address, node.trust().peers().stream()
                 .flatMap(peer -> Stream.ofNullable(DeviceProfile.of(peer.entry())))
                 .flatMap(profile -> Stream.ofNullable(profile.endpoint())).filter(at -> address.equals(at.address()))

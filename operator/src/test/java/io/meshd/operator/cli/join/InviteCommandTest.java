@@ -133,6 +133,7 @@ final class InviteCommandTest {
         daemon.node.asked().clear();
         shell.run("invite").done();
         assertThat(daemon.node.asked().take()).contains("trustSeconds=0,");
+        daemon.node.asked().clear();
 
         for (String wrong : List.of("soon", "never", "2027-01-01", "0d", "30000d")) {
             assertThat(shell.run("invite", "--for", wrong).failed(2)).contains("--for", "a duration");
