@@ -73,7 +73,8 @@ final class HealthTexts {
             case KEY_STORAGE -> new Text("its key is in a place that a reboot or a new container deletes",
                     "move its files as this says", STATUS);
             case TRUST_FILE ->
-                new Text("it ignores a file or entry in authorized_keys", "see which one, and why", STATUS);
+                new Text("it ignores a file in authorized_keys, or a peer's entry or address", "see which one, and why",
+                        STATUS);
             case TRUST -> new Text("it has a warning about peers, invitations or decisions", DETAILS, STATUS);
             case TAKEOVER_CLAIM -> new Text("it has a warning about who administers it", DETAILS, STATUS);
             case CLONED_KEY -> new Text("it sees two daemons that use one key", "see whose key it is", DOCTOR);

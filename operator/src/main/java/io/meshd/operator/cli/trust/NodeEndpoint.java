@@ -75,6 +75,7 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
     static @Nullable NodeEndpoint find(Invocation invocation, ComparedSetup node, String option)
             throws CommandException {
         int port = node.config().node().listenPort();
+        String keep = "";
         try {
             StatusReport status = invocation.daemon().ask(ControlRequest.Simple.STATUS, StatusReport.class);
             port = status.node().listenPort();
@@ -84,6 +85,7 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
             if (seen != null) {
                 return seen.behind(RouterAdvice.ofThisHost(status), node);
             }
+            keep = keepForward(RouterAdvice.ofThisHost(status));
         } catch (IOException | ControlException _) {
             // The daemon does not run, so use the configured port.
         }
@@ -98,10 +100,18 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
                     + ", and give the address of its host or router with --" + option + " HOST:" + port);
         }
         return new NodeEndpoint(hostPort, Kind.OTHER,
-                "the address of this host on the internet is unknown, so the endpoint is its local address "
+                keep + "the address of this host on the internet is unknown, so the endpoint is its local address "
                         + hostPort + ": for a device in another network, let the router forward UDP port " + port
                         + ", and give a reachable one with --" + option
                         + " HOST:PORT");
+    }
+
+    /** A router forwards a port to one machine, and another member in this network may depend on it. */
+    private static String keepForward(RouterAdvice router) {
+        return router.beside().isEmpty()
+                ? ""
+                : "if the router forwards a port to " + router.beside()
+                        + ", keep that forward, and add the device on that host. Otherwise, ";
     }
 
     /** Takes account of what the router forwards already: to this host, or perhaps to another member. */
@@ -113,8 +123,7 @@ record NodeEndpoint(String hostPort, Kind kind, @Nullable String reachabilityWar
         if (!router.letsPeersIn()) {
             return router.beside().isEmpty()
                     ? this
-                    : new NodeEndpoint(hostPort, kind, "if the router forwards a port to " + router.beside()
-                            + ", keep that forward, and add the device there. Otherwise, " + reachabilityWarning);
+                    : new NodeEndpoint(hostPort, kind, keepForward(router) + reachabilityWarning);
         }
         // The router's port may have another number, which the configurations of other devices have.
         int port = router.status().node().listenPort();
