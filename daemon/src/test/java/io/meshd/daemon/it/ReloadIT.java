@@ -389,6 +389,9 @@ class ReloadIT {
             if (key.equals("relay.max_peers")) {
                 continue; // Tested at the end: peers that were refused for the quota do not ask again at once.
             }
+            if (key.equals("services.health")) {
+                continue; // Only an administrator sees its effect, so MembersIT reloads it.
+            }
             Change change = changes.get(key);
             assertThat(spec.whyRestart() != null).as(key).isEqualTo(change == null);
             if (change == null) {

@@ -91,6 +91,7 @@ class ReportSchemaIT {
         lines.put("invite cancel", "invite cancel tablet");
         // The invitation has made this host an administrator.
         lines.put("decisions", "decisions");
+        lines.put("members", "members");
         lines.put("admin confirm", "admin confirm --all");
         lines.put("admin withdraw", "admin withdraw");
         lines.put("allow", "allow all all all --yes");
