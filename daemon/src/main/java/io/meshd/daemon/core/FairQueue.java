@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Queues tasks for one thread by their source. Sources take turns (fair queueing, RFC 970), and none gets more than its
- * share of the thread's time or of the memory.
+ * share of the thread's time or of the memory. The tasks of one source wait in a {@link TimelyQueue}.
  *
  * <p>Not thread-safe: its owner guards it.
  *
@@ -21,6 +21,7 @@ final class FairQueue<K, T> {
     private static final int SOURCES_SWEPT_MIN = 64;
 
     private final Limits limits;
+    private final Runnable dropped;
     private final Map<K, Source> sources = new HashMap<>();
     /** Sources with waiting tasks, in the order of their turns. */
     private final Deque<Source> turns = new ArrayDeque<>();
@@ -37,16 +38,18 @@ final class FairQueue<K, T> {
      *                      add one
      * @param timeDivisor   part of the thread's time that a source gets in the long run: 5 is a fifth
      * @param burstNanos    thread time that a source may use at once after a pause
+     * @param waitNanosMax  time after which a waiting task is dropped
      */
-    record Limits(int tasksMax, int bytesMax, long allBytesMax, int timeDivisor, long burstNanos) {}
+    record Limits(int tasksMax, int bytesMax, long allBytesMax, int timeDivisor, long burstNanos, long waitNanosMax) {}
 
     /** A task, its source and its size. */
     record Turn<K, T>(K source, T task, int size) {}
 
     private final class Source {
-        final K key;
-        final Deque<T> tasks = new ArrayDeque<>();
-        final Deque<Integer> sizes = new ArrayDeque<>();
+        final TimelyQueue<Turn<K, T>> tasks = new TimelyQueue<>(limits.waitNanosMax, late -> {
+            release(late);
+            dropped.run();
+        });
         int bytes;
         /**
          * When its share makes up for the time that it has used (as in GCRA, ITU-T I.371); {@link Deadlines#NEVER} at
@@ -54,8 +57,10 @@ final class FairQueue<K, T> {
          */
         long paidNanos = Deadlines.NEVER;
 
-        Source(K key) {
-            this.key = key;
+        void release(Turn<K, T> turn) {
+            bytes -= turn.size;
+            FairQueue.this.bytes -= turn.size;
+            count--;
         }
 
         boolean isPaid(long nowNanos) {
@@ -72,8 +77,10 @@ final class FairQueue<K, T> {
         }
     }
 
-    FairQueue(Limits limits) {
+    /** {@code dropped} is told of each task that has waited too long. */
+    FairQueue(Limits limits, Runnable dropped) {
         this.limits = limits;
+        this.dropped = dropped;
     }
 
     /** Adds a task at the end of its source's queue; returns false if that would exceed a limit. */
@@ -81,7 +88,7 @@ final class FairQueue<K, T> {
         Source source = sources.get(key);
         if (source == null) {
             sweep(nowNanos);
-            source = new Source(key);
+            source = new Source();
             sources.put(key, source);
         }
         boolean isFirst = source.tasks.isEmpty();
@@ -89,8 +96,7 @@ final class FairQueue<K, T> {
                 || bytes + size > limits.allBytesMax)) {
             return false;
         }
-        source.tasks.add(task);
-        source.sizes.add(size);
+        source.tasks.add(nowNanos, new Turn<>(key, task, size));
         source.bytes += size;
         bytes += size;
         count++;
@@ -118,15 +124,14 @@ final class FairQueue<K, T> {
             Source source = next.next();
             if (source.isReady(nowNanos)) {
                 next.remove();
-                T task = source.tasks.remove();
-                int size = source.sizes.remove();
-                source.bytes -= size;
-                bytes -= size;
-                count--;
-                if (!source.tasks.isEmpty()) {
-                    turns.add(source);
+                Turn<K, T> turn = source.tasks.poll(nowNanos);
+                if (turn != null) {
+                    source.release(turn);
+                    if (!source.tasks.isEmpty()) {
+                        turns.add(source);
+                    }
+                    return turn;
                 }
-                return new Turn<>(source.key, task, size);
             }
         }
         return null;

@@ -23,6 +23,8 @@ public final class Inbox {
     static final int HANDSHAKES_MAX = 1_024;
     /** An eighth of the queue: from here on senders must prove their address (kernel WireGuard, {@code queueing.h}). */
     static final int HANDSHAKES_UNDER_LOAD = HANDSHAKES_MAX / 8;
+    /** An initiator waits 5 s. This leaves time for the response to travel, and to wait at the other end. */
+    static final long HANDSHAKE_WAIT_NANOS_MAX = 3_000_000_000L;
     /** More than the answers to one round of requests to all servers; strangers can send STUN messages as well. */
     static final int STUN_MAX = 64;
     /** Enough for the beacons of a whole network at one moment. Anybody in the network can send these. */
@@ -34,14 +36,15 @@ public final class Inbox {
      * One turn for each other kind of input, and more for frames than a new session brings. A busy node thus completes the
      * sessions that it has begun, and keeps them working, before it begins others.
      */
-    private static final int TURNS = 5 + 64;
+    private static final int TURNS = 6 + 64;
 
     /**
      * Limits for the frames of a member. The membership table of a large mesh comes in some hundred packets, and half a
      * second of the thread's time is enough to check their signatures. In the long run, a fifth of its time is more
-     * than any member needs.
+     * than any member needs. A host that is four times slower gets through such a table before its packets are dropped.
      */
-    private static final FairQueue.Limits MEMBER = new FairQueue.Limits(512, 1 << 20, 32L << 20, 5, 500_000_000L);
+    private static final FairQueue.Limits MEMBER = new FairQueue.Limits(512, 1 << 20, 32L << 20, 5, 500_000_000L,
+            10_000_000_000L);
     /**
      * The most that a packet of frames is charged, and more for each byte: several times what signatures cost. If it
      * takes longer, this host is slow or has stood still. To charge that would hold the peer's probes back until they
@@ -55,14 +58,16 @@ public final class Inbox {
     private final Condition added = lock.newCondition();
     private final Deque<NodeTask> trust = new ArrayDeque<>();
     private final Deque<NodeTask> own = new ArrayDeque<>();
-    private final FairQueue<TunnelKey, NodeTask> frames = new FairQueue<>(MEMBER);
-    private final HandshakeQueue handshakes = new HandshakeQueue();
+    private final FairQueue<TunnelKey, NodeTask> frames = new FairQueue<>(MEMBER, this::drop);
+    private final TimelyQueue<NodeTask> handshakes = new TimelyQueue<>(HANDSHAKE_WAIT_NANOS_MAX, _ -> drop());
     private final Deque<NodeTask> stun = new ArrayDeque<>();
     private final Deque<NodeTask> lan = new ArrayDeque<>();
     private final Deque<NodeTask> packets = new ArrayDeque<>();
     private volatile boolean collecting;
     private volatile boolean underLoad;
     private int turn;
+    /** Messages that have waited too long, and that the node has not counted yet. */
+    private int dropped;
 
     /** A task, and the peer to which its time is charged; null if it is charged to nobody. */
     record Work(NodeTask task, @Nullable TunnelKey from, int bytes) {
@@ -214,14 +219,25 @@ public final class Inbox {
                 case 3 -> of(stun.poll());
                 case 4 -> of(lan.poll());
                 case 5 -> collecting ? new Work(this::collect) : null;
+                case 6 -> dropped > 0 ? countDropped() : null;
                 default -> of(frames.poll(now));
             };
+            underLoad = handshakes.size() >= HANDSHAKES_UNDER_LOAD;
             if (work != null) {
-                underLoad = handshakes.size() >= HANDSHAKES_UNDER_LOAD;
                 return work;
             }
         }
         return null;
+    }
+
+    private void drop() {
+        dropped++;
+    }
+
+    private Work countDropped() {
+        int count = dropped;
+        dropped = 0;
+        return new Work((node, _) -> node.counters().overflowed(count));
     }
 
     private static @Nullable Work of(@Nullable NodeTask task) {

@@ -10,11 +10,14 @@ import org.junit.jupiter.api.Test;
 
 class FairQueueTest {
     private static final long MILLI = 1_000_000L;
+
+    private int dropped;
     /**
      * Limits: four tasks and 100 bytes for each source, 250 bytes for all; a fifth of the time, and at most 10 ms of it
      * at once.
      */
-    private final FairQueue<String, Integer> queue = new FairQueue<>(new FairQueue.Limits(4, 100, 250, 5, 10 * MILLI));
+    private final FairQueue<String, Integer> queue = new FairQueue<>(
+            new FairQueue.Limits(4, 100, 250, 5, 10 * MILLI, 9_000 * MILLI), () -> dropped++);
     private long now = Long.MAX_VALUE - 5 * MILLI;
 
     private String takeSource() {
@@ -46,6 +49,19 @@ class FairQueueTest {
         for (int i = 0; i < 4; i++) {
             assertThat(Objects.requireNonNull(queue.poll(now)).task()).isEqualTo(i);
         }
+    }
+
+    @Test
+    void whatHasWaitedTooLongMakesRoomAndHoldsNobodyUp() {
+        queue.offer(now, "late", 0, 100);
+        queue.offer(now, "later", 0, 100);
+        now += 9_001 * MILLI;
+        queue.offer(now, "beta", 0, 1);
+
+        assertThat(takeSource()).isEqualTo("beta");
+        assertThat(dropped).isEqualTo(2);
+        assertThat(queue.size()).isZero();
+        assertThat(queue.offer(now, "late", 1, 50) && queue.offer(now, "late", 2, 50)).isTrue();
     }
 
     @Test

@@ -65,6 +65,31 @@ class BusyOfficeTest {
         core.speed(RELAY_SPEED);
         office.relay.start();
         talk(network, office, 360);
+
+        assertAtRest(network, office, core);
+    }
+
+    /** For two minutes, the relay has far less time than it needs at rest. Its members repeat all that it is late for. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @Tag("nightly")
+    void aStarvedRelayCatchesUp(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed, false);
+        Office office = new Office(network, 50, site -> site % 3 == 2 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE);
+        SimulatedProcessor core = new SimulatedProcessor(network, 1);
+        office.relay.runIn(node -> new SimulatedDaemon(network, office.relay, node, core));
+        office.fill();
+        talk(network, office, 90);
+
+        core.speed(RELAY_SPEED / 20);
+        talk(network, office, 120);
+        core.speed(RELAY_SPEED);
+        talk(network, office, 150);
+
+        assertAtRest(network, office, core);
+    }
+
+    private static void assertAtRest(SimulatedNetwork network, Office office, SimulatedProcessor core) {
         long usedNanos = core.usedNanos();
         List<SentPacket> sent = talk(network, office, 60);
 
