@@ -16,6 +16,7 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Connects to targets, in the mesh or by the host's own network. Thread-safe. */
@@ -80,14 +81,13 @@ final class Dialer {
     Dialed proxy(HostPort target, boolean isPlainHttp) throws IOException {
         ProxySetting by;
         try {
-            List<InetAddress> found = patiently(() -> addresses(target, Scope.PROXY));
+            List<InetAddress> found = find(target, Scope.PROXY);
             boolean isInMesh = found.stream().anyMatch(resolver::isInMesh) || resolver.isOfMesh(target.host());
             by = isInMesh
                     ? null
                     : choose(target, isPlainHttp, AddressScope.of(found.getFirst()) == AddressScope.GLOBAL);
             if (by == null) {
-                return new Dialed(patiently(() -> connect(found, target.port(), Scope.PROXY)),
-                        null);
+                return new Dialed(reach(found, target.port(), Scope.PROXY), null);
             }
         } catch (IOException e) {
             // Behind a proxy, often only that can look names up.
@@ -128,17 +128,25 @@ final class Dialer {
     }
 
     Socket connect(HostPort target, Scope scope) throws IOException {
-        return patiently(() -> connect(addresses(target, scope), target.port(), scope));
+        return reach(find(target, scope), target.port(), scope);
+    }
+
+    private List<InetAddress> find(HostPort target, Scope scope) throws IOException {
+        return patiently(start::isOverForRoutes, () -> addresses(target, scope));
+    }
+
+    private Socket reach(List<InetAddress> addresses, int port, Scope scope) throws IOException {
+        return patiently(start::isOverForPeers, () -> connect(addresses, port, scope));
     }
 
     interface Attempt<T> {
         T make() throws IOException;
     }
 
-    private <T> T patiently(Attempt<T> attempt) throws IOException {
+    private static <T> T patiently(BooleanSupplier isOver, Attempt<T> attempt) throws IOException {
         while (true) {
             // Asked first, because the route may appear while a slow attempt fails.
-            boolean isLast = start.isOverForRoutes();
+            boolean isLast = isOver.getAsBoolean();
             try {
                 return attempt.make();
             } catch (NoRouteToHostException e) {

@@ -40,8 +40,11 @@ import java.util.stream.Stream;
 
 /** Runs a daemon in this process and handles the process's signals. */
 public final class DaemonRunner implements NodeRunner {
-    /** Promised to operators. Telling the peers takes at most three seconds, the cleanup less than one. */
-    private static final int STOP_SECONDS_MAX = 5;
+    /**
+     * Just before Docker and the systemd unit kill the process. Telling the peers can take three seconds, transfers in
+     * user space five, and the cleanup several on a busy host.
+     */
+    private static final int STOP_SECONDS_MAX = 9;
 
     private final LogOutput log;
     private final Map<String, String> environment;
@@ -141,7 +144,7 @@ public final class DaemonRunner implements NodeRunner {
         try {
             if (!done.await(STOP_SECONDS_MAX, TimeUnit.SECONDS)) {
                 diagnostics().log(System.Logger.Level.ERROR,
-                        "not stopped within {0} s, so the process ends without telling the peers",
+                        "not stopped within {0} s, so the process ends without finishing its cleanup",
                         STOP_SECONDS_MAX);
                 Runtime.getRuntime().halt(ExitStatus.FAILED);
             }

@@ -29,6 +29,17 @@ class StartPeriodTest {
     }
 
     @Test
+    void aKnownPeerIsAwaitedForAsLongAsAnyConnection() {
+        start.ready(false);
+
+        now = Duration.ofSeconds(29);
+        assertThat(start.isOverForRoutes()).isTrue();
+        assertThat(start.isOverForPeers()).isFalse();
+        now = Duration.ofSeconds(30);
+        assertThat(start.isOverForPeers()).isTrue();
+    }
+
+    @Test
     void withTheDhtOnlyRoutesAreAwaitedForAMinute() {
         start.ready(true);
 

@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Stops the daemon and waits until it has ended. */
 public final class DownCommand implements Command {
-    // The daemon ends within 5 s of the request. The rest is a reserve for a busy machine.
+    // The daemon ends within 9 s of the request. The rest is a reserve for a busy machine.
     private static final Duration END_MAX = Duration.ofSeconds(15);
     private static final long LOOK_MS = 20;
     private static final String OPEN = "open";
