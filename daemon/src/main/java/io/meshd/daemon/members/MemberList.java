@@ -211,6 +211,9 @@ public final class MemberList {
     }
 
     private @Nullable Instant lastSeen(Entry entry) {
+        if (answers != null && entry.kind() == Kind.HOST && answers.containsKey(entry.key)) {
+            return now;
+        }
         Health.Device heard = heard(entry, told(home(entry)));
         return entry.peer != null
                 ? entry.peer.report.lastSeen()

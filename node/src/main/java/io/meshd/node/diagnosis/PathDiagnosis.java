@@ -209,7 +209,7 @@ public final class PathDiagnosis {
     private Reason withoutPath(long nowNanos, Neighbour peer, PeerPaths paths) {
         Reason direct = notDirect(nowNanos, peer, paths);
         return peer.isPresent() && neighbours.all().stream().anyMatch(other -> other != peer && other.isPresent())
-                ? join(direct, relayDiagnosis.none(nowNanos, peer))
+                ? withRelay(nowNanos, peer, direct)
                 : direct;
     }
 
@@ -521,7 +521,7 @@ public final class PathDiagnosis {
                     mayDistrust ? Distrust.POSSIBLE : null);
         }
         if (!direct.isEmpty() && direct.stream().noneMatch(path -> endpoints.has(isV6(path)))) {
-            return join(noCommonFamily(peer, direct), relayDiagnosis.none(nowNanos, peer));
+            return withRelay(nowNanos, peer, noCommonFamily(peer, direct));
         }
         Reason forbidden = forbidden(peer);
         Reason direction = forbidden != null
@@ -529,7 +529,7 @@ public final class PathDiagnosis {
                 : isHere && call != null && call.heardNanos() != Deadlines.NEVER
                         ? answeredSignals(nowNanos, direct, call, mayDistrust)
                         : silent(peer, direct, isHere, mayDistrust);
-        return join(direction, relayDiagnosis.none(nowNanos, peer));
+        return withRelay(nowNanos, peer, direction);
     }
 
     /** A peer that still answers runs and trusts this host, so the cause lies between them. */
@@ -598,9 +598,14 @@ public final class PathDiagnosis {
     }
 
     /** Combines the reasons for a missing direct path and a missing relay, since either would help. */
-    private static Reason join(Reason direct, Reason relayed) {
-        String first = direct.remedy();
-        String second = relayed.remedy();
+    private Reason withRelay(long nowNanos, Neighbour peer, Reason direct) {
+        Reason relayed = relayDiagnosis.none(nowNanos, peer);
+        // A refusal is a fact, and the firewall only a guess. But a command stays last, where it is easy to copy.
+        boolean isRelayFirst = direct.cause() == Cause.NO_ANSWER && relayed.cause() == Cause.RELAY_REFUSES
+                && peer.isPresent() && direct.distrust() == null && relayed.remedy() != null
+                && relayed.remedy().endsWith(".");
+        String first = isRelayFirst ? relayed.remedy() : direct.remedy();
+        String second = isRelayFirst ? direct.remedy() : relayed.remedy();
         String remedy = first == null ? second : second == null ? first : first + " Or " + lowerFirst(second);
         Cause cause = direct.cause() == Cause.NO_ANSWER ? relayed.cause() : direct.cause();
         return new Reason(cause, direct.because() + " " + relayed.because(), remedy, direct.distrust());

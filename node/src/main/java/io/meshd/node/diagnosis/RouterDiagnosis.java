@@ -44,9 +44,7 @@ record RouterDiagnosis(Neighbours neighbours, OwnEndpoints endpoints, NodeDht dh
         if (first == null) {
             return null;
         }
-        boolean canCall = dht.view(nowNanos) != null || outsideSeeds().findAny().isPresent()
-                || paths(nowNanos).anyMatch(path -> isOutside(path.endpoint())
-                        && path.evidence().stream().anyMatch(OPEN::contains));
+        boolean canCall = canCall(nowNanos);
         boolean forwards = neighbours.all().stream().anyMatch(
                 peer -> hasConnectedSince(peer, first.sinceNanos()) && hasCalled(nowNanos, peer, canCall));
         boolean isMapped = endpoints.all(nowNanos).stream()
@@ -56,6 +54,12 @@ record RouterDiagnosis(Neighbours neighbours, OwnEndpoints endpoints, NodeDht dh
                         peer -> !hasConnectedSince(peer, first.sinceNanos()) && wasOutside(nowNanos, peer)),
                 neighbours.all().stream().filter(peer -> isBeside(peer, first.endpoint())).map(Neighbour::name).sorted()
                         .limit(BESIDE_MAX).toList());
+    }
+
+    /** Whether this host knows a way to its peers outside that needs no port forward here. */
+    private boolean canCall(long nowNanos) {
+        return dht.view(nowNanos) != null || outsideSeeds().findAny().isPresent() || paths(nowNanos)
+                .anyMatch(path -> isOutside(path.endpoint()) && path.evidence().stream().anyMatch(OPEN::contains));
     }
 
     /** The address of this host, if a WireGuard device has reached it there through the router; else null. */
@@ -154,9 +158,10 @@ record RouterDiagnosis(Neighbours neighbours, OwnEndpoints endpoints, NodeDht dh
         if (here.needsForward() || (needsPort && !here.forwards())) {
             return verdict.advising("Or let the router here forward " + forward);
         }
-        // A member can also have come through a flow that an earlier run has left in the router.
-        if (needsPort && reachedByDevices(nowNanos) == null) {
-            return verdict.advising("Check that the router here still forwards " + forward);
+        // Other members prove no forward: they can have come through flows that this host has opened in the router.
+        if ((needsPort || !canCall(nowNanos)) && reachedByDevices(nowNanos) == null) {
+            return verdict.advising((peer.isPresent() ? "Check" : "If " + peer.name() + " is online, check")
+                    + " that the router here still forwards " + forward);
         }
         boolean isAnyOutside = neighbours.all().stream().anyMatch(
                 other -> other != peer && other.tunnel.hasSession(nowNanos) && isOutside(other.chosen())

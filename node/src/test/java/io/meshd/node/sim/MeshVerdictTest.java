@@ -206,7 +206,7 @@ class MeshVerdictTest {
                 "as a relay, or does not trust this host", "run on gamma: meshd trust ");
         cut("full", mesh -> mesh.relays.forEach(relay -> relay.relaying(new RelaySettings(true, true, 1, 0))),
                 Cause.RELAY_REFUSES, "already serves as many peers as relay.max_peers allows",
-                "increase relay.max_peers on relay");
+                "Increase relay.max_peers on relay");
         Simulation.run("verdict-unknown-peer", SEEDS, network -> {
             RelayedMesh mesh = new RelayedMesh(network, 1);
             mesh.start();

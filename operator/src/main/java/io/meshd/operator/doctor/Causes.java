@@ -76,6 +76,7 @@ final class Causes {
             case NETWORK_LOST -> List.of(Topic.RETURN_ROUTE);
             case KERNEL -> List.of(Topic.KERNEL_PATH);
             case DHT -> List.of(Topic.DHT);
+            case RELAY_TCP -> List.of(Topic.SEED_ADDRESSES);
             default -> List.of();
         };
     }
