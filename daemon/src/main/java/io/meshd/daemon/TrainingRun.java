@@ -4,6 +4,8 @@ import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
 import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
+import io.meshd.control.ControlRequest;
+import io.meshd.control.ControlRequest.Simple;
 import io.meshd.daemon.log.LogOutput;
 import io.meshd.daemon.runtime.DaemonRunner;
 import io.meshd.operator.cli.Cli;
@@ -178,8 +180,8 @@ public final class TrainingRun {
             beta.run(List.of("reload"));
         } else {
             // Each command in a process of its own would take more than a second.
-            List.of("status", "peers", "routes", "sessions", "counters", "netcheck", "snapshot", "members", "reload")
-                    .forEach(beta::request);
+            List.of(Simple.STATUS, Simple.PEERS, Simple.ROUTES, Simple.SESSIONS, Simple.COUNTERS, Simple.NETCHECK,
+                    Simple.SNAPSHOT, new ControlRequest.Members(true), Simple.RELOAD).forEach(beta::request);
             beta.run(List.of("history"));
         }
     }
@@ -223,9 +225,9 @@ public final class TrainingRun {
             }
         }
 
-        void request(String command) {
+        void request(ControlRequest request) {
             try {
-                var _ = new ControlClient(Home.at(home).socket()).report(command);
+                var _ = new ControlClient(Home.at(home).socket()).report(request);
             } catch (IOException | ControlException _) {
                 // Less is recorded then.
                 return;

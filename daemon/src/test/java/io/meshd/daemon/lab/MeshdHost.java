@@ -117,7 +117,7 @@ public final class MeshdHost {
     }
 
     /** The launcher of the running program or, in a test, that of the checkout. */
-    static Path launcher() {
+    public static Path launcher() {
         String running = System.getProperty("meshd.launcher");
         return running != null ? Path.of(running) : Path.of(System.getProperty("meshd.root", "..")).resolve("meshd");
     }
