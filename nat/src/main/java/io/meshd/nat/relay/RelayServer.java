@@ -32,7 +32,10 @@ public final class RelayServer {
      * the end that requested it.
      */
     static final long IDLE_NANOS = 120_000_000_000L;
-    private static final long KEPT_OUT_NANOS = 600_000_000_000L;
+    /** Most requests end within this time, because the two hosts have found a direct path. */
+    private static final long KEPT_OUT_NANOS = 60_000_000_000L;
+    /** A peer that still needs a channel asks for it again within this time. */
+    private static final long ASKS_AGAIN_NANOS = 90_000_000_000L;
     private static final long SWEEP_NANOS = 10_000_000_000L;
     /** Requests accepted from one peer at once: for all peers of a small mesh, twice. */
     private static final int ASKING_BURST = 64;
@@ -64,11 +67,31 @@ public final class RelayServer {
         final Map<PublicKey, ServedChannel> channels = new LinkedHashMap<>();
     }
 
+    /** A series of refusals of the same channel. */
+    private record Refusals(long firstNanos, long lastNanos) {
+        boolean isOver(long nowNanos) {
+            return nowNanos - lastNanos > ASKS_AGAIN_NANOS;
+        }
+
+        boolean lasts(long nowNanos) {
+            return !isOver(nowNanos) && lastNanos - firstNanos >= KEPT_OUT_NANOS;
+        }
+    }
+
     /** The request limit of one peer, and which far ends refused its channels and when. */
     private static final class Requester {
         final TokenBucket questions = new TokenBucket(ASKING_BURST, ASKING_RATE);
         final Map<PublicKey, Long> refusedNanos = new LinkedHashMap<>();
-        long keptOutNanos = Deadlines.NEVER;
+        /** The far ends to which the limit on peers has refused a channel. */
+        final Map<PublicKey, Refusals> overLimit = new LinkedHashMap<>();
+
+        void noRoomFor(PublicKey far, long nowNanos) {
+            overLimit.values().removeIf(refusals -> refusals.isOver(nowNanos));
+            if (overLimit.size() < REFUSALS_MAX || overLimit.containsKey(far)) {
+                overLimit.merge(far, new Refusals(nowNanos, nowNanos),
+                        (earlier, _) -> new Refusals(earlier.firstNanos, nowNanos));
+            }
+        }
 
         void refusedBy(PublicKey far, long nowNanos) {
             if (refusedNanos.size() >= REFUSALS_MAX) {
@@ -99,7 +122,7 @@ public final class RelayServer {
     public void serve(boolean isServing, int mostPeers, Outbox out) {
         serves = isServing;
         if (!isServing || mostPeers > peersMax) {
-            requesters.values().forEach(requester -> requester.keptOutNanos = Deadlines.NEVER);
+            requesters.values().forEach(requester -> requester.overLimit.clear());
         }
         peersMax = mostPeers;
         if (!serves) {
@@ -143,7 +166,7 @@ public final class RelayServer {
         if (refusal != null) {
             refused++;
             if (refusal == RelayReason.QUOTA && !request.isFallback() && peersMax > 0 && !isFull(from) && !isFull(to)) {
-                requester(from).keptOutNanos = nowNanos;
+                requester(from).noRoomFor(to, nowNanos);
             }
             out.send(from, new Frame.RelayClose(true, 0, refusal, to));
             return;
@@ -285,10 +308,12 @@ public final class RelayServer {
         return Collections.unmodifiableCollection(byChannel.values());
     }
 
-    /** The peers that have marked this relay and that its limit on peers has lately kept out, unless it has risen. */
+    /** The peers that have marked this relay and that its limit on peers keeps out for long. */
     public List<PublicKey> keptOut(long nowNanos) {
-        return requesters.entrySet().stream().filter(one -> one.getValue().keptOutNanos != Deadlines.NEVER
-                && nowNanos - one.getValue().keptOutNanos < KEPT_OUT_NANOS).map(Map.Entry::getKey).toList();
+        return requesters.entrySet().stream()
+                .filter(one -> one.getValue().overLimit.values().stream()
+                        .anyMatch(refusals -> refusals.lasts(nowNanos)))
+                .map(Map.Entry::getKey).toList();
     }
 
     /** Returns how many peers are served now. */

@@ -78,6 +78,11 @@ class RelayServerTest {
         assertRefused(key(5), key(1), RelayReachability.DIRECT, RelayReason.QUOTA);
         assertThat(server.peersServed()).isEqualTo(4);
         assertThat(server.counters().refused()).isEqualTo(5);
+        assertThat(server.keptOut(now)).as("while it may find a direct path").isEmpty();
+        now += 60 * SECONDS;
+        assertRefused(key(5), key(2), RelayReachability.DIRECT, RelayReason.QUOTA);
+        assertThat(server.keptOut(now)).as("for another peer").isEmpty();
+        assertRefused(key(5), key(1), RelayReachability.DIRECT, RelayReason.QUOTA);
         assertThat(server.keptOut(now)).containsExactly(key(5));
         assertThat(server.keptOut(now + 3_600 * SECONDS)).isEmpty();
         server.serve(true, 5, out);
