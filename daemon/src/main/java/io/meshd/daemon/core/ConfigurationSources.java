@@ -89,6 +89,8 @@ public final class ConfigurationSources implements AutoCloseable {
     private @Nullable TrustWatcher watcher;
     private volatile boolean isDhtTried;
     private volatile boolean offersFallback = true;
+    /** When the configuration was changed that was found valid last. */
+    private volatile long validTime = -1;
 
     public ConfigurationSources(Home home, ConfigLoader loader, InstantSource clock) {
         this.home = home;
@@ -112,14 +114,20 @@ public final class ConfigurationSources implements AutoCloseable {
         return loader.file().toFile().lastModified();
     }
 
-    /** Reads the configuration as the next start would, without applying it. */
+    /** Reads the configuration as the next start would, if it has changed, and does not apply it. */
     public void validate() throws ConfigException, IOException {
-        Config _ = loader.load();
+        long time = configTime();
+        if (time != validTime) {
+            Config _ = loader.load();
+            validTime = time;
+        }
     }
 
     /** Reads everything; creates an identity if there is none. */
     public Snapshot load() throws ConfigException, IOException {
+        long time = configTime();
         Setup setup = Setup.read(home, loader, clock.instant());
+        validTime = time;
         return snapshot(setup, setup.trust(), TrustMap.unknown(MeshPolicy.NONE));
     }
 

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Tells administrators how this host is, and on an administrator asks the members. Thread-safe. */
 public final class HealthService implements Part {
@@ -35,6 +36,10 @@ public final class HealthService implements Part {
 
     /** The rounds that wait for answers, by their ids: one for each command. Guards itself and them. */
     private final Map<Integer, HealthPoll> polls = new HashMap<>();
+    /** Used only by {@link #thread}. */
+    private @Nullable Told last;
+
+    private record Told(PublicKey peer, Frame.HealthTold frame) {}
 
     public HealthService(DaemonContext context, Supplier<Snapshot> snapshot, Supplier<Set<PublicKey>> administrators,
             Warnings warnings) {
@@ -50,7 +55,11 @@ public final class HealthService implements Part {
     public void received(PublicKey peer, Frame.HealthAsked asked) {
         thread.later(List.of(peer, asked), () -> {
             try {
-                context.node().tell(peer, new Frame.HealthTold(asked.id(), answerTo(peer)));
+                // A slow host gets the same question again before it has answered.
+                if (last == null || !last.peer.equals(peer) || last.frame.id() != asked.id()) {
+                    last = new Told(peer, new Frame.HealthTold(asked.id(), answerTo(peer)));
+                }
+                context.node().tell(peer, last.frame);
             } catch (ControlException _) {
                 // The node is too busy, and the administrator asks again.
             } catch (InterruptedException _) {

@@ -31,9 +31,6 @@ final class OwnHealth {
 
     private final DaemonContext context;
 
-    /** When the configuration was changed that was found valid last. */
-    private long validTime = -1;
-
     OwnHealth(DaemonContext context) {
         this.context = context;
     }
@@ -62,12 +59,8 @@ final class OwnHealth {
 
     /** Null if the configuration is valid; 0 if the fault has no line. */
     private @Nullable Integer invalidLine() {
-        long time = context.sources().configTime();
         try {
-            if (time != validTime) {
-                context.sources().validate();
-                validTime = time;
-            }
+            context.sources().validate();
             return null;
         } catch (ConfigException e) {
             return e.problems().getFirst().line();

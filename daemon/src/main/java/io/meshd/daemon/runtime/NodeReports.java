@@ -140,9 +140,7 @@ final class NodeReports implements Part {
                         : List.of(),
                 this::isOfDevices);
         DhtReport ofDht = DhtStatus.of(snapshot.get(), node.inspection().dht(reportBuilder.nowNanos()), false);
-        List<Warning> warnings = StatusWarnings.of(node, reportBuilder, neighbours, log.present(),
-                parts.stream().flatMap(part -> part.warnings(node, reportBuilder.nowNanos(), neighbours).stream())
-                        .toList());
+        List<Warning> warnings = warnings(node, reportBuilder, neighbours);
         return new StatusReport(daemon.program(), daemon.node(),
                 own.publicEndpoints(reportBuilder.nowNanos()).stream()
                         .filter(seen -> !unconfirmed.contains(seen.endpoint()))
@@ -154,6 +152,16 @@ final class NodeReports implements Part {
                 daemon.ciphers().report(),
                 warnings.stream().map(Warning::text).toList(), warnings, context.home().network(), List.of(), overview,
                 snapshot.get().map().exceptions(), parts.stream().flatMap(part -> part.notes().stream()).toList());
+    }
+
+    /** Those of {@link #status}, without the cost of the rest. */
+    List<Warning> warnings(MeshNode node, ReportBuilder reportBuilder) {
+        return warnings(node, reportBuilder, snapshot.get().withoutHeld(node.neighbours(reportBuilder.nowNanos())));
+    }
+
+    private List<Warning> warnings(MeshNode node, ReportBuilder reportBuilder, Collection<NeighbourView> neighbours) {
+        return StatusWarnings.of(node, reportBuilder, neighbours, log.present(), parts.stream()
+                .flatMap(part -> part.warnings(node, reportBuilder.nowNanos(), neighbours).stream()).toList());
     }
 
     private static @Nullable RouterReport router(MeshNode node, ReportBuilder reportBuilder) {

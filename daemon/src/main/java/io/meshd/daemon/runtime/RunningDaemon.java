@@ -142,7 +142,7 @@ final class RunningDaemon {
         parts.add(new HttpsService(context, snapshot, trust, host.ports()));
         parts.add(new WakeService(context, snapshot));
         HealthService health = parts.add(new HealthService(context, snapshot, trust::administrators,
-                () -> reports.ask(reports::status).warningDetails()));
+                () -> reports.ask(reports::warnings)));
         parts.add(new MembersService(context.clock(), snapshot, trust, reports, health));
         if (context.isFirst() && !context.isEmbedded()) {
             parts.add(new KeyStorageWarning(snapshot.get().config().node().identityPath(), trust::isEphemeral, log));
