@@ -197,16 +197,25 @@ final class OtherFirewalls {
             String ip = isV6 ? "ip6" : "ip";
             String out = '"' + way.device() + '"';
             String anyOut = Firewall.names(devicesTo(way.network(), measured));
-            String to = "iifname " + mesh + " " + ip + " daddr " + way.network();
+            String to = "iifname " + mesh + " " + ip + " daddr " + way.network()
+                    + without(way, ip + " daddr");
             // The kernel itself ends packets of traceroute, and joins fragments.
             String whole = isV6 ? "ip6 hoplimit > 1 exthdr frag missing" : "ip ttl > 1 ip frag-off & 0x1fff == 0";
             kinds.add(new DropMeter.Kind(to + " " + whole + " fib daddr type unicast fib daddr oifname " + anyOut,
                     to + " oifname " + anyOut));
-            String from = "iifname " + out + " oifname " + mesh + " " + ip + " saddr " + way.network();
+            String from = "iifname " + out + " oifname " + mesh + " " + ip + " saddr " + way.network()
+                    + without(way, ip + " saddr");
             kinds.add(new DropMeter.Kind(null, from + " ct state new"));
             kinds.add(new DropMeter.Kind(null, from + (way.network().isDefaultRoute() ? " ct state established" : "")));
         }
         return kinds;
+    }
+
+    /** Packets of a LAN behind the same interface must not count as proof that those of the internet pass. */
+    private String without(Way way, String field) {
+        List<Prefix> lans = GatewayPlan.joined(measured.stream().filter(other -> other.device().equals(way.device()))
+                .map(Way::network).filter(lan -> !lan.isDefaultRoute() && lan.overlaps(way.network())).toList());
+        return way.network().isDefaultRoute() && !lans.isEmpty() ? " " + field + " != { " + listed(lans) + " }" : "";
     }
 
     private static List<String> devicesTo(Prefix network, List<Way> ways) {

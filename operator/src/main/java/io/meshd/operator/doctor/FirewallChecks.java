@@ -21,6 +21,7 @@ import io.meshd.operator.plan.DeviceProfile;
 import io.meshd.operator.plan.ForwardedTraffic;
 import io.meshd.protocol.Warning;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -305,6 +306,10 @@ final class FirewallChecks {
                 .orElseThrow();
         List<Prefix> unkept = stopped.keySet().stream().map(Passage::network)
                 .filter(prefix -> !subject.isOfDevice(prefix) && !subject.isKeptByDaemon(prefix)).distinct().toList();
+        if (subject.running() != null) {
+            // The same rules usually stop the users of an exit node, and the remedy should be needed only once.
+            stopped.putAll(obstacles.closing(toInternet(devices)));
+        }
         findings.fail(Topic.FORWARD_FILTER,
                 "forwarded packets from " + first.in() + " to " + first.out() + " are dropped by "
                         + Obstacles.where(stopped),
@@ -318,6 +323,17 @@ final class FirewallChecks {
         boolean isOff = networks.stream()
                 .anyMatch(prefix -> KernelSettings.isForwardingOff(subject.host(), prefix.address().isV6()));
         return ExaminedNode.claim(networks) + (isOff ? "" : " --no-masquerade");
+    }
+
+    private List<Passage> toInternet(List<String> devices) {
+        List<Passage> passages = new ArrayList<>();
+        for (Prefix claimed : subject.config().gateway().forward()) {
+            Link out = claimed.isDefaultRoute() ? network.wayOut(claimed.address().isV6()) : null;
+            if (out != null) {
+                devices.forEach(device -> passages.addAll(Passage.all(claimed, device, out.name())));
+            }
+        }
+        return passages;
     }
 
     private Stream<Passage> passages(List<String> devices, Prefix prefix) {

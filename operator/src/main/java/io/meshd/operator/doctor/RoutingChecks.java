@@ -1,5 +1,7 @@
 package io.meshd.operator.doctor;
 
+import io.meshd.control.StatusReport;
+import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TrustedPeer;
@@ -8,8 +10,10 @@ import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteType;
 import io.meshd.netio.netlink.RoutingRule;
+import io.meshd.trust.GrantLimits;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -211,8 +215,26 @@ final class RoutingChecks {
         if (!any) {
             findings.warn(Topic.DEFAULT_ROUTE, "there is none, so only hosts with a more specific route can be "
                     + "reached", "ip route add default via ROUTER, unless all peers are in this network");
+            seedsOutside();
         }
         findings.passUnlessFound(Topic.DEFAULT_ROUTE, "it does not lead into a tunnel");
+    }
+
+    /** Shows that the missing route matters. {@link SeedChecks} knows only the seeds that the operator has written. */
+    private void seedsOutside() {
+        StatusReport running = subject.running();
+        for (StatusReport.Seed seed : running == null ? List.<StatusReport.Seed>of() : running.seeds()) {
+            HostPort place = HostPort.parse(seed.address()).orNull();
+            IpAddress address = place == null ? null : place.address();
+            if (place != null && address != null && !findings.hasFault(Topic.SEED_ADDRESSES)
+                    && !GrantLimits.isNearPrivate(Prefix.host(address))) {
+                String fault = subject.host().routeFault(new InetSocketAddress(address.toInetAddress(), place.port()));
+                if (!fault.isEmpty()) {
+                    findings.warn(Topic.SEED_ADDRESSES, "cannot send to " + place + ": " + fault,
+                            "ip route get " + address);
+                }
+            }
+        }
     }
 
     private Stream<Route> partsOfDefault(boolean v6) {

@@ -60,6 +60,17 @@ final class CausesTest {
     }
 
     @Test
+    void soItDoesOnAHostThatOnlyRemembersItsPeers() {
+        node.seed("disk", "203.0.113.9:51821", null, "answered", null);
+        node.host.routes.removeIf(Route::isDefault);
+        node.host.routeFaults.put("203.0.113.9", "Network is unreachable");
+        node.peers.set(0, HealthyNode.peer(MemberState.ALIVE, PeersReport.Path.NONE, "No answer."));
+        node.warnings.add(Warning.of(WarningCode.RELAY_TCP, "UDP does not reach beta, and TCP neither"));
+
+        assertThat(leading()).containsExactly(Topic.DEFAULT_ROUTE);
+    }
+
+    @Test
     void checksWithoutPeersStayPassedButAreNotChecked() {
         assertThat(node.found(Topic.CLONED_KEY, Check.Result.PASS).isChecked()).isTrue();
         loseAllPeers();

@@ -307,6 +307,15 @@ final class DoctorTest {
     }
 
     @Test
+    void oneRemedyOpensTheLanAndTheInternet() {
+        healthyNode.config("[gateway]\nforward = [\"192.0.2.0/24\", \"0.0.0.0/0\"]");
+        healthyNode.host.iptables = Firewalls.DOCKER;
+
+        assertThat(healthyNode.found(Topic.FORWARD_FILTER, Check.Result.FAIL).remedy())
+                .contains("-i mesh0 -o eth0 -d 192.0.2.0/24 -j ACCEPT", "-i mesh0 -o eth0 -j ACCEPT");
+    }
+
+    @Test
     void mtuOfAHostWithOnlyIpv6IsChecked() {
         healthyNode.host.routes.set(0, FakeHost.route("::", 0, FakeHost.ETH0, Route.MAIN_TABLE, "fe80::1"));
         assertThat(healthyNode.found(Topic.MTU, Check.Result.PASS).message()).contains("fits 1500 of eth0");
