@@ -90,7 +90,7 @@
     <!-- Saves about a tenth of the processor time in a virtual machine. Only Linux has the option. -->
     <huge.pages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</huge.pages>
     <surefire.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${jit.level} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djdk.net.hosts.file= </surefire.jvm>
-    <!-- Where build/programs.sh puts the servers that tests run. -->
+    <!-- Where build/lib/programs.sh puts the servers that tests run. -->
     <tests.unpacked>/var/cache/meshd-tests</tests.unpacked>
     <tests.path>${tests.unpacked}/bin:${env.PATH}:/usr/sbin:/sbin</tests.path>
   </properties>

@@ -3,8 +3,8 @@
 set -euo pipefail
 shopt -s inherit_errexit
 cd "$(dirname "$0")/.."
-. build/needs.sh
-. build/programs.sh
+. build/lib/needs.sh
+. build/lib/programs.sh
 for part in build/bench/*.sh; do
     # shellcheck source=/dev/null
     . "$part"

@@ -4,8 +4,8 @@
 # Usage: build/boot.sh [PACKAGE.deb], else the package is built.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. build/needs.sh
-. build/system.sh
+. build/lib/needs.sh
+. build/lib/system.sh
 needs_root_on_x86_64
 needs qemu-system-x86_64=qemu-system-x86 mke2fs=e2fsprogs \
     systemd-nspawn=systemd-container

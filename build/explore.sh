@@ -2,7 +2,7 @@
 # For ./test explore MINUTES [NAME...]: compiles the tests of all modules, and runs the random ones with new seeds.
 set -euo pipefail
 cd -P "$(dirname "$0")/.."
-. build/needs.sh
+. build/lib/needs.sh
 if [[ ! ${1:-} =~ ^[1-9][0-9]{0,4}$ ]]; then
     echo "error: give the time in whole minutes, from 1 to 99999: ./test explore 60" >&2
     exit 2

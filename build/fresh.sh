@@ -5,8 +5,8 @@
 #        build/fresh.sh 'sudo ./test long'
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. build/needs.sh
-. build/system.sh
+. build/lib/needs.sh
+. build/lib/system.sh
 ((EUID == 0)) || { echo "error: a fresh system needs root: sudo $0" >&2 && exit 1; }
 
 commands=("$@")
@@ -28,7 +28,7 @@ trap finish EXIT
 # type_in COMMAND: nothing that it starts outlives it.
 type_in() {
     local status=0
-    env -i unshare --pid --fork --kill-child bash -c '. build/system.sh; in_system "$@"; exit' - \
+    env -i unshare --pid --fork --kill-child bash -c '. build/lib/system.sh; in_system "$@"; exit' - \
         "$system" --bind "$downloads" /srv/downloads \
         env --default-signal runuser --login user --command "cd meshd && $1" </dev/null &
     session=$!

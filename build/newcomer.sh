@@ -5,9 +5,9 @@
 # Usage: build/newcomer.sh [trixie | bookworm]; bookworm has no Java 25, and gets the package that brings its own.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. build/needs.sh
-. build/system.sh
-. build/containers.sh
+. build/lib/needs.sh
+. build/lib/system.sh
+. build/lib/containers.sh
 suite=${1:-trixie}
 kind=all
 [[ $suite == trixie ]] || kind=amd64

@@ -3,7 +3,7 @@
 set -euo pipefail
 caller=$PWD
 cd "$(dirname "$0")/.."
-. build/needs.sh
+. build/lib/needs.sh
 umask 022
 
 usage() {

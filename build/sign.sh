@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Signs a release that build/release.sh has built, and makes the indexes of its repositories. Runs nothing of the release.
 set -euo pipefail
-. "$(dirname "$0")/needs.sh"
+. "$(dirname "$0")/lib/needs.sh"
 umask 022
 
 usage() {

@@ -3,7 +3,7 @@
 # Usage: build/site.sh [URL]; with the address of a release, the commands install from there.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. build/needs.sh
+. build/lib/needs.sh
 needs mkdocs=mkdocs /usr/share/mkdocs/themes/material=mkdocs-material \
     /usr/lib/python3/dist-packages/mkdocs_redirects=mkdocs-redirects /usr/share/javascript/lunr/lunr.js=libjs-lunr
 

@@ -4,7 +4,7 @@
 # Usage: build/vm.sh COMMAND [ARGUMENT...]. Needs root on an amd64 Debian. The first run fetches the kernel, into .build/vm.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. build/needs.sh
+. build/lib/needs.sh
 if [[ $(id -u) -ne 0 || $(uname -m) != x86_64 ]]; then
     echo "error: a virtual machine with Debian's kernel CANNOT RUN here: it needs root on an x86-64 machine" >&2
     exit 1

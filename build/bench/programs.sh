@@ -27,7 +27,7 @@ test_rows() {
 
 section_keys() {
     heading 'Many keys'
-    build/keys.sh 10 1000
+    build/bench-keys.sh 10 1000
 }
 
 section_events() {

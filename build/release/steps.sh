@@ -2,10 +2,10 @@
 url=http://192.168.64.254:8000
 release=$(realpath "${1:?the folder of a release for $url}")
 cd "$(dirname "$0")/../.."
-. build/needs.sh
-. build/system.sh
-. build/containers.sh
-. build/machine.sh
+. build/lib/needs.sh
+. build/lib/system.sh
+. build/lib/containers.sh
+. build/lib/machine.sh
 needs python3=python3
 grep -q "^url='$url'" "$release/install.sh" || { echo "error: $release is no release for $url" >&2 && exit 1; }
 work=$(mktemp -d /var/tmp/meshd-release-test.XXXXXX)

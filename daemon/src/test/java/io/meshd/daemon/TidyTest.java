@@ -26,7 +26,7 @@ final class TidyTest {
     // Each is written in two parts, so that this file does not break the rules that it checks.
     private static final Pattern UNFINISHED = Pattern.compile("\\b(TO" + "DO|FIX" + "ME|XX" + "X)\\b");
     private static final Pattern DISABLED = Pattern.compile("@Dis" + "abled\\b");
-    private static final String SLEEP = "Thread.sl" + "eep";
+    private static final Pattern SLEEP = Pattern.compile("\\b(Thread|[A-Z]+)\\.sl" + "eep\\(");
     private static final Pattern WAIT_FOR_BOOLEAN = Pattern
             .compile("LabHost(\\.|::)await\\b|(?<!\\.)\\bawait\\(.*\\.is(True|False)\\(\\)");
     private static final Pattern LINK = Pattern.compile("\\[[^]]*]\\(([^)\\s]+)\\)");
@@ -54,8 +54,9 @@ final class TidyTest {
     @Test
     void everyTestRunsAndNoneSleeps() throws IOException {
         // Benchmarks may sleep, because no build runs them.
-        assertThat(violations(line -> DISABLED.matcher(line).find() || line.contains(SLEEP)))
-                .filteredOn(line -> !line.contains("Bench.java:")).isEmpty();
+        assertThat(violations(line -> DISABLED.matcher(line).find() || SLEEP.matcher(line).find()))
+                .filteredOn(line -> line.contains("/src/test/") && !line.matches(".*(Bench|/RealTime)\\.java:.*"))
+                .isEmpty();
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
+import io.meshd.testing.RealTime;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -17,6 +18,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -458,7 +460,7 @@ class UdpPortTest {
         UdpTarget target = UdpTarget.of(loopback(v6, b.port()));
         assertThat(a.newSender(0).send(target, new byte[]{1}, 0)).isEqualTo(SendOutcome.SENT);
         long sentNanos = System.nanoTime();
-        TimeUnit.MILLISECONDS.sleep(60);
+        RealTime.pass(Duration.ofMillis(60));
         assertThat(socket(b, v6).receive(batch, 5_000)).isEqualTo(1);
 
         long leastNanos = System.nanoTime() - sentNanos;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.meshd.testing.RealTime;
 import io.meshd.testing.TestSeeds;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -11,8 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -210,7 +211,7 @@ final class AtomicFileTest {
                     EndlessWriter.class.getName(), file.toString())
                     .redirectError(ProcessBuilder.Redirect.INHERIT).start();
             assertThat(writer.inputReader().readLine()).isEqualTo("begun");
-            TimeUnit.MICROSECONDS.sleep(random.nextInt(20_000));
+            RealTime.pass(Duration.ofNanos(1_000L * random.nextInt(20_000)));
             writer.destroyForcibly().waitFor();
 
             String content = Files.readString(file);

@@ -16,15 +16,16 @@ import io.meshd.netio.tun.TunDevice;
 import io.meshd.netio.tun.TunSettings;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.ip.InternetChecksum;
+import io.meshd.testing.RealTime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -239,9 +240,9 @@ final class KernelFilterIT {
             assertThat(host.accepts(udp("10.99.2.1", "10.99.1.1"))).isTrue();
             assertThat(host.accepts(udp("10.99.2.1", "192.168.1.1"))).isFalse();
             String before = Host.run("nft", "list", "ruleset");
-            TimeUnit.SECONDS.sleep(1);
+            RealTime.pass(Duration.ofSeconds(1));
             assertThat(host.keep()).isTrue();
-            TimeUnit.MILLISECONDS.sleep(KernelRules.OPEN_SECONDS * 1_000 - 500);
+            RealTime.pass(Duration.ofMillis(KernelRules.OPEN_SECONDS * 1_000 - 500));
             assertThat(host.accepts(udp("10.99.2.1", "10.99.1.1"))).as("renewed").isTrue();
             assertThat(SET.matcher(Host.run("nft", "list", "ruleset")).results().findFirst().orElseThrow().group())
                     .as("the same rules").isEqualTo(SET.matcher(before).results().findFirst().orElseThrow().group());
@@ -254,11 +255,11 @@ final class KernelFilterIT {
         inNamespace(host -> {
             assertThat(host.keep()).isTrue();
             for (int second = 0; second < KernelRules.OPEN_SECONDS + 2; second++) {
-                TimeUnit.SECONDS.sleep(1);
+                RealTime.pass(Duration.ofSeconds(1));
                 assertThat(host.keep()).isTrue();
                 assertThat(host.accepts(packet)).as("renewed").isTrue();
             }
-            TimeUnit.MILLISECONDS.sleep(KernelRules.OPEN_SECONDS * 1_000 + 200);
+            RealTime.pass(Duration.ofMillis(KernelRules.OPEN_SECONDS * 1_000 + 200));
             assertThat(host.accepts(packet)).as("not renewed").isFalse();
             assertThat(host.keep()).isTrue();
             assertThat(host.accepts(packet)).as("renewed again").isTrue();

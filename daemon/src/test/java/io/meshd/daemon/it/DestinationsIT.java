@@ -13,6 +13,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.protocol.ip.IcmpPackets;
 import io.meshd.testing.Needs;
+import io.meshd.testing.RealTime;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -95,7 +96,7 @@ class DestinationsIT {
         for (String half : List.of("0.0.0.0/1", "128.0.0.0/1")) {
             gate.host().run("ip", "route", "add", half, "via", "192.0.2.30").orThrow();
         }
-        LabHost.pause(Duration.ofSeconds(1));
+        RealTime.pass(Duration.ofSeconds(1));
         assertThat(pings(phone, WEBSITE)).as("through another VPN").isTrue();
     }
 
@@ -112,7 +113,7 @@ class DestinationsIT {
                 + " nft add chain ip out post '{ type nat hook postrouting priority srcnat; }';"
                 + " nft add rule ip out post iifname mesh0 oifname != mesh0 masquerade").orThrow();
         gate.meshd("claim", "0.0.0.0/0").orThrow();
-        LabHost.pause(Duration.ofSeconds(1));
+        RealTime.pass(Duration.ofSeconds(1));
 
         assertThat(pings(phone, gate.overlay(false))).isTrue();
         assertThat(pings(phone, atOffice)).as("gate's address in the other network").isFalse();

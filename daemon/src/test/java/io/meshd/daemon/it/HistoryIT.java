@@ -10,7 +10,6 @@ import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
 import io.meshd.control.HistoryRequest;
 import io.meshd.daemon.lab.Lab;
-import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.NetworkImpairment;
@@ -18,6 +17,7 @@ import io.meshd.daemon.lab.Router;
 import io.meshd.operator.Schemas;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.testing.Needs;
+import io.meshd.testing.RealTime;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ class HistoryIT {
     private static void awaitHistory(MeshdHost host, String peer, Predicate<JsonNode> condition) {
         ControlClient client = new ControlClient(Home.at(host.host().home()).socket());
         await(SOON, () -> host.meshd("history", peer, "--since", "10m").toString(), () -> {
-            LabHost.pause(Duration.ofSeconds(1));
+            RealTime.pass(Duration.ofSeconds(1));
             try {
                 assertThatObject(client.report(new HistoryRequest(peer, 600, 0, 10))).matches(condition);
             } catch (IOException | ControlException e) {
@@ -88,7 +88,7 @@ class HistoryIT {
         alpha.host().run("ip", "link", "set", "eth0", "down").orThrow();
         awaitHistory(alpha, "beta", report -> has(report, "no_network_seconds"));
         alpha.meshd("down").orThrow();
-        LabHost.pause(Duration.ofSeconds(3));
+        RealTime.pass(Duration.ofSeconds(3));
 
         JsonNode stored = history(alpha, "beta");
         assertThat(has(stored, "silent_seconds") && has(stored, "no_network_seconds")).isTrue();
@@ -122,12 +122,12 @@ class HistoryIT {
             // Now the file has its space.
             SystemCommands.run(List.of("sh", "-c", "cat /dev/zero > \"$0\"", filler.toString()));
             FileTime saved = Files.getLastModifiedTime(state.resolve("history"));
-            LabHost.pause(Duration.ofSeconds(3));
+            RealTime.pass(Duration.ofSeconds(3));
             alpha.startWithClock(clock);
             await(SOON,
                     () -> assertThat(state.resolve("history").toFile().lastModified()).isGreaterThan(saved.toMillis()));
             alpha.kill9();
-            LabHost.pause(Duration.ofSeconds(3));
+            RealTime.pass(Duration.ofSeconds(3));
             alpha.startWithClock(clock);
 
             awaitHistory(alpha, "beta",

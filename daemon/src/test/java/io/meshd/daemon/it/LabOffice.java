@@ -8,6 +8,7 @@ import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.PortScan;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.RealTime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -70,7 +71,7 @@ final class LabOffice implements AutoCloseable {
     /** Waits for the next whole second, which is a time that people name. */
     static Instant theft() {
         Instant time = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
-        LabHost.pause(Duration.between(Instant.now(), time));
+        RealTime.pass(Duration.between(Instant.now(), time));
         return time;
     }
 

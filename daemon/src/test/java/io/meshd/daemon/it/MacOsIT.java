@@ -34,7 +34,7 @@ class MacOsIT {
         Files.writeString(launcher, Files.readString(launcher).replace(" -cp ", " '-Dos.name=Mac OS X' -cp ")
                 .replace("exec ", "LD_LIBRARY_PATH='" + System.getProperty("java.home") + "/lib' exec "));
         mac.run("chmod", "go+x", lab.folder().toString()).orThrow();
-        mac.start("system.log", Page.ROOT.resolve("build/macos.sh").toString(),
+        mac.start("system.log", Page.ROOT.resolve("build/fixtures/macos.sh").toString(),
                 Files.createDirectory(lab.folder().resolve("system")).toString());
         await(SOON, () -> assertThat(mac.log("system.log")).matches("[0-9]+\n"));
         type("test ! -e /proc; meshd up --detach");

@@ -93,7 +93,7 @@ class MeshNamesIT {
     }
 
     private void startResolved() {
-        run(ROOT.resolve("build/resolved.sh").toString(), alpha.host().home().toString(), world.address()).orThrow();
+        run(ROOT.resolve("build/fixtures/resolved.sh").toString(), alpha.host().home().toString(), world.address()).orThrow();
     }
 
     private void up() {
@@ -357,7 +357,7 @@ class MeshNamesIT {
                 echo nameserver %s >/etc/resolv.conf
                 """.formatted(files, world.address())
                 + kind.preparation.formatted(files, world.address(), alpha.host().home(),
-                        ROOT.resolve("build/resolved.sh")));
+                        ROOT.resolve("build/fixtures/resolved.sh")));
         awaitFound(OTHER, OTHER_ADDRESS);
         String before = run("cat", "/etc/resolv.conf", "/etc/hosts").orThrow().out();
         String containers = run("cat", "/etc/resolv.conf").out();

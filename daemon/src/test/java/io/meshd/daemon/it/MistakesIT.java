@@ -3,9 +3,9 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.it.LabMesh.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.RealTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.MatchResult;
@@ -38,7 +38,7 @@ class MistakesIT {
         mesh.awaitMembers("at first", all);
 
         LabMesh.shell(alpha, "cp -a authorized_keys ../saved; rm authorized_keys/*.pub");
-        LabHost.pause(FILES_AWAY);
+        RealTime.pass(FILES_AWAY);
         LabMesh.shell(alpha, "cp -a ../saved/. authorized_keys/");
         mesh.awaitMembers("after alpha's files are back", all);
         mesh.awaitDecisionsOf(alpha, delta, alpha, beta, gamma);

@@ -12,6 +12,7 @@ import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Router;
 import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.testing.Needs;
+import io.meshd.testing.RealTime;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
@@ -51,7 +52,7 @@ class OtherTunnelIT {
         beta.host().run("ip", "route", "add", provider.address(), "via", router).orThrow();
         here.peer(there.publicKey(), "0.0.0.0/1,128.0.0.0/1", "endpoint", provider.address() + ":4500");
 
-        LabHost.pause(Duration.ofSeconds(1));
+        RealTime.pass(Duration.ofSeconds(1));
         assertThat(beta.host().run("ping", "-n", "-q", "-c", "50", "-i", "0.1", "-W", "1", overlay).out())
                 .contains(" 0% packet loss");
         assertThat(Long.parseLong(here.show("transfer").split("\t", -1)[1])).as("bytes in the other tunnel")

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
 import io.meshd.daemon.lab.MachineLoad;
+import io.meshd.testing.RealTime;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.parallel.Isolated;
 import static io.meshd.daemon.lab.LabAssertions.assertPath;
@@ -11,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.control.PeersReport;
 import io.meshd.daemon.lab.Lab;
-import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Router;
@@ -117,7 +117,7 @@ class PathGoalsIT {
     }
 
     private static void idle(long millis) {
-        LabHost.pause(Duration.ofMillis(millis));
+        RealTime.pass(Duration.ofMillis(millis));
     }
 
     /** Waits for a reply first, because the length of a gap is known only when it has ended. */

@@ -11,6 +11,7 @@ import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MappingRouter;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.testing.Needs;
+import io.meshd.testing.RealTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -155,7 +156,7 @@ class PortMappingIT {
         node.up();
         router.awaitForwards(PORT, true, SOON);
         // Directly after the router's start, its epoch does not show whether it has restarted.
-        LabHost.pause(Duration.ofSeconds(6));
+        RealTime.pass(Duration.ofSeconds(6));
 
         router.cutPower();
         assertThat(router.forwards(PORT)).isFalse();

@@ -2,6 +2,7 @@ package io.meshd.daemon.it;
 
 import static io.meshd.daemon.lab.LabAssertions.assertEchoes;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
+import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatObject;
@@ -40,7 +41,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -459,9 +459,8 @@ class ReloadIT {
 
             assertThat(report.applied()).as(report.toString()).isTrue();
             assertThat(report.listenPort()).isEqualTo(new ReloadReport.Port(51_821, 51_900));
-            TimeUnit.SECONDS.sleep(7);
-            assertThat(alpha.host().run("ss", "-Huln").out()).as("the old port is closed").contains(":51900")
-                    .doesNotContain(":51821");
+            assertWithin(Duration.ofSeconds(7), () -> assertThat(alpha.host().run("ss", "-Huln").out())
+                    .as("the old port is closed").contains(":51900").doesNotContain(":51821"));
             // A loss shows only between replies, and a packet that was overtaken looks lost until it arrives.
             await(EFFECT, this::drops, () -> {
                 assertThat(straight.rate()).as("straight, replies a second").isGreaterThan(50);

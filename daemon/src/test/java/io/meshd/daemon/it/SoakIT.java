@@ -14,6 +14,7 @@ import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.Router;
 import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.testing.Needs;
+import io.meshd.testing.RealTime;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -195,7 +196,7 @@ class SoakIT {
         for (int minute = 0; minute < MINUTES; minute++) {
             disturb(minute);
             use();
-            TimeUnit.NANOSECONDS.sleep(begunNanos + (minute + 1) * MINUTE.toNanos() - System.nanoTime());
+            RealTime.pass(Duration.ofNanos(begunNanos + (minute + 1) * MINUTE.toNanos() - System.nanoTime()));
             for (MeshdHost host : daemons.keySet()) {
                 for (Resource resource : Resource.values()) {
                     all.computeIfAbsent(new Series(host.name(), resource), _ -> new ArrayList<>())

@@ -16,6 +16,7 @@ import io.meshd.control.PingRequest;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.operator.demo.SystemCommands.Result;
+import io.meshd.testing.RealTime;
 import io.meshd.trust.story.Step;
 import io.meshd.trust.story.Step.Answer;
 import io.meshd.trust.story.Step.Kind;
@@ -161,7 +162,7 @@ final class TypedHosts implements StoryHosts, AutoCloseable {
                 for (Path file : host.filesOf(hosts.get(step.subject()))) {
                     Files.delete(file);
                 }
-                LabHost.pause(DELETION);
+                RealTime.pass(DELETION);
             }
             case EMPTY_DIRECTORY -> host.emptyTrustFor(Duration.ofSeconds(step.number()));
             case PARTITION -> cut(step.number());
@@ -174,7 +175,7 @@ final class TypedHosts implements StoryHosts, AutoCloseable {
             case THEFT -> {
                 // People name whole seconds.
                 theft = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
-                LabHost.pause(Duration.between(Instant.now(), theft));
+                RealTime.pass(Duration.between(Instant.now(), theft));
             }
             default -> {
                 return command(step, host);

@@ -80,7 +80,7 @@ class UpgradeIT {
         } catch (AssertionError | IllegalStateException e) {
             throw new AssertionError("""
                     The upgrade of %s in the order %s failed. To repeat it, run:
-                    sudo build/released.sh -Dmeshd.upgrade.from=%1$s -Dmeshd.upgrade.seed=%d -Dmeshd.upgrade.orders=%s
+                    sudo build/earlier-versions.sh -Dmeshd.upgrade.from=%1$s -Dmeshd.upgrade.seed=%d -Dmeshd.upgrade.orders=%s
                     %s""".formatted(from.commit(), order, SEED, ORDERS, e.getMessage()), e);
         }
     }

@@ -7,9 +7,9 @@ import static io.meshd.daemon.lab.LabAssertions.assertFails;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.testing.Needs;
+import io.meshd.testing.RealTime;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -77,7 +77,7 @@ class WakeIT {
         await(SOON, () -> laptop.host().log("ssh.log") + laptop.host().log("state/meshd.log"),
                 () -> assertThat(nas.host().log("first.log")).contains("woken"));
         laptop.host().start("web.log", LabHome.shell(laptop, LabHome.CURL + "-6 -m 200 https://nas.mesh"));
-        LabHost.pause(BOOT);
+        RealTime.pass(BOOT);
         nas.up();
         await(SOON, () -> laptop.host().log("state/meshd.log"),
                 () -> assertThat(laptop.host().log("ssh.log")).contains("awake"));
@@ -98,7 +98,7 @@ class WakeIT {
         nas.host().start(log, "python3", "-uc", CARD);
         await(SOON, () -> assertThat(nas.host().log(log)).contains("armed"));
         // Its record with the last change is on the way.
-        LabHost.pause(Duration.ofSeconds(2));
+        RealTime.pass(Duration.ofSeconds(2));
         nas.kill9();
         await(SOON, () -> assertThat(List.of(laptop.stateOf(nas), home.alpha.stateOf(nas))).containsOnly("dead"));
     }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
-import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
 import io.meshd.daemon.lab.NetworkImpairment;
 import io.meshd.daemon.lab.Router;
+import io.meshd.testing.RealTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -59,7 +59,7 @@ class WarningsEndIT {
             default -> line.lose(33);
         }
         await(NOTICED, () -> assertThat(complaints(alpha)).isNotEmpty());
-        LabHost.pause(Duration.ofSeconds(10));
+        RealTime.pass(Duration.ofSeconds(10));
 
         line.end();
 

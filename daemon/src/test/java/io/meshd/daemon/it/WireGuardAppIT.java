@@ -69,7 +69,7 @@ class WireGuardAppIT {
         LabHost world = lab.host("world");
         world.start("dns.log", "dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--no-resolv", "--no-hosts",
                 "--user=root", "--pid-file=", "--local=/example/", "--host-record=www.example," + world.address());
-        laptop.asRoot(Page.ROOT.resolve("build/resolved.sh") + " $PWD " + world.address()).orThrow();
+        laptop.asRoot(Page.ROOT.resolve("build/fixtures/resolved.sh") + " $PWD " + world.address()).orThrow();
         hash = laptop
                 .type("ssh-keygen -q -t ed25519 -N '' -f key; head -c 1000000 /dev/urandom | tee file | sha256sum");
         for (LabHost host : List.of(world, printer, alpha.host(), beta.host(), laptop.host())) {

@@ -16,7 +16,7 @@ import java.util.List;
 
 /**
  * Turns a lab host into a Debian 13 server with the real Docker, Podman, ufw and firewalld, none of which runs yet. See
- * {@code build/trixie.sh}. The server ends with its lab.
+ * {@code build/fixtures/trixie.sh}. The server ends with its lab.
  *
  * <p>All later commands of the host run on the server, also those of a {@link MeshdHost}. Of this machine they see only
  * the host's home, the checkout and the JDK.
@@ -33,7 +33,7 @@ public final class DebianServer {
     /** Skips the test, with the reason, on a machine that cannot run a server. */
     public static DebianServer boot(LabHost host) {
         Path checkout = MeshdHost.launcher().toAbsolutePath().normalize().resolveSibling("");
-        String script = checkout.resolve("build/trixie.sh").toString();
+        String script = checkout.resolve("build/fixtures/trixie.sh").toString();
         Path folder = host.home().resolveSibling(host.name() + "-system");
         SystemCommands.Result possible = host.run(script, "check", folder.toString());
         assumeTrue(possible.status() == 0, possible::err);

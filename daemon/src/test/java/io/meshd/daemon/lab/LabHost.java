@@ -1,6 +1,7 @@
 package io.meshd.daemon.lab;
 
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.RealTime;
 import io.meshd.testing.TestPrograms;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -202,12 +203,6 @@ public final class LabHost {
         }
     }
 
-    /** Waits for this long. */
-    public static void pause(Duration time) {
-        long end = System.nanoTime() + time.toNanos();
-        await(time, () -> System.nanoTime() - end >= 0);
-    }
-
     /**
      * Waits for a condition, which it checks every 50 ms. Returns false if the condition did not become true in time.
      *
@@ -219,12 +214,7 @@ public final class LabHost {
             if (System.nanoTime() - end > 0) {
                 return false;
             }
-            try {
-                TimeUnit.MILLISECONDS.sleep(50);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                return false;
-            }
+            RealTime.pass(Duration.ofMillis(50));
         }
         return true;
     }

@@ -7,6 +7,7 @@ import io.meshd.control.Overview;
 import io.meshd.control.StatusReport;
 import io.meshd.operator.demo.NamespaceCall;
 import io.meshd.operator.demo.SystemCommands;
+import io.meshd.testing.RealTime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -112,7 +113,7 @@ public final class LargeOffice implements MeasuredOffice, AutoCloseable {
 
     @Override
     public void idle(Duration time) {
-        LabHost.pause(time);
+        RealTime.pass(time);
     }
 
     @Override
@@ -204,7 +205,7 @@ public final class LargeOffice implements MeasuredOffice, AutoCloseable {
             List<CompletableFuture<Attempt>> attempts = new ArrayList<>();
             for (T item : items) {
                 attempts.add(CompletableFuture.supplyAsync(() -> action.apply(item), threads));
-                LabHost.pause(interval);
+                RealTime.pass(interval);
             }
             return attempts.stream().map(CompletableFuture::join).toList();
         }

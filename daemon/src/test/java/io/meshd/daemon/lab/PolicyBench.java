@@ -6,6 +6,7 @@ import io.meshd.control.Json;
 import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
 import io.meshd.operator.demo.NamespaceCall;
+import io.meshd.testing.RealTime;
 import io.meshd.trust.Facts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -70,7 +71,7 @@ class PolicyBench {
                 alpha.meshd("policy", "apply", file.toString(), "--yes", "--overwrite").orThrow();
                 Waits.await(Duration.ofSeconds(10), () -> assertThat(PortScan.probe(beta.host(), address, "tcp/22"))
                         .isEqualTo(file.equals(open) ? PortScan.Seen.OPEN : PortScan.Seen.REFUSED));
-                LabHost.pause(Duration.ofSeconds(1));
+                RealTime.pass(Duration.ofSeconds(1));
                 gigabits[i][round] = Json
                         .parse(beta.host().run("iperf3", "-c", address, "-t", "3", "-J").orThrow().out()
                                 .getBytes(StandardCharsets.UTF_8))

@@ -16,7 +16,7 @@ public final class PublicLauncher {
         String folder = SystemCommands.run(List.of("sh", "-ec", """
                 cd "$(dirname "$0")"
                 copy=$(mktemp -d -t meshd-public.XXXXXX)
-                tar -c --format=posix --exclude='dist/meshd[-_]*' meshd packaging/launch.sh build/needs.sh \
+                tar -c --format=posix --exclude='dist/meshd[-_]*' meshd packaging/launch.sh build/lib/needs.sh \
                     daemon/target/dist | tar -x --no-same-owner -C "$copy"
                 chmod -R a+rX "$copy"
                 echo "$copy"

@@ -7,15 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An earlier version of meshd on a lab host, as {@code build/released.sh} builds it.
+ * An earlier version of meshd on a lab host, as {@code build/earlier-versions.sh} builds it.
  *
  * <p>{@link #meshd} runs its commands. {@link #host} uses the present version with the same files, as on a host
  * directly after an upgrade.
  */
 public final class ReleasedMeshd {
-    public static final String MISSING = "needs the earlier versions, which build/released.sh builds from the history";
+    public static final String MISSING = "needs the earlier versions, which build/earlier-versions.sh builds from the history";
 
-    /** The earlier versions. {@code build/released.sh} has the same list. */
+    /** The earlier versions. {@code build/earlier-versions.sh} has the same list. */
     public enum Version {
         /** Members follow one introducer, which admits and removes hosts. */
         FIRST("be90367"),

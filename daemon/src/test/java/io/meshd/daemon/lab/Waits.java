@@ -1,5 +1,6 @@
 package io.meshd.daemon.lab;
 
+import io.meshd.testing.RealTime;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -72,7 +73,7 @@ public final class Waits {
                                 failure.get().getMessage()),
                         failure.get());
             }
-            LabHost.pause(Duration.ofMillis(50));
+            RealTime.pass(Duration.ofMillis(50));
         }
     }
 

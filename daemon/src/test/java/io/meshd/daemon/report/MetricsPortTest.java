@@ -7,6 +7,7 @@ import io.meshd.control.ControlException;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.runtime.FreePort;
 import io.meshd.identity.HostPort;
+import io.meshd.testing.RealTime;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -74,7 +75,7 @@ final class MetricsPortTest {
             place = place(other);
             port.want(place);
             assertThat(log.warnings()).singleElement().asString().contains("metrics.listen", place.toString());
-            TimeUnit.MILLISECONDS.sleep(200);
+            RealTime.pass(Duration.ofMillis(200));
             assertThat(log.warnings()).as("the same fault is told once").hasSize(1);
         }
         awaitNoWarning();

@@ -17,6 +17,7 @@ import io.meshd.daemon.core.SystemdNotifier;
 import io.meshd.daemon.log.LogOutput;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
+import io.meshd.testing.RealTime;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -241,8 +242,8 @@ class DaemonTest {
         assertThat(first.report(new ControlRequest.StartNetwork("office")).path("ready").asText()).isNotEmpty();
         second.report("stop");
         while (isUp(second)) {
-            // The daemon begins to stop after it has answered.
-            TimeUnit.MILLISECONDS.sleep(1);
+            // The daemon begins to stop after it has answered. The next start must come before it has ended.
+            RealTime.pass(Duration.ofMillis(1));
         }
 
         assertThat(first.report(new ControlRequest.StartNetwork("office")).path("ready").asText()).isNotEmpty();
@@ -269,7 +270,7 @@ class DaemonTest {
             assertThat(alpha.inbox.size()).isLessThan(100_000);
         }
         Files.delete(alpha.trustFile(beta));
-        TimeUnit.SECONDS.sleep(1);
+        RealTime.pass(Duration.ofSeconds(1));
         goOn.complete(true);
 
         await(LIMIT, () -> assertThat(alpha.peers()).doesNotContain("beta"));

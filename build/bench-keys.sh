@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Time and memory that many trusted keys take, in trust files and in the configuration, for docs/performance.md: one
-# daemon in a network namespace, which none of the peers answers. Needs root. Usage: build/keys.sh [COUNT]...
+# daemon in a network namespace, which none of the peers answers. Needs root. Usage: build/bench-keys.sh [COUNT]...
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. build/needs.sh
+. build/lib/needs.sh
 needs ip=iproute2 ssh-keygen=openssh-client time=time
 [ $# -gt 0 ] || set -- 10 100 1000 8000
 meshd=$PWD/meshd
