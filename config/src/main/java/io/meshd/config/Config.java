@@ -14,7 +14,7 @@ import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.protocol.status.HostMode;
-import io.meshd.trust.DomainName;
+import io.meshd.trust.model.DomainName;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -16,7 +16,7 @@ import io.meshd.identity.SecretText;
 import io.meshd.identity.ServiceRules;
 import io.meshd.identity.TrafficOptions;
 import io.meshd.protocol.NetworkId;
-import io.meshd.trust.DomainName;
+import io.meshd.trust.model.DomainName;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;

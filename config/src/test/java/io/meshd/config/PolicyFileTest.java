@@ -8,7 +8,7 @@ import io.meshd.identity.Fault;
 import io.meshd.identity.FileText;
 import io.meshd.identity.Identity;
 import io.meshd.identity.Parsed;
-import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.model.DecisionRefused;
 import io.meshd.trust.policy.AccessChange;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;

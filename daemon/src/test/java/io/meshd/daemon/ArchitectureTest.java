@@ -39,7 +39,7 @@ final class ArchitectureTest {
     private static final String[] PURE = {"io.meshd.identity..", "io.meshd.protocol..", "io.meshd.tunnel..",
             "io.meshd.nat..", "io.meshd.discovery..", "io.meshd.trust..", "io.meshd.node", "io.meshd.node.forwarding",
             "io.meshd.node.guests", "io.meshd.node.decisions", "io.meshd.node.diagnosis", "io.meshd.node.dht",
-            "io.meshd.node.state",
+            "io.meshd.node.state", "io.meshd.node.core", "io.meshd.node.peers", "io.meshd.node.sessions",
             "io.meshd.stack"};
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
@@ -72,15 +72,16 @@ final class ArchitectureTest {
 
     @Test
     void packagesHaveNoCycles() {
-        check(slices().matching("io.meshd.daemon.(*)..").should().beFreeOfCycles());
-        check(slices().matching("io.meshd.operator.(**)").should().beFreeOfCycles());
-        check(slices().matching("io.meshd.control.(*)..").should().beFreeOfCycles());
+        check(slices().matching("io.meshd.(**)").should().beFreeOfCycles());
     }
 
     @Test
     void onlyTheRuntimeKnowsWhatChangesTheHost() {
-        check(noClasses().that().resideOutsideOfPackages("io.meshd.daemon.runtime", "io.meshd.daemon.host").should()
-                .dependOnClassesThat().resideInAPackage("io.meshd.daemon.host"));
+        check(noClasses().that()
+                .resideOutsideOfPackages("io.meshd.daemon.runtime", "io.meshd.daemon.host..",
+                        "io.meshd.daemon.userspace")
+                .should()
+                .dependOnClassesThat().resideInAnyPackage("io.meshd.daemon.host..", "io.meshd.daemon.userspace"));
     }
 
     @Test

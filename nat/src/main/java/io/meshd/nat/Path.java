@@ -164,7 +164,7 @@ final class Path {
         return endpoint instanceof Endpoint.Direct direct && direct.isByOnePort();
     }
 
-    /** Whether a try from another local port may help: see {@link SourcePorts}. */
+    /** Whether a try from another local port may help: see {@code SourcePorts}. */
     boolean isWorthOtherPort() {
         return endpoint instanceof Endpoint.Direct(InetSocketAddress at, int _) && isByMainPort() && !isHeardOnly()
                 && at.getAddress() instanceof Inet4Address

@@ -1,7 +1,7 @@
 package io.meshd.nat;
 
 /** Counts what {@link PathCounters} reports. All peers share one instance, on the thread that owns them. */
-final class PathCounts {
+public final class PathCounts {
     long probesSent;
     long probesWithheld;
     long probesAnswered;
@@ -11,14 +11,14 @@ final class PathCounts {
     long answersElsewhere;
     long candidatesRefused;
     long pathChanges;
-    long signalsSent;
-    long signalsPassed;
-    long signalsRefused;
-    long searches;
-    long searchesFound;
-    long searchesStopped;
-    long searchesRefused;
-    long searchFlows;
+    public long signalsSent;
+    public long signalsPassed;
+    public long signalsRefused;
+    public long searches;
+    public long searchesFound;
+    public long searchesStopped;
+    public long searchesRefused;
+    public long searchFlows;
 
     PathCounters snapshot() {
         return new PathCounters(probesSent, probesWithheld, probesAnswered, answersSent, answersWithheld,

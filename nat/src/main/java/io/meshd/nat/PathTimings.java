@@ -6,7 +6,7 @@ import io.meshd.protocol.TransportHeader;
  * The constants for probing and choosing paths, each with its reason. Counts are numbers of probes unless the name says
  * otherwise.
  */
-final class PathTimings {
+public final class PathTimings {
     private static final long MILLIS = 1_000_000L;
     private static final long SECONDS = 1_000 * MILLIS;
     static final long SECOND_NANOS = SECONDS;
@@ -172,12 +172,12 @@ final class PathTimings {
     private PathTimings() {}
 
     /** Returns the time since a past moment, or {@link Long#MAX_VALUE} if it never was ({@code Deadlines.NEVER}). */
-    static long since(long atNanos, long nowNanos) {
+    public static long since(long atNanos, long nowNanos) {
         return atNanos == Long.MAX_VALUE ? Long.MAX_VALUE : nowNanos - atNanos;
     }
 
     /** Returns {@code first} doubled {@code times} times, but at most {@code limit}. */
-    static long doubled(long first, int times, long limit) {
+    public static long doubled(long first, int times, long limit) {
         return times >= Long.numberOfLeadingZeros(first) - 1 ? limit : Math.min(limit, first << times);
     }
 }

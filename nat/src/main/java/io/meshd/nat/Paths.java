@@ -123,7 +123,7 @@ public final class Paths {
     }
 
     /** Asks some directly connected peers where they see this host, because the known address may be out of date. */
-    void askObservedEndpoint(long nowNanos) {
+    public void askObservedEndpoint(long nowNanos) {
         int asked = 0;
         for (PeerPaths paths : peers.values()) {
             asked += paths.askObservedEndpoint(nowNanos) ? 1 : 0;
@@ -174,7 +174,7 @@ public final class Paths {
         return agenda.nextDeadlineNanos();
     }
 
-    PathCounts tally() {
+    public PathCounts tally() {
         return tally;
     }
 

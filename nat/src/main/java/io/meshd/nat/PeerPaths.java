@@ -162,7 +162,7 @@ public final class PeerPaths extends DeadlineHeap.Member {
     }
 
     /** Whether packets of the host flow to the peer. */
-    boolean isFlowing(long nowNanos) {
+    public boolean isFlowing(long nowNanos) {
         return hasSession && monitor.isFlowing(nowNanos);
     }
 
@@ -361,14 +361,13 @@ public final class PeerPaths extends DeadlineHeap.Member {
      * Records that a third peer carried a signal between this node and the peer. If the peer is heard at a new address
      * shortly afterwards, the signal was the cause.
      */
-    void signaled(long nowNanos, @Nullable PublicKey by) {
+    public void signaled(long nowNanos, @Nullable PublicKey by) {
         signaler = by;
         signaledNanos = by == null ? Deadlines.NEVER : nowNanos;
     }
 
     /** Returns the third peer that last helped to find an endpoint; null if none did. */
-    @Nullable
-    PublicKey signalerOf(Endpoint endpoint) {
+    public @Nullable PublicKey signalerOf(Endpoint endpoint) {
         Path path = candidates.find(endpoint);
         return path == null ? null : path.signaler();
     }
@@ -430,7 +429,7 @@ public final class PeerPaths extends DeadlineHeap.Member {
     // Port searches.
 
     /** Returns the state that port searches for this peer keep for its paths. */
-    SearchSockets searchSockets() {
+    public SearchSockets searchSockets() {
         return searchSockets;
     }
 
@@ -445,32 +444,32 @@ public final class PeerPaths extends DeadlineHeap.Member {
     }
 
     /** Whether the peer was heard on an extra socket, so that the socket may be useful. */
-    boolean isHeardBy(int socket) {
+    public boolean isHeardBy(int socket) {
         return candidates.paths().stream().anyMatch(path -> SearchSockets.isBy(path, socket));
     }
 
     /** Whether a path through an extra socket works, and was heard recently enough to be the choice of an idle peer. */
-    boolean mayBePeersChoice(long nowNanos, int socket) {
+    public boolean mayBePeersChoice(long nowNanos, int socket) {
         return candidates.paths().stream().anyMatch(path -> SearchSockets.isBy(path, socket) && path.isUsable()
                 && PathTimings.since(path.heardNanos(), nowNanos) <= PathTimings.SESSION_NANOS);
     }
 
     /** Whether packets are sent through an extra socket, or have arrived there recently. */
-    boolean isInUse(long nowNanos, int socket) {
+    public boolean isInUse(long nowNanos, int socket) {
         return candidates.paths().stream().anyMatch(path -> SearchSockets.isBy(path, socket) && (path == choice.chosen()
-                || PathTimings.since(path.trafficNanos(), nowNanos) <= SearchSocketPool.IN_USE_NANOS));
+                || PathTimings.since(path.trafficNanos(), nowNanos) <= SearchSockets.IN_USE_NANOS));
     }
 
     /**
      * Returns the IPv4 addresses that do not answer this node's main port, but may answer another one; the best first.
      * Addresses that others reported count only if everybody can reach them.
      */
-    List<InetSocketAddress> unansweredAddresses() {
-        return candidates.unanswered(choice.chosen(), SourcePorts.ADDRESSES_MAX);
+    public List<InetSocketAddress> unansweredAddresses(int most) {
+        return candidates.unanswered(choice.chosen(), most);
     }
 
     /** Whether a direct path by this node's main port is in use and works. */
-    boolean usesMainPort() {
+    public boolean usesMainPort() {
         Path chosen = choice.chosen();
         return choice.hasWorkingDirectPath() && chosen != null && chosen.isByMainPort();
     }
@@ -488,7 +487,7 @@ public final class PeerPaths extends DeadlineHeap.Member {
     }
 
     /** Whether a direct path is in use and has proved that packets pass in both directions. */
-    boolean hasWorkingDirectPath() {
+    public boolean hasWorkingDirectPath() {
         return choice.hasWorkingDirectPath();
     }
 

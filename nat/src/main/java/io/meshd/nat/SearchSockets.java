@@ -8,7 +8,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Tells the paths of a peer which extra sockets belong to its port searches, and which third peer helped. */
-final class SearchSockets {
+public final class SearchSockets {
+    /** A peer that uses a path sends something within this time. */
+    static final long IN_USE_NANOS = 5_000_000_000L;
     private final Set<Integer> sockets = new HashSet<>();
     /**
      * After a search, its third peer still counts as helper for this time. Two ports may be hit at once, and packets
@@ -20,17 +22,17 @@ final class SearchSockets {
     private long untilNanos = Deadlines.NEVER;
 
     /** A port search for the peer begins. A path that it finds counts as found with the help of {@code third}. */
-    void begin(@Nullable PublicKey third) {
+    public void begin(@Nullable PublicKey third) {
         helper = third;
         untilNanos = Deadlines.NEVER;
     }
 
-    void end(long nowNanos) {
+    public void end(long nowNanos) {
         untilNanos = nowNanos + AFTERWARDS_NANOS;
     }
 
     /** Packets of the peer may arrive at this extra socket. */
-    void opened(int socket) {
+    public void opened(int socket) {
         sockets.add(socket);
     }
 

@@ -11,7 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells {@link Signalling} about the node's other parts. Called on the owner thread; answers describe the present
+ * Tells {@code Signalling} about the node's other parts. Called on the owner thread; answers describe the present
  * state.
  */
 public interface SignallingContext {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Simulates two nodes and the links between them, in virtual time that begins below zero. The seed makes runs
  * repeatable.
  */
-final class TwoNodes {
+public final class TwoNodes {
     static final long MILLIS = 1_000_000L;
     static final long SECONDS = 1_000 * MILLIS;
     static final long MINUTES = 60 * SECONDS;
@@ -55,14 +55,14 @@ final class TwoNodes {
         this.b = new Node("b", key(2), key(1));
     }
 
-    static PublicKey key(int number) {
+    public static PublicKey key(int number) {
         byte[] encoded = new byte[PublicKey.BYTES];
         encoded[0] = (byte) number;
         encoded[1] = (byte) (number >> 8);
         return PublicKey.of(encoded);
     }
 
-    static Endpoint.Direct direct(String address) {
+    public static Endpoint.Direct direct(String address) {
         try {
             return new Endpoint.Direct(new InetSocketAddress(InetAddress.getByName(address), 51821));
         } catch (UnknownHostException e) {

@@ -14,16 +14,16 @@ public final class Counters {
     public final LongAdder bytesSent = new LongAdder();
     public final LongAdder bytesReceived = new LongAdder();
     public final LongAdder routeMisses = new LongAdder();
-    final LongAdder sessionFailures = new LongAdder();
-    final LongAdder fallbackTransitions = new LongAdder();
-    final LongAdder upgradeTransitions = new LongAdder();
+    public final LongAdder sessionFailures = new LongAdder();
+    public final LongAdder fallbackTransitions = new LongAdder();
+    public final LongAdder upgradeTransitions = new LongAdder();
     public final LongAdder relayUsage = new LongAdder();
     public final LongAdder packetsRepeated = new LongAdder();
     public final LongAdder relayedForOthers = new LongAdder();
     final LongAdder rejectedHandshakes = new LongAdder();
     public final LongAdder claimsNotTrusted = new LongAdder();
     public final LongAdder claimsWrongNetwork = new LongAdder();
-    final LongAdder claimsWrongPrefix = new LongAdder();
+    public final LongAdder claimsWrongPrefix = new LongAdder();
     private final LongAdder[] drops = new LongAdder[DropReason.values().length];
 
     public Counters() {
@@ -42,7 +42,7 @@ public final class Counters {
     }
 
     /** Counts an input that the tunnel refused. */
-    void refused(DropReason reason) {
+    public void refused(DropReason reason) {
         dropped(reason);
         if (reason == DropReason.UNAUTHORIZED_PEER) {
             rejectedHandshakes.increment();

@@ -47,7 +47,7 @@ public record NeighbourView(PeerGrant grant, MemberState state, @Nullable Member
 
     /** The networks that it claims and this host does not grant, without default routes. */
     public List<Prefix> ungranted() {
-        return record == null ? List.of() : RoutePlan.ungranted(grant, record);
+        return record == null ? List.of() : grant.ungranted(record);
     }
 
     /** Whether it answers at an address in this network. If that is its LAN, this host is there too. */

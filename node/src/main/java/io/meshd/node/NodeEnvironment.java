@@ -54,7 +54,7 @@ public interface NodeEnvironment {
 
     /**
      * Opens a TCP connection that carries datagrams to and from a relay. The host must report the result by
-     * {@link MeshNode#streamOpened} or {@link MeshNode#streamFailed}.
+     * {@code MeshNode.streamOpened} or {@code MeshNode.streamFailed}.
      */
     void openStream(PublicKey relay, HostPort place);
 
@@ -91,7 +91,7 @@ public interface NodeEnvironment {
 
     /**
      * Reports a guest's request to enrol a newcomer, whose signature is valid. The host decides whether to admit the
-     * newcomer and answers by {@link MeshNode#answer}. The same request may come several times.
+     * newcomer and answers by {@code MeshNode.answer}. The same request may come several times.
      */
     void joining(PublicKey guest, Frame.Join join);
 
@@ -118,7 +118,7 @@ public interface NodeEnvironment {
 
     /**
      * Reports that the kernel carries packets of a peer whose path has failed or is in doubt, or that the peer sends
-     * its packets to this node again: see {@link MeshNode#offloadable}.
+     * its packets to this node again: see {@code MeshNode.offloadable}.
      */
     default void offloadDoubted() {}
 
@@ -128,10 +128,10 @@ public interface NodeEnvironment {
      */
     void failed(InputFault fault);
 
-    /** Gives the host a frame of a peer; see {@link MeshNode#tell}. */
+    /** Gives the host a frame of a peer; see {@code MeshNode.tell}. */
     default void received(PublicKey peer, Frame.ForHost frame) {}
 
-    /** Reports a connection that waits for a peer that is off. The host wakes it, or calls {@link MeshNode#notWoken}. */
+    /** Reports a connection that waits for a peer that is off. The host wakes it, or calls {@code MeshNode.notWoken}. */
     default void called(Frame.WakeAsked connection) {}
 
     /** Reports an event that may interest an operator. */

@@ -13,7 +13,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All settings that the operator makes for a node. {@link MeshNode#apply} replaces them while the node runs.
+ * All settings that the operator makes for a node. {@code MeshNode.apply} replaces them while the node runs.
  *
  * @param settings      the settings of the node itself
  * @param grants        its peers

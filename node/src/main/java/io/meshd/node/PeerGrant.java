@@ -1,10 +1,12 @@
 package io.meshd.node;
 
 import io.meshd.identity.Prefix;
+import io.meshd.identity.PrefixMapping;
 import io.meshd.identity.PresharedKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrafficOptions;
 import io.meshd.identity.TunnelKey;
+import io.meshd.protocol.NodeRecord;
 import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -53,5 +55,16 @@ public record PeerGrant(String name, @Nullable PublicKey key, TunnelKey tunnelKe
     /** Returns whether the peer is a stock WireGuard device: no frames, no membership, plain roaming. */
     public boolean isStock() {
         return key == null;
+    }
+
+    /**
+     * Returns the prefixes that a record claims beyond this grant. A default route does not count: most peers of an exit
+     * node do not use it.
+     */
+    public List<Prefix> ungranted(NodeRecord record) {
+        List<Prefix> granted = prefixes.stream()
+                .map(prefix -> PrefixMapping.there(prefix, traffic.mappings())).toList();
+        return record.prefixes().stream().filter(prefix -> !prefix.isDefaultRoute() && !granted.contains(prefix))
+                .toList();
     }
 }

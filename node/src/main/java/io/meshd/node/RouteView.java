@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record RouteView(Prefix prefix, String peer, TunnelKey owner, boolean active, @Nullable RouteProblem reason,
         boolean wakes) {
     /** Returns this route as inactive for the given reason. */
-    RouteView inactive(RouteProblem why) {
+    public RouteView inactive(RouteProblem why) {
         return new RouteView(prefix, peer, owner, false, why, wakes);
     }
 

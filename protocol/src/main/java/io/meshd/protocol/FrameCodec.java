@@ -4,7 +4,6 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.services.HostFrameCodec;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;

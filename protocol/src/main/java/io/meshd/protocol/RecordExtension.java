@@ -3,8 +3,6 @@ package io.meshd.protocol;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
-import io.meshd.protocol.services.Advertisement;
-import io.meshd.protocol.services.WakeTarget;
 import io.meshd.protocol.status.Platform;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -32,13 +30,13 @@ public final class RecordExtension {
     /** Three numbers of two bytes, and a time of four. From 0.4.0 on, the byte of a {@link Platform} follows. */
     private static final int RELEASE = 4;
     private static final int RELEASE_BYTES = 10;
-    /** See {@link WakeTarget}. */
+    /** See {@code WakeTarget}. */
     public static final int WAKE = 5;
-    /** See {@link AdvertisedSites}. */
+    /** See {@code AdvertisedSites}. */
     public static final int SITES = 6;
-    /** See {@link Advertisement#addresses}. */
+    /** See {@code Advertisement.addresses}. */
     public static final int ADDRESSES = 7;
-    /** See {@link AdvertisedSites}. */
+    /** See {@code AdvertisedSites}. */
     public static final int FAILING_SITES = 8;
     private static final int FIELD_BYTES_MAX = 255;
 

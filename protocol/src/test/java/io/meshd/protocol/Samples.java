@@ -7,7 +7,6 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
-import io.meshd.protocol.services.Health;
 import io.meshd.protocol.status.WarningCode;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

@@ -7,6 +7,8 @@ import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.model.DecisionRefused;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.PolicyWords;

@@ -10,6 +10,8 @@ import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustLine;
 import io.meshd.identity.TunnelKey;
+import io.meshd.trust.model.TakenNames;
+import io.meshd.trust.model.TrustText;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;

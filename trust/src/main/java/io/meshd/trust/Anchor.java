@@ -2,6 +2,7 @@ package io.meshd.trust;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.trust.log.Founders;
+import io.meshd.trust.model.TrustText;
 import org.jspecify.annotations.Nullable;
 
 /** The operator trusts {@code key} as an administrator, which has named this log as its own. */

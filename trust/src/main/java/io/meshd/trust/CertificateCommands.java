@@ -11,6 +11,7 @@ import io.meshd.trust.certificates.MeshRoot;
 import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.model.DecisionRefused;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.RootChoice;
 import io.meshd.trust.replay.Roster;

@@ -5,6 +5,8 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.model.DecisionRefused;
+import io.meshd.trust.model.Facts;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.replay.LoggedMesh;

@@ -7,6 +7,8 @@ import io.meshd.identity.TrafficOptions;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.trust.model.DecisionRefused;
+import io.meshd.trust.model.TakenNames;
 import io.meshd.trust.policy.OwnLimit;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;

@@ -5,6 +5,8 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.trust.log.Change;
+import io.meshd.trust.model.DecisionRefused;
+import io.meshd.trust.model.Facts;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Roster;

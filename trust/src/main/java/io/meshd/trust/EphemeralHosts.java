@@ -10,6 +10,8 @@ import io.meshd.trust.ephemeral.TicketExchange;
 import io.meshd.trust.ephemeral.Tickets;
 import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
+import io.meshd.trust.model.DecisionRefused;
+import io.meshd.trust.model.Facts;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.replay.Fleet;
 import io.meshd.trust.replay.LoggedMesh;

@@ -10,6 +10,8 @@ import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrafficOptions;
 import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.Warning;
+import io.meshd.trust.model.Facts;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.OwnLimit;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;

@@ -4,6 +4,8 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.model.DecisionRefused;
+import io.meshd.trust.model.Facts;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Replay;

@@ -8,6 +8,8 @@ import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.Founders;
+import io.meshd.trust.model.DecisionRefused;
+import io.meshd.trust.model.Facts;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.policy.Subject;

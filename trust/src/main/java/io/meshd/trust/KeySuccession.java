@@ -4,6 +4,7 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
+import io.meshd.trust.model.Facts;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

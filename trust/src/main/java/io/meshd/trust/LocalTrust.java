@@ -3,6 +3,8 @@ package io.meshd.trust;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
+import io.meshd.trust.model.Facts;
+import io.meshd.trust.model.TakenNames;
 import io.meshd.trust.policy.Statement;
 import java.io.IOException;
 import java.time.Instant;

@@ -3,6 +3,7 @@ package io.meshd.trust;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.trust.log.Founders;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Roster;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.meshd.trust;
 
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
-import io.meshd.trust.earlier.EarlierVersions;
 import io.meshd.trust.log.Founders;
+import io.meshd.trust.model.DecisionRefused;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.PolicyReplay;

@@ -6,6 +6,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.ServiceRules;
 import io.meshd.identity.TrustEntry;
+import io.meshd.trust.model.Facts;
 import io.meshd.trust.replay.Roster;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -5,6 +5,8 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Capability;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.model.DecisionRefused;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;

@@ -4,6 +4,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.DecisionSummary;
 import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;
 import io.meshd.trust.policy.Statement;

@@ -5,6 +5,7 @@ import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.Founders;
 import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.model.DecisionRefused;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.preview.AccessDifference;
 import io.meshd.trust.preview.DecisionList;

@@ -6,6 +6,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.identity.ServiceRules;
 import io.meshd.identity.Trust;
 import io.meshd.protocol.Capability;
+import io.meshd.trust.model.Facts;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

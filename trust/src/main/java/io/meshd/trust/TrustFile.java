@@ -7,6 +7,8 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
 import io.meshd.trust.log.Founders;
+import io.meshd.trust.model.Facts;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.OwnLimit;
 import io.meshd.trust.policy.Statement;
 import java.time.Instant;

@@ -4,6 +4,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TunnelKey;
+import io.meshd.trust.model.Facts;
 import io.meshd.trust.policy.AccessExceptions;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.replay.DhtChoice;

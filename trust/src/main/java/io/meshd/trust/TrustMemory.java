@@ -13,6 +13,8 @@ import io.meshd.trust.log.Founders;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.log.SignedDecision;
 import io.meshd.trust.log.SignedLog;
+import io.meshd.trust.model.Facts;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.OwnLimit;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.replay.LoggedMesh;

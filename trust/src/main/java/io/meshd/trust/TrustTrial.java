@@ -3,7 +3,7 @@ package io.meshd.trust;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.invitation.RecoveryLine;
-import io.meshd.trust.preview.HostAccess;
+import io.meshd.trust.model.DecisionRefused;
 import io.meshd.trust.replay.LoggedMesh;
 import java.io.IOException;
 import java.time.Instant;

@@ -5,6 +5,7 @@ import io.meshd.protocol.Warning;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.DecisionSummary;
 import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Replay;

@@ -2,6 +2,7 @@
  * Decides whom this host trusts, without input or output. Read the packages in this order:
  *
  * <ol>
+ * <li>{@code model}: the values that the others share.
  * <li>{@code log}: the decisions that administrators sign, and members pass on.
  * <li>{@code policy}: groups, rules and names, and what they allow.
  * <li>{@code replay}: the hosts and the policy that follow from a log. They are the same on each host.

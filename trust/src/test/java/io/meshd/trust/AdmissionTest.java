@@ -10,6 +10,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.testing.TestSeeds;
+import io.meshd.trust.model.TakenNames;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -248,7 +248,7 @@ public final class Inbox {
         return turn == null ? null : new Work(turn.task(), turn.source(), turn.size());
     }
 
-    private void collect(io.meshd.node.MeshNode node, long nowNanos) {
+    private void collect(io.meshd.node.core.MeshNode node, long nowNanos) {
         collecting = false;
         node.collect(nowNanos);
     }

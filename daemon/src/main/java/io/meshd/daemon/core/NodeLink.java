@@ -2,12 +2,12 @@ package io.meshd.daemon.core;
 
 import io.meshd.control.ControlException;
 import io.meshd.identity.PublicKey;
-import io.meshd.node.MeshNode;
+import io.meshd.node.HostState;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.NodePlan;
 import io.meshd.node.PeerGrant;
+import io.meshd.node.core.MeshNode;
 import io.meshd.node.state.Admissions;
-import io.meshd.node.state.HostState;
 import io.meshd.node.state.NodeState;
 import io.meshd.node.state.SharedDecisions;
 import io.meshd.protocol.Capability;

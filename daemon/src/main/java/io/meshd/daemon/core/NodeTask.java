@@ -1,6 +1,6 @@
 package io.meshd.daemon.core;
 
-import io.meshd.node.MeshNode;
+import io.meshd.node.core.MeshNode;
 
 /** A task for the node thread. */
 @FunctionalInterface

@@ -1,7 +1,7 @@
 package io.meshd.daemon.core;
 
 import io.meshd.netio.BootClock;
-import io.meshd.node.MeshNode;
+import io.meshd.node.core.MeshNode;
 import io.meshd.node.forwarding.DataPlane;
 import io.meshd.protocol.time.Deadlines;
 import java.util.concurrent.TimeUnit;

@@ -1,19 +1,16 @@
 package io.meshd.daemon.host;
 
 import io.meshd.control.StatusReport;
-import io.meshd.daemon.core.DaemonContext;
 import io.meshd.daemon.core.Overlay;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.host.kernel.KernelOffload;
 import io.meshd.daemon.packets.NodeSockets;
 import io.meshd.daemon.packets.PacketDevice;
 import io.meshd.daemon.proxy.ConfiguredPorts;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
-import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.node.RouteView;
-import io.meshd.operator.cli.common.CommandException;
-import io.meshd.protocol.status.HostMode;
 import io.meshd.protocol.status.RouteProblem;
 import io.meshd.tunnel.PacketCiphers;
 import java.io.IOException;
@@ -25,7 +22,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One {@link HostMode} in a running daemon: its packets, and all that it changes on the host, such as addresses, routes,
+ * One {@code HostMode} in a running daemon: its packets, and all that it changes on the host, such as addresses, routes,
  * firewall and names. The defaults are those of a daemon that changes nothing.
  */
 public interface HostSetup extends Part, PacketDevice {
@@ -36,19 +33,6 @@ public interface HostSetup extends Part, PacketDevice {
     /** The rest of the daemon. {@code hasDecisions} says whether this host has all decisions that a peer has. */
     record Surroundings(Supplier<Snapshot> snapshot, NodeSockets sockets, NetworkWatch watch, KernelOffload offload,
             PacketCiphers ciphers, BooleanSupplier hasDecisions) {}
-
-    static HostSetup open(DaemonContext context, Snapshot first, NetworkTables tables)
-            throws CommandException, IOException {
-        HostMode mode = first.config().tun().mode();
-        if (!mode.hasInterface()) {
-            LinuxHost.endExit(context);
-        }
-        return switch (mode) {
-            case TUN -> LinuxHost.open(context, first, tables);
-            case USERSPACE -> new UserspaceHost(context);
-            case NONE -> NONE;
-        };
-    }
 
     /** Creates the parts of this mode, such as names and the gateway. Called once. */
     default void addParts(Surroundings around, Consumer<Part> parts) throws IOException {}

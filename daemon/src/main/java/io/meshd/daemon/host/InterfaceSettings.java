@@ -3,6 +3,8 @@ package io.meshd.daemon.host;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.host.kernel.KernelOffload;
+import io.meshd.daemon.host.routes.RouteKeeper;
 import io.meshd.daemon.packets.MeshInterface;
 import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;

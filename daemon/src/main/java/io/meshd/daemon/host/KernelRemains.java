@@ -3,6 +3,13 @@ package io.meshd.daemon.host;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.PidFile;
 import io.meshd.daemon.core.StateFiles;
+import io.meshd.daemon.host.dns.DevicePort;
+import io.meshd.daemon.host.dns.NamePort;
+import io.meshd.daemon.host.gateway.GatewayChanges;
+import io.meshd.daemon.host.kernel.KernelFilter;
+import io.meshd.daemon.host.kernel.KernelPath;
+import io.meshd.daemon.host.routes.RouteKeeper;
+import io.meshd.daemon.host.routes.UnderlayRoutes;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.NativeAccess;
 import io.meshd.netio.host.Firewall;
@@ -12,9 +19,7 @@ import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -26,14 +31,6 @@ import java.util.Set;
  */
 public final class KernelRemains {
     private KernelRemains() {}
-
-    /**
-     * The alias of the interface, which tells whose it is. A daemon in a container may have a home with the same path,
-     * but not the same directory.
-     */
-    static String alias(Home home) throws IOException {
-        return "meshd " + Files.readAttributes(home.run(), BasicFileAttributes.class).fileKey();
-    }
 
     /**
      * Removes the remains of all networks, unless a daemon of this home runs.
@@ -92,7 +89,7 @@ public final class KernelRemains {
             names.add("the forwarding to claimed networks");
         }
         try {
-            List<String> removed = KernelWireGuard.removeOwned(alias(home));
+            List<String> removed = KernelWireGuard.removeOwned(KernelPath.alias(home));
             removed.forEach(KernelFilter::remove);
             names.addAll(removed);
         } catch (NoSuchFileException _) {

@@ -8,6 +8,11 @@ import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Overlay;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.host.dns.MeshNames;
+import io.meshd.daemon.host.dns.MeshZones;
+import io.meshd.daemon.host.dns.PeerQueries;
+import io.meshd.daemon.host.gateway.GatewayKeeper;
+import io.meshd.daemon.host.routes.RouteKeeper;
 import io.meshd.daemon.packets.InterfaceWriter;
 import io.meshd.daemon.packets.MeshInterface;
 import io.meshd.daemon.packets.SharedPort;
@@ -68,7 +73,7 @@ public final class LinuxHost implements HostSetup {
         this.keeper = keeper;
     }
 
-    static HostSetup open(DaemonContext context, Snapshot snapshot, NetworkTables tables)
+    public static HostSetup open(DaemonContext context, Snapshot snapshot, NetworkTables tables)
             throws CommandException, IOException {
         Config config = snapshot.config();
         if (!(tables instanceof Netlink netlink)) {
@@ -92,7 +97,7 @@ public final class LinuxHost implements HostSetup {
     }
 
     /** Without an interface, this host can have no exit node any more. */
-    static void endExit(DaemonContext context) {
+    public static void endExit(DaemonContext context) {
         try {
             if (context.state().hadExits()) {
                 boolean _ = InternetAccess.open();

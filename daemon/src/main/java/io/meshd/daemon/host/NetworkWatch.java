@@ -6,6 +6,10 @@ import io.meshd.daemon.core.HostNetworks;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.RestartingLoop;
 import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.host.routes.ClaimedNetworks;
+import io.meshd.daemon.host.routes.HostRouteTable;
+import io.meshd.daemon.host.routes.KernelRouteLookup;
+import io.meshd.daemon.host.routes.RouteKeeper;
 import io.meshd.daemon.lan.LanSocket;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
@@ -19,8 +23,8 @@ import io.meshd.netio.netlink.LocalAddress;
 import io.meshd.netio.netlink.NetworkEvent;
 import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.netio.netlink.Route;
+import io.meshd.node.HostRoutes;
 import io.meshd.node.RouteView;
-import io.meshd.node.forwarding.HostRoutes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -351,7 +355,7 @@ public final class NetworkWatch implements Part {
         }
         try {
             Route chosen = tables.routeTo(KernelRouteLookup.inside(prefix).toInetAddress());
-            return chosen == null || chosen.interfaceIndex() == index || chosen.metric() == KernelPath.METRIC
+            return chosen == null || chosen.interfaceIndex() == index || chosen.metric() == RouteKeeper.KERNEL_METRIC
                     || chosen.length() > prefix.length();
         } catch (IOException _) {
             return false;

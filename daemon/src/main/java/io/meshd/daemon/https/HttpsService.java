@@ -20,7 +20,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.ServiceRules;
 import io.meshd.netio.host.ListeningSocket;
-import io.meshd.node.MeshNode;
+import io.meshd.node.core.MeshNode;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.services.AdvertisedSites;
 import io.meshd.protocol.status.WarningCode;

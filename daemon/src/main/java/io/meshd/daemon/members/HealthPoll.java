@@ -1,7 +1,7 @@
 package io.meshd.daemon.members;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.services.Health;
+import io.meshd.protocol.Health;
 import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
 import java.util.HashMap;

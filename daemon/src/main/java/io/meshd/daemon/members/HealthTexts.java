@@ -2,7 +2,7 @@ package io.meshd.daemon.members;
 
 import io.meshd.control.members.MembersReport;
 import io.meshd.operator.cli.common.Texts;
-import io.meshd.protocol.services.Health;
+import io.meshd.protocol.Health;
 import io.meshd.protocol.status.WarningCode;
 import java.util.ArrayList;
 import java.util.EnumSet;

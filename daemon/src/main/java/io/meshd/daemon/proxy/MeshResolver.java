@@ -14,7 +14,7 @@ import io.meshd.netio.dns.AddressQuery;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.dns.Upstreams;
-import io.meshd.trust.DomainName;
+import io.meshd.trust.model.DomainName;
 import io.meshd.trust.policy.Parties;
 import java.io.IOException;
 import java.io.InterruptedIOException;

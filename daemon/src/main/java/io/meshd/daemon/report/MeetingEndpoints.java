@@ -5,7 +5,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.nat.CandidateKind;
 import io.meshd.nat.observed.OwnEndpoint;
 import io.meshd.nat.observed.OwnEndpoints;
-import io.meshd.node.MeshNode;
+import io.meshd.node.core.MeshNode;
 import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.Meeting;
 import java.net.Inet4Address;

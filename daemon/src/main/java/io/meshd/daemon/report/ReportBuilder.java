@@ -15,7 +15,7 @@ import io.meshd.nat.lan.LanCounters;
 import io.meshd.node.Counters;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.RouteView;
-import io.meshd.node.StunCounters;
+import io.meshd.node.core.StunCounters;
 import io.meshd.node.diagnosis.Verdict;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;

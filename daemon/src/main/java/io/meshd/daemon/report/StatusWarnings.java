@@ -2,8 +2,8 @@ package io.meshd.daemon.report;
 
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.Prefix;
-import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
+import io.meshd.node.core.MeshNode;
 import io.meshd.protocol.Warning;
 import io.meshd.trust.policy.AccessPlan;
 import io.meshd.trust.policy.Party;

@@ -23,10 +23,12 @@ import io.meshd.daemon.log.Logging;
 import io.meshd.daemon.packets.MovableUdpPort;
 import io.meshd.daemon.packets.NodeSockets;
 import io.meshd.daemon.packets.SharedPort;
+import io.meshd.daemon.userspace.UserspaceHost;
 import io.meshd.netio.BootClock;
 import io.meshd.netio.EventLoops;
 import io.meshd.netio.netlink.NetworkTables;
 import io.meshd.operator.cli.common.CommandException;
+import io.meshd.protocol.status.HostMode;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.BindException;
@@ -139,14 +141,26 @@ final class Daemon {
         cleanup.add(netlink::close);
         // With an exit node, even a start that fails must not leave the way beside it open.
         boolean isExitFirst = !snapshot.exits().equals(ExitGrants.NONE);
-        HostSetup host = isExitFirst ? HostSetup.open(context, snapshot, netlink) : HostSetup.NONE;
+        HostSetup host = isExitFirst ? openHost(snapshot, netlink) : HostSetup.NONE;
         SharedPort port = shared == null ? openPort(config) : shared;
         if (!isExitFirst) {
-            host = HostSetup.open(context, snapshot, netlink);
+            host = openHost(snapshot, netlink);
         }
         RunningDaemon made = new RunningDaemon(context, snapshot, port, netlink, host);
         made.start();
         return made;
+    }
+
+    private HostSetup openHost(Snapshot first, NetworkTables tables) throws CommandException, IOException {
+        HostMode mode = first.config().tun().mode();
+        if (!mode.hasInterface()) {
+            LinuxHost.endExit(context);
+        }
+        return switch (mode) {
+            case TUN -> LinuxHost.open(context, first, tables);
+            case USERSPACE -> new UserspaceHost(context);
+            case NONE -> HostSetup.NONE;
+        };
     }
 
     private SharedPort openPort(Config config) throws CommandException, IOException {

@@ -8,8 +8,8 @@ import io.meshd.daemon.core.PeerLookup;
 import io.meshd.daemon.report.HistoryKeeper;
 import io.meshd.nat.mapping.Gateway;
 import io.meshd.netio.netlink.HostAddress;
-import io.meshd.node.MeshNode;
 import io.meshd.node.NeighbourView;
+import io.meshd.node.core.MeshNode;
 import java.util.List;
 
 /** Records the paths and the uplink for {@code meshd history}. */

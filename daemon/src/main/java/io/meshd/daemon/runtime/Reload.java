@@ -10,7 +10,7 @@ import io.meshd.control.ReloadReport;
 import io.meshd.daemon.core.ConfigurationSources;
 import io.meshd.daemon.core.DaemonContext;
 import io.meshd.daemon.core.Snapshot;
-import io.meshd.daemon.host.KernelOffload;
+import io.meshd.daemon.host.kernel.KernelOffload;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.PresharedKey;

@@ -1,7 +1,5 @@
 package io.meshd.daemon.runtime;
 
-import org.jspecify.annotations.Nullable;
-import io.meshd.protocol.status.WarningCode;
 import io.meshd.control.ControlException;
 import io.meshd.daemon.core.CleanupStack;
 import io.meshd.daemon.core.DaemonContext;
@@ -16,12 +14,14 @@ import io.meshd.daemon.report.ReportBuilder;
 import io.meshd.discovery.KnownPeer;
 import io.meshd.netio.BootClock;
 import io.meshd.netio.PromptThreads;
-import io.meshd.node.MeshNode;
 import io.meshd.node.RouteView;
+import io.meshd.node.core.MeshNode;
+import io.meshd.protocol.status.WarningCode;
 import io.meshd.protocol.time.Deadlines;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the node with its thread and the reader threads, and replaces it if it fails. */
 final class RunningNode implements Part, NodeThread.NodeReplacement {

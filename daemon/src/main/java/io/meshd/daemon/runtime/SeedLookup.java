@@ -4,7 +4,7 @@ import io.meshd.daemon.core.Inbox;
 import io.meshd.daemon.core.NodeTask;
 import io.meshd.daemon.core.Part;
 import io.meshd.netio.dns.HostResolver;
-import io.meshd.node.MeshNode;
+import io.meshd.node.core.MeshNode;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package io.meshd.daemon.trust;
 
 import io.meshd.identity.HostPort;
-import io.meshd.nat.RecentFlows;
 import io.meshd.nat.dht.DhtClient;
 import io.meshd.nat.dht.Krpc;
 import io.meshd.nat.rendezvous.InvitationCaller;
+import io.meshd.nat.search.RecentFlows;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.host.OwnMark;
 import io.meshd.operator.cli.common.JoinAnswer;

@@ -7,7 +7,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.services.AdvertisedSites;
 import io.meshd.protocol.services.Advertisement;
-import io.meshd.trust.TrustText;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Ports;

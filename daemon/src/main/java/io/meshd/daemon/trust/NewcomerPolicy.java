@@ -10,7 +10,7 @@ import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.status.WarningCode;
-import io.meshd.trust.TakenNames;
+import io.meshd.trust.model.TakenNames;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;

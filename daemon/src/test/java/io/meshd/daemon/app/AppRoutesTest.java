@@ -13,7 +13,7 @@ import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.services.Advertisement;
-import io.meshd.trust.Facts;
+import io.meshd.trust.model.Facts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;

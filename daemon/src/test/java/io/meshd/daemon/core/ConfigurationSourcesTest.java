@@ -7,7 +7,7 @@ import io.meshd.config.KnownPeers;
 import io.meshd.config.Overrides;
 import io.meshd.config.Revocations;
 import io.meshd.config.files.Home;
-import io.meshd.daemon.host.MeshZones;
+import io.meshd.daemon.host.dns.MeshZones;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.identity.PublicKey;

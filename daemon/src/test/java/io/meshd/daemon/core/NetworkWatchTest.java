@@ -8,7 +8,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.nat.lan.LanLink;
 import io.meshd.nat.mapping.Gateway;
 import io.meshd.netio.netlink.Netlink;
-import io.meshd.node.forwarding.HostRoutes;
+import io.meshd.node.HostRoutes;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Set;

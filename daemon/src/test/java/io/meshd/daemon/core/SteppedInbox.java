@@ -1,8 +1,8 @@
 package io.meshd.daemon.core;
 
+import io.meshd.node.core.MeshNode;
 import io.meshd.protocol.time.Deadlines;
 import java.util.function.LongSupplier;
-import io.meshd.node.MeshNode;
 import org.jspecify.annotations.Nullable;
 
 /** Takes the tasks of a real {@link Inbox} one by one in virtual time, as {@link NodeThread} does. */

@@ -93,7 +93,8 @@ class MeshNamesIT {
     }
 
     private void startResolved() {
-        run(ROOT.resolve("build/fixtures/resolved.sh").toString(), alpha.host().home().toString(), world.address()).orThrow();
+        run(ROOT.resolve("build/fixtures/resolved.sh").toString(), alpha.host().home().toString(), world.address())
+                .orThrow();
     }
 
     private void up() {

@@ -18,7 +18,7 @@ import io.meshd.daemon.lab.StockWireGuard;
 import io.meshd.daemon.office.OfficeHosts;
 import io.meshd.daemon.office.OfficeModel;
 import io.meshd.operator.demo.SystemCommands;
-import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.model.DecisionRefused;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;

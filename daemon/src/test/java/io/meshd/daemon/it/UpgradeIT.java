@@ -78,10 +78,13 @@ class UpgradeIT {
         try {
             upgrade(List.of(order.split(" ", -1)), new Random(SEED + order.hashCode() + from.commit().hashCode()));
         } catch (AssertionError | IllegalStateException e) {
-            throw new AssertionError("""
-                    The upgrade of %s in the order %s failed. To repeat it, run:
-                    sudo build/earlier-versions.sh -Dmeshd.upgrade.from=%1$s -Dmeshd.upgrade.seed=%d -Dmeshd.upgrade.orders=%s
-                    %s""".formatted(from.commit(), order, SEED, ORDERS, e.getMessage()), e);
+            throw new AssertionError(
+                    """
+                            The upgrade of %s in the order %s failed. To repeat it, run:
+                            sudo build/earlier-versions.sh -Dmeshd.upgrade.from=%1$s -Dmeshd.upgrade.seed=%d -Dmeshd.upgrade.orders=%s
+                            %s"""
+                            .formatted(from.commit(), order, SEED, ORDERS, e.getMessage()),
+                    e);
         }
     }
 

@@ -7,7 +7,7 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
 import io.meshd.operator.demo.NamespaceCall;
 import io.meshd.testing.RealTime;
-import io.meshd.trust.Facts;
+import io.meshd.trust.model.Facts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

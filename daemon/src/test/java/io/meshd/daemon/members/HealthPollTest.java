@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
-import io.meshd.protocol.services.Health;
+import io.meshd.protocol.Health;
 import io.meshd.protocol.time.Deadlines;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.meshd.daemon.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.control.members.MembersReport;
-import io.meshd.protocol.services.Health;
+import io.meshd.protocol.Health;
 import io.meshd.protocol.status.WarningCode;
 import java.util.Collections;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.control.PolicyChangeReport;
 import io.meshd.control.policy.AccessReport;
-import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.model.DecisionRefused;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

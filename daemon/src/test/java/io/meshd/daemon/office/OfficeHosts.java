@@ -4,7 +4,7 @@ import io.meshd.control.PolicyChangeReport;
 import io.meshd.control.PolicyRequest;
 import io.meshd.control.policy.AccessReport;
 import io.meshd.control.policy.PolicyReport;
-import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.model.DecisionRefused;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.meshd.daemon.office;
 
-import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.model.DecisionRefused;
 import java.util.List;
 
 /** The reverse proxies of an office, and what hq says about them. */

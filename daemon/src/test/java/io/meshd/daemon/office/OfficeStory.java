@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.meshd.control.PolicyChangeReport;
 import io.meshd.control.PolicyRequest;
-import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.model.DecisionRefused;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

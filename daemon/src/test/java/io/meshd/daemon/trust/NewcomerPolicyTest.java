@@ -12,7 +12,7 @@ import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.NodeRecord;
-import io.meshd.trust.TakenNames;
+import io.meshd.trust.model.TakenNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

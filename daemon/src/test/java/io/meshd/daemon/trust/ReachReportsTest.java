@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.control.policy.ReachReport;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
-import io.meshd.trust.DecisionRefused;
+import io.meshd.trust.model.DecisionRefused;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Place;

@@ -2,9 +2,9 @@ package io.meshd.node.sim;
 
 import io.meshd.daemon.core.NodeTask;
 import io.meshd.daemon.core.SteppedInbox;
-import io.meshd.node.LanEvent;
-import io.meshd.node.MeshNode;
-import io.meshd.node.WorkMeter;
+import io.meshd.node.core.LanEvent;
+import io.meshd.node.core.MeshNode;
+import io.meshd.node.core.WorkMeter;
 import io.meshd.node.forwarding.PacketForwarder;
 import io.meshd.protocol.DatagramKind;
 import io.meshd.protocol.Endpoint;

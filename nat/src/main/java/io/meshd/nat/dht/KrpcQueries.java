@@ -1,6 +1,6 @@
 package io.meshd.nat.dht;
 
-import io.meshd.nat.RecentFlows;
+import io.meshd.nat.search.RecentFlows;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.protocol.time.TokenBucket;

@@ -1,7 +1,7 @@
 package io.meshd.nat.dht;
 
-import io.meshd.nat.RecentFlows;
-import io.meshd.nat.SearchSocketPool;
+import io.meshd.nat.search.RecentFlows;
+import io.meshd.nat.search.SearchSocketPool;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.time.Deadlines;
 import java.net.Inet4Address;

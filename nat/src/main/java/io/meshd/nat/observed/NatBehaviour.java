@@ -1,7 +1,7 @@
 package io.meshd.nat.observed;
 
 import io.meshd.nat.AddressScope;
-import io.meshd.nat.PortSequence;
+import io.meshd.nat.search.PortSequence;
 import io.meshd.protocol.MappingBehaviour;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

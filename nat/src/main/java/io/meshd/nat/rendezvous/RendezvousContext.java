@@ -1,8 +1,8 @@
 package io.meshd.nat.rendezvous;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.nat.SearchSocketPool;
 import io.meshd.nat.dht.AddressVote;
+import io.meshd.nat.search.SearchSocketPool;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.KeyRenewal;
 import io.meshd.protocol.MappingBehaviour;

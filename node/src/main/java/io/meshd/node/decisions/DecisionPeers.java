@@ -1,8 +1,8 @@
 package io.meshd.node.decisions;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.node.Neighbour;
-import io.meshd.node.Neighbours;
+import io.meshd.node.peers.Neighbour;
+import io.meshd.node.sessions.Neighbours;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.NodeRecord;
 import java.util.List;

@@ -91,7 +91,7 @@ public record EmbeddedConfig(String network, String name, List<Peer> peers, List
         return OverlayAddresses.DEFAULT.of(key);
     }
 
-    /** Converts the configuration for a {@link io.meshd.node.MeshNode} with this key. */
+    /** Converts the configuration for a {@link io.meshd.node.core.MeshNode} with this key. */
     NodePlan plan(PublicKey self) {
         require(peers.stream().noneMatch(peer -> peer.key.equals(self)), "a node is not its own peer");
         List<IpAddress> own = addresses(self);

@@ -4,7 +4,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.nat.relay.ByteLimit;
 import io.meshd.nat.relay.ServedChannel;
 import io.meshd.node.Counters;
-import io.meshd.node.Neighbour;
+import io.meshd.node.peers.Neighbour;
 import io.meshd.protocol.ip.IcmpPackets;
 import io.meshd.protocol.ip.IpPacket;
 import io.meshd.protocol.time.TokenBucket;

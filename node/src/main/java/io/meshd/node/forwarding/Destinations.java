@@ -2,6 +2,7 @@ package io.meshd.node.forwarding;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
+import io.meshd.node.HostRoutes;
 import io.meshd.protocol.ip.IpPacket;
 import io.meshd.tunnel.Routes;
 import java.util.ArrayList;

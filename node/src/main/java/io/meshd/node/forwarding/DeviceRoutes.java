@@ -1,6 +1,6 @@
 package io.meshd.node.forwarding;
 
-import io.meshd.node.Neighbour;
+import io.meshd.node.peers.Neighbour;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.Routes;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.meshd.node.forwarding;
 
-import io.meshd.node.Neighbour;
+import io.meshd.node.peers.Neighbour;
 import io.meshd.protocol.ip.AddressMapping;
 import io.meshd.protocol.ip.PacketFlow;
 import io.meshd.tunnel.Peer;

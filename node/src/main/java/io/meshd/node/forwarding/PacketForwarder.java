@@ -4,7 +4,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.nat.dht.Krpc;
 import io.meshd.nat.stun.StunCodec;
 import io.meshd.node.Counters;
-import io.meshd.node.Neighbour;
+import io.meshd.node.peers.Neighbour;
 import io.meshd.node.shaping.Shaper;
 import io.meshd.protocol.DatagramKind;
 import io.meshd.protocol.DropReason;

@@ -1,7 +1,8 @@
 package io.meshd.node.forwarding;
 
 import io.meshd.node.Counters;
-import io.meshd.node.Neighbour;
+import io.meshd.node.peers.Neighbour;
+import io.meshd.node.peers.RelayHop;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.RelayHeader;

@@ -1,7 +1,7 @@
 package io.meshd.node.forwarding;
 
 import io.meshd.nat.relay.ServedChannel;
-import io.meshd.node.Neighbour;
+import io.meshd.node.peers.Neighbour;
 import io.meshd.protocol.Endpoint;
 import io.meshd.tunnel.Peer;
 import java.util.List;

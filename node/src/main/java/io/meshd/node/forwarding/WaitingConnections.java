@@ -2,8 +2,8 @@ package io.meshd.node.forwarding;
 
 import io.meshd.identity.Bytes;
 import io.meshd.identity.PublicKey;
-import io.meshd.node.Neighbour;
 import io.meshd.node.NodeEnvironment;
+import io.meshd.node.peers.Neighbour;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.ip.IpPacket;
 import io.meshd.protocol.ip.PacketFlow;

@@ -4,7 +4,7 @@ import io.meshd.identity.KeyCheck;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
 import io.meshd.node.Counters;
-import io.meshd.node.FrameTransport;
+import io.meshd.node.sessions.FrameTransport;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;

@@ -4,9 +4,10 @@ import io.meshd.identity.KeyCheck;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
 import io.meshd.node.Counters;
-import io.meshd.node.FrameTransport;
 import io.meshd.node.NodeEnvironment;
-import io.meshd.node.OwnRecord;
+import io.meshd.node.sessions.FrameTransport;
+import io.meshd.node.sessions.Neighbours;
+import io.meshd.node.sessions.OwnRecord;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * and is neither a member nor a neighbour. The node accepts only the frame {@link Frame.Join} from it and sends only
  * the answer. {@link NodeEnvironment#joining} decides whether to admit the node behind it.
  */
-public final class Guests implements UnknownInitiators {
+public final class Guests implements UnknownInitiators, Neighbours.Strangers {
     /**
      * Largest number of guests at a time. All keys that this node remembers have room, so a used key cannot keep
      * another guest out.
@@ -185,6 +186,7 @@ public final class Guests implements UnknownInitiators {
      * Hands over a node that is trusted now. The caller takes over the {@link Peer} of a newcomer, while a guest must
      * begin a new session. Returns null if no newcomer has this key.
      */
+    @Override
     public @Nullable Peer adopt(TunnelKey key) {
         untrustedPeers.forget(key);
         forwarder.forget(key);
@@ -193,6 +195,7 @@ public final class Guests implements UnknownInitiators {
     }
 
     /** Forgets a guest or newcomer and its session. */
+    @Override
     public void forget(TunnelKey key) {
         untrustedPeers.forget(key);
         forwarder.forget(key);

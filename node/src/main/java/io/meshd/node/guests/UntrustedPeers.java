@@ -1,8 +1,8 @@
 package io.meshd.node.guests;
 
 import io.meshd.identity.TunnelKey;
-import io.meshd.node.Neighbour;
 import io.meshd.node.PeerGrant;
+import io.meshd.node.peers.Neighbour;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.Peer;
 import io.meshd.tunnel.PeerSettings;

@@ -1,5 +1,6 @@
 package io.meshd.node.state;
 
+import io.meshd.node.HostState;
 import java.util.function.UnaryOperator;
 
 /** All that a host has told its node. A new node that gets this value and the plan takes the place of the former one. */

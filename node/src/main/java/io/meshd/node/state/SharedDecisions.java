@@ -3,7 +3,7 @@ package io.meshd.node.state;
 import io.meshd.identity.PublicKey;
 import io.meshd.node.decisions.KeyRenewals;
 import io.meshd.protocol.KeyRenewal;
-import io.meshd.trust.earlier.EarlierVersions;
+import io.meshd.trust.EarlierVersions;
 import io.meshd.trust.ephemeral.TicketExchange;
 import io.meshd.trust.log.LogExchange;
 import java.util.LinkedHashMap;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.node.Counters;
-import io.meshd.node.IdleEnvironment;
+import io.meshd.node.core.IdleEnvironment;
 import io.meshd.protocol.Capability;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
+import io.meshd.node.HostRoutes;
 import io.meshd.testing.Property;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.nat.AddressScope;
-import io.meshd.node.forwarding.HostRoutes;
+import io.meshd.node.HostRoutes;
 import io.meshd.protocol.ip.IcmpQuote;
 import io.meshd.protocol.ip.IpPacket;
 import java.util.ArrayList;

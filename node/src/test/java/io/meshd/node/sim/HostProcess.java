@@ -1,7 +1,7 @@
 package io.meshd.node.sim;
 
-import io.meshd.node.LanEvent;
-import io.meshd.node.MeshNode;
+import io.meshd.node.core.LanEvent;
+import io.meshd.node.core.MeshNode;
 import io.meshd.protocol.Endpoint;
 import java.util.function.Consumer;
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
-import io.meshd.node.EarlierExchanges;
+import io.meshd.node.core.EarlierExchanges;
 import io.meshd.protocol.DropReason;
 import io.meshd.protocol.Introduction;
 import io.meshd.protocol.IntroductionSet;

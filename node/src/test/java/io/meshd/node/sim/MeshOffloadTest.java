@@ -4,8 +4,8 @@ import static io.meshd.node.sim.SimulatedNetwork.MILLI;
 import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.node.HostState;
 import io.meshd.node.OffloadView;
-import io.meshd.node.state.HostState;
 import io.meshd.protocol.DatagramKind;
 import io.meshd.protocol.Endpoint;
 import java.net.InetSocketAddress;

@@ -14,7 +14,7 @@ import io.meshd.nat.stun.StunCodec;
 import io.meshd.nat.stun.StunMessage;
 import io.meshd.nat.stun.StunServerView;
 import io.meshd.nat.stun.TransactionId;
-import io.meshd.node.StunCounters;
+import io.meshd.node.core.StunCounters;
 import io.meshd.protocol.MappingBehaviour;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-/** What frames and records say about certificates, sites and waking. */
+/** What records say about sites and waking. */
 @NullMarked
 package io.meshd.protocol.services;
 

@@ -4,7 +4,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Digests;
 import io.meshd.protocol.WireReader;
 import io.meshd.protocol.WireWriter;
-import io.meshd.trust.DomainName;
+import io.meshd.trust.model.DomainName;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;

@@ -4,7 +4,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.AdministratorList;
 import io.meshd.protocol.DecisionCodec;
 import io.meshd.protocol.MemberDecision;
-import io.meshd.trust.TrustText;
+import io.meshd.trust.model.TrustText;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
@@ -24,12 +24,12 @@ import java.util.stream.Stream;
  * @param followed  the administrators that the operator trusts, also those whom others have voted out since
  * @param decisions all decisions and lists
  */
-record DecisionText(Set<PublicKey> followed, DecisionStore.View decisions) {
+public record DecisionText(Set<PublicKey> followed, DecisionStore.View decisions) {
     private static final String FOLLOW = "follow";
     private static final String LISTS = "administrators";
     private static final String DECISION = "decision";
 
-    static DecisionText read(String text) {
+    public static DecisionText read(String text) {
         Set<PublicKey> followed = new LinkedHashSet<>();
         Map<PublicKey, List<AdministratorList>> lists = new LinkedHashMap<>();
         List<MemberDecision> decisions = new ArrayList<>();
@@ -57,7 +57,7 @@ record DecisionText(Set<PublicKey> followed, DecisionStore.View decisions) {
         return TrustText.decode(word).toArray();
     }
 
-    String text() {
+    public String text() {
         StringBuilder text = new StringBuilder();
         followed.forEach(key -> text.append(FOLLOW).append(' ').append(key.peerId()).append('\n'));
         decisions.lists().forEach((key, lists) -> text.append(LISTS).append(' ').append(key.peerId())

@@ -1,7 +1,4 @@
-/**
- * Adapters for hosts and files of the versions without a log: lists of introducers, decisions that are ordered by time,
- * and their comments in trust files.
- */
+/** Stores what the versions without a log have signed: lists of administrators, and decisions that are ordered by time. */
 @NullMarked
 package io.meshd.trust.earlier;
 

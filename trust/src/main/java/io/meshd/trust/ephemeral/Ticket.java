@@ -11,7 +11,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.Invitation;
 import io.meshd.protocol.WireReader;
 import io.meshd.protocol.WireWriter;
-import io.meshd.trust.Facts;
+import io.meshd.trust.model.Facts;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Objects;

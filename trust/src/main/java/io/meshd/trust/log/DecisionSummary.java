@@ -4,9 +4,9 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
-import io.meshd.trust.Facts;
-import io.meshd.trust.TrustText;
 import io.meshd.trust.certificates.MeshRoot;
+import io.meshd.trust.model.Facts;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.PolicyWords;
 import io.meshd.trust.policy.Statement;
@@ -58,7 +58,7 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
                     proposal.end() != null ? proposal.end() : proposal.add(),
                     "voted to " + text(proposal, names) + (proof.length() > 0 ? ", with the recovery key" : ""));
             case Change.InviteMany invite -> new DecisionSummary("invite", null, "made " + invitation(invite.guest())
-                    + " for " + TrustText.uses(invite.uses(), invite.isEphemeral())
+                    + " for " + uses(invite.uses(), invite.isEphemeral())
                     + (invite.groups().isEmpty() ? "" : " in " + String.join(", ", invite.groups())));
             case Change.CancelMany(PublicKey guest, boolean removesHosts) -> new DecisionSummary("cancel", null,
                     "cancelled " + invitation(guest) + (removesHosts ? ", and removed its hosts" : ""));
@@ -133,5 +133,13 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
                 .collect(Collectors.joining(", ", "", statements.size() > told
                         ? " and " + (statements.size() - told) + " more"
                         : ""));
+    }
+
+    /** Whom a reusable invitation admits, such as "20 hosts". */
+    public static String uses(int uses, boolean isEphemeral) {
+        String hosts = (isEphemeral ? " ephemeral" : "") + (uses == 1 ? " host" : " hosts");
+        return uses == Change.InviteMany.ANY
+                ? "any number of" + hosts
+                : uses + hosts + (isEphemeral ? " at a time" : "");
     }
 }

@@ -4,7 +4,7 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TunnelKey;
-import io.meshd.trust.DomainName;
+import io.meshd.trust.model.DomainName;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;

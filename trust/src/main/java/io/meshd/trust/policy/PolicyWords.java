@@ -7,7 +7,7 @@ import io.meshd.identity.Parsed;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Suggestion;
-import io.meshd.trust.DomainName;
+import io.meshd.trust.model.DomainName;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;

@@ -6,7 +6,7 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.WireReader;
 import io.meshd.protocol.WireWriter;
-import io.meshd.trust.DomainName;
+import io.meshd.trust.model.DomainName;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

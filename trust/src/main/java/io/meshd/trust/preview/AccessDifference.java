@@ -1,7 +1,7 @@
 package io.meshd.trust.preview;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.trust.TrustText;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.Ports;
 import java.util.ArrayList;
 import java.util.HashMap;

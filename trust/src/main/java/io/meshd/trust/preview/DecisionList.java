@@ -1,10 +1,10 @@
 package io.meshd.trust.preview;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.trust.TrustText;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.DecisionSummary;
 import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Roster;

@@ -1,4 +1,4 @@
-/** What an operator is shown before a takeover or a move: decisions in words, and who gains access on this host. */
+/** What an operator is shown before a takeover or a move: decisions, and changes of access, in words. */
 @NullMarked
 package io.meshd.trust.preview;
 

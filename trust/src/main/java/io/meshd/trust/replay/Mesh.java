@@ -2,9 +2,9 @@ package io.meshd.trust.replay;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
-import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
+import io.meshd.trust.model.DecisionRefused;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,11 +2,11 @@ package io.meshd.trust.replay;
 
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
-import io.meshd.trust.TakenNames;
-import io.meshd.trust.TrustText;
 import io.meshd.trust.log.Authority;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.model.TakenNames;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;

@@ -2,10 +2,10 @@ package io.meshd.trust.replay;
 
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
-import io.meshd.trust.DecisionRefused;
-import io.meshd.trust.Facts;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.LogEntry;
+import io.meshd.trust.model.DecisionRefused;
+import io.meshd.trust.model.Facts;
 import io.meshd.trust.policy.AccessChange;
 import io.meshd.trust.policy.ClosedAccess;
 import io.meshd.trust.policy.Parties;

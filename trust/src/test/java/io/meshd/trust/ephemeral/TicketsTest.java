@@ -6,7 +6,7 @@ import io.meshd.identity.Bytes;
 import io.meshd.identity.Identity;
 import io.meshd.protocol.Frame;
 import io.meshd.testing.TestSeeds;
-import io.meshd.trust.Facts;
+import io.meshd.trust.model.Facts;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Objects;

@@ -9,7 +9,7 @@ import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.trust.TrustMemory;
-import io.meshd.trust.TrustText;
+import io.meshd.trust.model.TrustText;
 import io.meshd.trust.replay.LoggedMesh;
 import java.io.IOException;
 import java.nio.file.Files;

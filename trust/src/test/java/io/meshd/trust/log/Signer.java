@@ -5,7 +5,7 @@ import io.meshd.identity.Identity;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.PublicKey;
 import io.meshd.protocol.KeyRenewal;
-import io.meshd.trust.Facts;
+import io.meshd.trust.model.Facts;
 import io.meshd.trust.replay.Replay;
 import io.meshd.trust.replay.Roster;
 import java.time.Instant;

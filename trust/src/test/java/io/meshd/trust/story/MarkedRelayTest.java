@@ -2,9 +2,9 @@ package io.meshd.trust.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.trust.Facts;
 import io.meshd.trust.HostCommands;
 import io.meshd.trust.LocalTrust;
+import io.meshd.trust.model.Facts;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

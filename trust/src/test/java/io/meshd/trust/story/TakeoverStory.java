@@ -3,12 +3,12 @@ package io.meshd.trust.story;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.identity.AuthorizedKey;
-import io.meshd.trust.DecisionRefused;
 import io.meshd.trust.Meshes;
 import io.meshd.trust.MoveCommands;
 import io.meshd.trust.TakeoverCommands;
 import io.meshd.trust.TrustFile;
 import io.meshd.trust.log.Founders;
+import io.meshd.trust.model.DecisionRefused;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Roster;
 import java.util.ArrayList;

@@ -28,8 +28,8 @@ import io.meshd.operator.cli.trust.AdminCommand;
 import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.cli.trust.PolicyNotes;
 import io.meshd.operator.cli.trust.TrustFiles;
-import io.meshd.trust.TrustText;
 import io.meshd.trust.log.Change;
+import io.meshd.trust.log.DecisionSummary;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,7 +147,7 @@ public final class InviteCommand implements Command {
             invocation.line(report.token());
         }
         invocation.note("valid "
-                + (request.isReusable() ? "for " + TrustText.uses(request.uses(), request.isEphemeral()) : "once")
+                + (request.isReusable() ? "for " + DecisionSummary.uses(request.uses(), request.isEphemeral()) : "once")
                 + ", until " + report.expires() + "; " + (out == null
                         ? "on the other host run: sudo meshd join TOKEN"
                         : "copy the file to the other host, and run there: sudo meshd join FILE")

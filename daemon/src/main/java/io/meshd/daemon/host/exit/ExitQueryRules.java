@@ -1,0 +1,82 @@
+package io.meshd.daemon.host.exit;
+
+import io.meshd.identity.IpAddress;
+import io.meshd.netio.dns.DnsServer;
+import io.meshd.netio.exit.InternetAccess;
+import io.meshd.netio.host.Firewall;
+import io.meshd.netio.netlink.KernelWireGuard;
+import io.meshd.netio.netlink.RoutingRule;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rules of nftables that send DNS queries of this host and its containers to the exit node, whatever program asks.
+ *
+ * <p>They concern queries that would leave by an interface to other networks, and those to servers that do not answer
+ * through the exit node. Queries that cannot go to the exit node are rejected. Destination NAT of other programs, such
+ * as that of Docker and Kubernetes, comes first and stays.
+ *
+ * @param device  name of the mesh's interface
+ * @param uplinks names of the interfaces to other networks
+ * @param exits   the exit node's addresses in the mesh, at most one for each family
+ * @param refused name servers that do not answer through the exit node
+ */
+record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits, Set<IpAddress> refused) {
+    ExitQueryRules {
+        uplinks = Set.copyOf(uplinks);
+        exits = List.copyOf(exits);
+        refused = Set.copyOf(refused);
+    }
+
+    private static String family(boolean isV6) {
+        return isV6 ? "ip6" : "ip";
+    }
+
+    /** The rules of a family. */
+    Firewall.Table table(boolean isV6) {
+        String out = "oifname " + Firewall.names(new TreeSet<>(uplinks));
+        IpAddress exit = exits.stream().filter(address -> address.isV6() == isV6).findFirst().orElse(null);
+        List<String> others = refused.stream().filter(server -> server.isV6() == isV6).map(IpAddress::toString).sorted()
+                .toList();
+        String other = others.isEmpty() ? "" : family(isV6) + " daddr " + Firewall.set(others);
+        // An interface-bound socket, which a link-local server needs, cannot send into the mesh.
+        String bound = isV6 ? "ip6 daddr fe80::/10 accept" : "";
+        String own = "meta mark 0x" + Integer.toHexString(RoutingRule.OWN_MARK) + " accept";
+        // Peers may ask a name server in a network that this host claims.
+        String ofPeers = "iifname " + Firewall.names(List.of(device, KernelWireGuard.nameBeside(device))) + " accept";
+        return new Firewall.Table(family(isV6), InternetAccess.QUERIES_TABLE,
+                Firewall.chain("own", "nat hook output priority -90",
+                        List.of(own, bound, redirect(out, exit), redirect(other, exit)))
+                        + Firewall.chain("passed", "nat hook prerouting priority -90",
+                                List.of(ofPeers, "fib daddr type local accept",
+                                        redirect("fib daddr . mark " + out, exit), redirect(other, exit)))
+                        + Firewall.chain("source", "nat hook postrouting priority 90", List.of(source(out, exit)))
+                        + Firewall.chain("closed_own", "filter hook output priority 10", List.of(own, reject(out)))
+                        + Firewall.chain("closed_passed", "filter hook forward priority 10",
+                                List.of(ofPeers, reject(out))));
+    }
+
+    private static String redirect(String matching, @Nullable IpAddress exit) {
+        if (matching.isEmpty() || exit == null) {
+            return "";
+        }
+        String to = " dport 53 dnat to " + (exit.isV6() ? "[" + exit + "]" : exit) + ":" + DnsServer.EXIT_PORT + "\n";
+        return matching + " udp" + to + matching + " tcp" + to;
+    }
+
+    /** The exit node accepts only packets with this host's address in the mesh. */
+    private static String source(String out, @Nullable IpAddress exit) {
+        if (exit == null) {
+            return "";
+        }
+        String redirected = "ct status dnat " + family(exit.isV6()) + " daddr " + exit;
+        return redirected + " " + out + " drop\n" + redirected + " masquerade";
+    }
+
+    /** Also ends what was begun before there were these rules. */
+    private static String reject(String out) {
+        return out + " udp dport 53 reject\n" + out + " tcp dport 53 reject with tcp reset";
+    }
+}

@@ -1,0 +1,5 @@
+/** Keeps the addresses and routes of the mesh in the kernel, and reads the host's other routes. See {@code RouteKeeper}. */
+@NullMarked
+package io.meshd.daemon.host.routes;
+
+import org.jspecify.annotations.NullMarked;

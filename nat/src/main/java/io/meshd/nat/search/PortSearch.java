@@ -1,0 +1,606 @@
+package io.meshd.nat.search;
+
+import io.meshd.identity.PublicKey;
+import io.meshd.nat.AddressScope;
+import io.meshd.nat.PathState;
+import io.meshd.nat.PathTimings;
+import io.meshd.nat.PathView;
+import io.meshd.nat.Paths;
+import io.meshd.nat.PeerPaths;
+import io.meshd.nat.SignallingContext;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.Frame;
+import io.meshd.protocol.MappingBehaviour;
+import io.meshd.protocol.Outbox;
+import io.meshd.protocol.PathClass;
+import io.meshd.protocol.PortSearchMessage;
+import io.meshd.protocol.SignalCandidate;
+import io.meshd.protocol.time.Deadlines;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a direct path if a NAT assigns one end another port for each destination, so that nobody knows at which port it
+ * will appear.
+ *
+ * <p>If the NAT assigns ports in order, its next ports are predicted. Otherwise the end behind it (the hard side) sends
+ * from {@link Search#HOLES} ports, and the other end (the easy side) tries {@link PortTries#RANDOM} random ports, one
+ * of which is very likely right.
+ *
+ * <p>A search begins only when packets for the peer are wanted, ordinary rounds of signals have failed and both ends
+ * agree. A node makes one search at a time, within {@link SearchBudget} and {@link Search#FLOWS_A_SECOND}, and stops
+ * when the router is overloaded.
+ *
+ * <p>Has no clock or socket of its own; belongs to {@code Signalling}. A search proves no path. Endpoints at which the
+ * peer is heard become candidates of {@link PeerPaths}, which probes them.
+ */
+public final class PortSearch {
+    private static final double MILLIS = 1e6;
+    private static final long SECONDS = 1_000_000_000L;
+
+    /** A signal older than this says nothing about where the peer is now. */
+    static final long HEARD_NANOS = 30 * SECONDS;
+    /** Pause after the other side was busy. */
+    static final long BUSY_PAUSE_NANOS = 3 * SECONDS;
+    /**
+     * Pause after the other side refused or did not do what it announced. It may agree later, and does not delay
+     * searches with others until then.
+     */
+    static final long REFUSED_PAUSE_NANOS = 300 * SECONDS;
+
+    /** The same without a relay. The question has probably gone by a path that had just failed. */
+    static final long URGENT_PAUSE_NANOS = 10 * SECONDS;
+    /** Time for ordinary hole punching after the signal of an idle peer. */
+    private static final long STANDBY_DELAY_NANOS = 3 * SECONDS;
+    /** What made a search fail, such as a busy router, may last. Searches for idle peers must not use up the budget then. */
+    private static final long STANDBY_PAUSE_NANOS = 90 * SECONDS;
+
+    private final PublicKey self;
+    private final Paths paths;
+    private final SignallingContext context;
+    private final SearchSocketPool sockets;
+    private final RandomGenerator random;
+    private final SignalSender sender;
+    private final SearchBudget budget = new SearchBudget();
+    /** The peers to ask for a search, and when. Only peers that {@link Paths} knows. */
+    private final Map<PublicKey, Long> wanted = new LinkedHashMap<>();
+    private final Map<PublicKey, Long> heldOff = new LinkedHashMap<>();
+    private final Map<PublicKey, Heard> heard = new LinkedHashMap<>();
+    /** Where each peer was when a search for it was last considered. */
+    private final Map<PublicKey, InetAddress> targets = new HashMap<>();
+    private @Nullable Search search;
+
+    /** Whether no marked relay carried the packets when the search began. */
+    private boolean isOnlyWay;
+    /** Whether the last search would have noticed a full NAT, so that {@link RecentFlows} did not limit it. */
+    private boolean wasTableWatched;
+    /** When the last search ended that had begun new flows and found nothing. */
+    private long failedNanos = Deadlines.NEVER;
+    private boolean allowed = true;
+
+    /** The last signal of a peer. */
+    private record Heard(Frame.Signal signal, long atNanos) {}
+
+    public PortSearch(PublicKey self, Paths paths, SignallingContext context, LocalSockets localSockets,
+            RandomGenerator random, SignalSender sender) {
+        this.self = self;
+        this.paths = paths;
+        this.context = context;
+        this.sockets = new SearchSocketPool(localSockets, paths);
+        this.random = random;
+        this.sender = sender;
+    }
+
+    /** Returns the extra sockets of this node, each with a number of its own. */
+    public SearchSocketPool sockets() {
+        return sockets;
+    }
+
+    /** Returns the count of flows that searches share with the DHT. */
+    public RecentFlows flows() {
+        return sockets.flows;
+    }
+
+    // Calls of Signalling.
+
+    boolean isRunning() {
+        return search != null;
+    }
+
+    public void allow(long nowNanos, boolean maySearch, Outbox out) {
+        allowed = maySearch;
+        Search current = search;
+        if (!maySearch) {
+            wanted.clear();
+            if (current != null) {
+                stop(nowNanos, current, "policy.allow_signaling_upgrade is now false", out);
+            }
+
+        }
+    }
+
+    /** Requests a search, because rounds of signals have failed. */
+    public void want(long nowNanos, PublicKey peer) {
+        Long untilNanos = heldOff.get(peer);
+        if (allowed && (untilNanos == null || nowNanos - untilNanos >= 0)) {
+            heldOff.remove(peer);
+            wanted.putIfAbsent(peer, nowNanos);
+        }
+    }
+
+    /** Forgets a peer that is no longer trusted. */
+    public void remove(long nowNanos, PublicKey peer, Outbox out) {
+        Search current = search;
+        if (current != null && current.peer.equals(peer)) {
+            end(nowNanos, current, null, out);
+        }
+
+        wanted.remove(peer);
+        heldOff.remove(peer);
+        heard.remove(peer);
+        targets.remove(peer);
+        sockets.remove(nowNanos, peer, out);
+    }
+
+    /** Processes a new and correctly signed signal of a peer. */
+    public void handle(long nowNanos, Frame.Signal signal, Outbox out) {
+        PublicKey peer = signal.from();
+        heard.put(peer, new Heard(signal, nowNanos));
+        if (context.isStandbyRelay() && paths.of(peer).isSparing(nowNanos)) {
+            want(nowNanos + STANDBY_DELAY_NANOS, peer);
+        }
+        Search current = search != null && search.peer.equals(peer) ? search : null;
+        if (signal.search().step() == PortSearchMessage.Step.ASK) {
+            asked(nowNanos, peer, current, out);
+        } else if (current != null) {
+            handleStep(nowNanos, signal, current, out);
+        } else if (search == null && signal.search().step() == PortSearchMessage.Step.OPEN) {
+            // The peer has begun on a call in the DHT, while this node was busy with another.
+            Search planned = plan(nowNanos, peer, Search.Phase.READY);
+            if (planned != null && planned.role == SearchRole.EASY) {
+                begin(planned);
+                opened(nowNanos, planned);
+            }
+        }
+    }
+
+    private void asked(long nowNanos, PublicKey peer, @Nullable Search current, Outbox out) {
+        if (current != null) {
+            // Both sides asked at the same time, or the answer was lost.
+            sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.READY), 0, out);
+            current.announceAgain(nowNanos);
+            agreeIfAsking(nowNanos, current, out);
+            return;
+        }
+        if (search != null) {
+            sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.BUSY), 0, out);
+            return;
+        }
+        Search planned = plan(nowNanos, peer, Search.Phase.READY);
+        if (planned == null) {
+            paths.tally().searchesRefused++;
+            sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.STOP), 0, out);
+            return;
+        }
+        if (!hasRoom(nowNanos, planned)) {
+            sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.BUSY), 0, out);
+            return;
+        }
+        begin(planned);
+        sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.READY), 0, out);
+        agree(nowNanos, planned, out);
+    }
+
+    private void handleStep(long nowNanos, Frame.Signal signal, Search current, Outbox out) {
+        switch (signal.search().step()) {
+            case NONE, ASK -> current.announceAgain(nowNanos);
+            case READY -> agreeIfAsking(nowNanos, current, out);
+            case AIM -> {
+                agreeIfAsking(nowNanos, current, out);
+                if (current.aimed(nowNanos, signal.search().port(), signal.portStep(), out)) {
+                    spend(nowNanos, current, "the peer's NAT uses ports in order; meshd tries the next ones");
+                }
+            }
+            case OPEN -> {
+                agreeIfAsking(nowNanos, current, out);
+                opened(nowNanos, current);
+            }
+            case STOP -> {
+                if (!triesAgain(nowNanos, current)) {
+                    holdOff(nowNanos, current.peer);
+                }
+                end(nowNanos, current, "the peer refused or stopped it", out);
+            }
+            case BUSY -> {
+                if (current.phase() == Search.Phase.ASKING) {
+                    end(nowNanos, current, null, out);
+                    wantAfterPause(nowNanos, current.peer);
+                }
+            }
+        }
+    }
+
+    private void opened(long nowNanos, Search current) {
+        if (current.opened(nowNanos)) {
+            spend(nowNanos, current, "the peer sends from many ports; meshd tries random ones");
+        }
+    }
+
+    private void agreeIfAsking(long nowNanos, Search current, Outbox out) {
+        if (current.phase() == Search.Phase.ASKING) {
+            agree(nowNanos, current, out);
+        }
+    }
+
+    private void agree(long nowNanos, Search current, Outbox out) {
+        if (current.agreed(nowNanos, out)) {
+            spend(nowNanos, current, "this host's NAT uses another port for each destination");
+        }
+    }
+
+    /**
+     * Processes a probe reply, and says whether it belongs to a search. Then it says nothing about the peer's paths.
+     */
+    public boolean answered(long nowNanos, Frame.PathProbeReply reply) {
+        return search != null && search.answered(nowNanos, reply);
+    }
+
+    // Searches on which the hosts have agreed through the DHT.
+
+    /** Holds ports of this node's hard NAT open for a peer at this endpoint. Returns false if that is not allowed now. */
+    public boolean hold(long nowNanos, PublicKey peer, InetSocketAddress there, Outbox out) {
+        Search begun = beginAgreed(nowNanos, peer, there.getAddress(), there, out);
+        if (begun != null) {
+            agree(nowNanos, begun, out);
+        }
+        return begun != null;
+    }
+
+    /** Tries random ports of a peer that holds some since {@code heldNanos}. Returns false if that is not allowed now. */
+    public boolean tryPorts(long nowNanos, PublicKey peer, InetAddress there, long heldNanos, Outbox out) {
+        Search begun = nowNanos - heldNanos < Search.SLOW_HOLD_NANOS
+                ? beginAgreed(nowNanos, peer, there, null, out)
+                : null;
+        if (begun != null) {
+            opened(nowNanos, begun);
+            begun.heldSince(heldNanos);
+        }
+        return begun != null;
+    }
+
+    /** This node is the hard side if it needs the peer's {@code stableEndpoint}. */
+    private @Nullable Search beginAgreed(long nowNanos, PublicKey peer, InetAddress outside,
+            @Nullable InetSocketAddress stableEndpoint, Outbox out) {
+        Search current = search;
+        SearchRole role = stableEndpoint == null ? SearchRole.EASY : SearchRole.HARD;
+        // Room usually becomes free during a slow search, but not in a NAT that keeps its flows for minutes.
+        if (flows().hasFilled() && !flows().hasRoomFor(nowNanos, role)) {
+            return null;
+        }
+        if (!allowed || (current != null && !yieldsTo(nowNanos, current, peer, outside)) || paths.find(peer) == null
+                || !isInBudget(nowNanos, peer, outside)) {
+            return null;
+        }
+        if (current != null) {
+            end(nowNanos, current,
+                    current.peer.equals(peer) ? "the peer has called again" : "another peer has its turn", out);
+        }
+        begin(new Search(nowNanos, peer, role, outside,
+                stableEndpoint, false, null, sockets, random, sender, Search.Phase.READY));
+        return search;
+    }
+
+    /** Some routers defeat every search. Peers behind these must not keep the others waiting. */
+    private boolean yieldsTo(long nowNanos, Search current, PublicKey peer, InetAddress outside) {
+        return current.peer.equals(peer) || (current.hasProbablyFailed(nowNanos) && !current.outside.equals(outside)
+                && budget.count(peer) < budget.count(current.peer));
+    }
+
+    // Conditions for a search.
+
+    /** A search without room in the NAT would fail, and still count on both sides. */
+    private boolean hasRoom(long nowNanos, Search planned) {
+        return (wasTableWatched && planned.third() != null) || sockets.flows.hasRoomFor(nowNanos, planned.role);
+    }
+
+    private boolean isInBudget(long nowNanos, PublicKey peer, InetAddress outside) {
+        targets.put(peer, outside);
+        PeerPaths peerPaths = paths.of(peer);
+        if (!isRelayed(peerPaths)) {
+            return budget.allowsUrgent(nowNanos, peer, context.network(), outside);
+        }
+        // Only a standby relay searches for an idle member of a crowd. It may repeat that soon, but leaves a reserve.
+        return peerPaths.isSparing(nowNanos)
+                ? budget.allowsUrgent(nowNanos, peer, context.network(), outside) && !budget.isLow()
+                : budget.allows(nowNanos, peer, context.network(), outside);
+    }
+
+    /** Whether a search for this peer has to wait for up to an hour, because too many have failed. */
+    public boolean isExhausted(long nowNanos, PublicKey peer) {
+        InetAddress target = targets.get(peer);
+        return target != null && (budget.isExhausted(nowNanos, peer, context.network(), target)
+                || isReservedForOthers(paths.of(peer), target));
+    }
+
+    /**
+     * The last searches are for peers without any path. A relayed peer gets one only if it will probably succeed, and so
+     * cost nothing, or if relaying for a third host needs it.
+     */
+    private boolean isReservedForOthers(PeerPaths peerPaths, InetAddress outside) {
+        return budget.isLow() && peerPaths.chosen() instanceof Endpoint.Relayed by
+                && context.isFallbackRelay(by.relay())
+                && !budget.wasFound(peerPaths.peer(), outside)
+                && !context.isNeededForRelaying(peerPaths.peer());
+    }
+
+    /**
+     * Prepares a search with a peer. Returns null if it would be useless or is not allowed, or if it would be slow
+     * and a relay makes it needless.
+     */
+    private @Nullable Search plan(long nowNanos, PublicKey peer, Search.Phase first) {
+        PeerPaths peerPaths = paths.find(peer);
+        Heard last = heard.get(peer);
+        if (!allowed || peerPaths == null || peerPaths.hasDirectPath() || last == null
+                || nowNanos - last.atNanos > HEARD_NANOS) {
+            return null;
+        }
+        SearchRole role = SearchRole.of(context.mapping(), last.signal.mapping());
+        if (role == null && (first != Search.Phase.ASKING || peerPaths.isFlowing(nowNanos)
+                || isForStandby(nowNanos, peerPaths))) {
+            role = SearchRole.guess(context.mapping(), last.signal.mapping());
+        }
+        InetSocketAddress stableEndpoint = role == SearchRole.HARD ? stableEndpoint(last.signal) : null;
+        InetAddress outside = stableEndpoint == null ? outside(last.signal) : stableEndpoint.getAddress();
+        if (role == null || outside == null || (role == SearchRole.HARD && stableEndpoint == null) || isOwn(outside)
+                || !isInBudget(nowNanos, peer, outside)) {
+            return null;
+        }
+        if (isReservedForOthers(peerPaths, outside)) {
+            return null;
+        }
+        RouterLoadMonitor routerLoad = routerLoad(nowNanos, peer);
+        return routerLoad == null && (role == SearchRole.BOTH_HARD || isRelayed(peerPaths))
+                ? null
+                : new Search(nowNanos, peer, role, outside, stableEndpoint, self.compareTo(peer) < 0, routerLoad,
+                        sockets, random, sender, first);
+    }
+
+    /**
+     * Returns the single public address at which others see a peer. Null if that is private, or if there are several,
+     * because a whole pool of addresses would have to be searched.
+     */
+    public static @Nullable InetAddress outside(Frame.Signal signal) {
+        List<InetAddress> seen = publicV4(signal, SignalCandidate.Kind.REFLEXIVE).map(InetSocketAddress::getAddress)
+                .distinct().toList();
+        return seen.size() == 1 ? seen.getFirst() : null;
+    }
+
+    /** Returns the endpoint at which everybody sees a peer whose ports stay the same. */
+    private static @Nullable InetSocketAddress stableEndpoint(Frame.Signal signal) {
+        return Stream.of(SignalCandidate.Kind.REFLEXIVE, SignalCandidate.Kind.PORT_MAPPED, SignalCandidate.Kind.LOCAL)
+                .flatMap(kind -> publicV4(signal, kind)).findFirst().orElse(null);
+    }
+
+    private static Stream<InetSocketAddress> publicV4(Frame.Signal signal, SignalCandidate.Kind kind) {
+        return signal.candidates().stream().filter(candidate -> candidate.kind() == kind)
+                .map(SignalCandidate::address).filter(PortSearch::isPublicV4);
+    }
+
+    /** Whether this is an address that everybody can reach, if no NAT is before it. */
+    static boolean isPublicV4(InetSocketAddress address) {
+        return address.getAddress() instanceof Inet4Address && AddressScope.of(address) == AddressScope.GLOBAL;
+    }
+
+    /** Whether the address is this node's own. Then both are behind one NAT, and no packet of a search would arrive. */
+    private boolean isOwn(InetAddress outside) {
+        return context.ownCandidates().stream().anyMatch(own -> own.address().getAddress().equals(outside));
+    }
+
+    /**
+     * Whether this node needs a direct path to an idle peer, to be its relay if the marked one fails. No search is possible
+     * by then, because a host behind a hard NAT gets signals only through the relay.
+     */
+    private boolean isForStandby(long nowNanos, PeerPaths peerPaths) {
+        return context.isStandbyRelay() && context.mapping() == MappingBehaviour.ENDPOINT_INDEPENDENT
+                && isRelayed(peerPaths) && peerPaths.isSparing(nowNanos) && !peerPaths.mayWait(nowNanos)
+                && PathTimings.since(failedNanos, nowNanos) > STANDBY_PAUSE_NANOS;
+    }
+
+    /** Whether a marked relay makes a direct path needless. */
+    private boolean isRelayed(PeerPaths peerPaths) {
+        return peerPaths.pathClass() == PathClass.RELAY && peerPaths.chosen() instanceof Endpoint.Relayed relayed
+                && !context.isFallbackRelay(relayed.relay())
+                && !context.isNeededForRelaying(peerPaths.peer());
+    }
+
+    /** Returns a monitor that uses a third peer beyond the router, which also reports where it sees this node. */
+    private @Nullable RouterLoadMonitor routerLoad(long nowNanos, PublicKey peer) {
+        List<PublicKey> thirds = new ArrayList<>(context.messengers(peer));
+        if (paths.of(peer).isSparing(nowNanos)) {
+            // Marked relays are the last messengers for such a peer, but they alone may answer new flows.
+            thirds.sort(Comparator.comparing(context::isFallbackRelay));
+        }
+        for (PublicKey third : thirds) {
+            PeerPaths peerPaths = paths.find(third);
+            for (PathView path : peerPaths == null ? List.<PathView>of() : peerPaths.candidates(nowNanos)) {
+                Double rtt = path.rttMillis();
+                if (path.state() == PathState.ALIVE && rtt != null && path.endpoint() instanceof Endpoint.Direct direct
+                        && direct.isByOnePort() && isPublicV4(direct.address())) {
+                    return new RouterLoadMonitor(nowNanos, third, direct, (long) (rtt * MILLIS), sockets);
+                }
+            }
+        }
+        return null;
+    }
+
+    private void begin(Search planned) {
+        search = planned;
+        planned.hasSucceededBefore = budget.wasFound(planned.peer, planned.outside);
+        PeerPaths peerPaths = paths.find(planned.peer);
+        isOnlyWay = peerPaths != null && !isRelayed(peerPaths);
+        if (peerPaths != null) {
+            // If a path is found, it counts as found with the help of the third peer that carried the agreement.
+            peerPaths.searchSockets().begin(peerPaths.chosen() instanceof Endpoint.Relayed(PublicKey relay, PublicKey _)
+                    ? relay
+                    : planned.third());
+        }
+    }
+
+    /** Counts the search in the budget when its first new flows begin, and logs the reason. */
+    private void spend(long nowNanos, Search current, String why) {
+        if (!current.isSpent) {
+            current.isSpent = true;
+            budget.spend(nowNanos, current.peer, context.network(), current.outside);
+            paths.tally().searches++;
+        }
+        note(nowNanos, current, why);
+    }
+
+    private void wantAfterPause(long nowNanos, PublicKey peer) {
+        wanted.put(peer, nowNanos + BUSY_PAUSE_NANOS + random.nextLong(BUSY_PAUSE_NANOS));
+    }
+
+    private void holdOff(long nowNanos, PublicKey peer) {
+        heldOff.put(peer, nowNanos + (isOnlyWay ? URGENT_PAUSE_NANOS : REFUSED_PAUSE_NANOS));
+        if (isOnlyWay) {
+            wanted.put(peer, nowNanos + URGENT_PAUSE_NANOS);
+        }
+    }
+
+    // Deadlines.
+
+    /** Handles all deadlines that have passed. */
+    public void handleTimeout(long nowNanos, Outbox out) {
+        sockets.handleTimeout(nowNanos, out);
+        Search current = search;
+        if (current != null && Deadlines.isDue(current.nextDeadlineNanos(), nowNanos)) {
+            tick(nowNanos, current, out);
+        }
+        if (search == null) {
+            startNext(nowNanos);
+        }
+    }
+
+    private void tick(long nowNanos, Search current, Outbox out) {
+        PeerPaths peerPaths = paths.find(current.peer);
+        if (peerPaths == null || peerPaths.hasWorkingDirectPath()) {
+            paths.tally().searchesFound += current.isSpent ? 1 : 0;
+            // A laptop without a relay needs a search each time that it wakes.
+            if (current.isSpent && (isOnlyWay || context.isStandbyRelay()) && peerPaths != null
+                    && peerPaths.isAliveAt(at -> at.getAddress().equals(current.outside))) {
+                budget.refund(nowNanos, current.peer, current.outside);
+            }
+            end(nowNanos, current, "a direct path works", out);
+            return;
+        }
+        if (current.isSpent) {
+            // The peer may have lost its side of the session, and could then not read the probe that hits its port.
+            context.replaceSilentSession(current.peer, out);
+        }
+        if (current.isSpent && !context.hasSession(current.peer)) {
+            // Without a session, the search sends copies of a pending handshake.
+            out.connect(current.peer, null);
+        }
+        current.isUrgent = peerPaths.pathClass() != PathClass.RELAY;
+        switch (current.tick(nowNanos, out)) {
+            case GOING -> {}
+            case NOTHING ->
+                end(nowNanos, current, "nothing found", out);
+            case NO_ORDER ->
+                stop(nowNanos, current, "this host's NAT uses ports in no order, so it cannot succeed", out);
+            case SILENCE -> {
+                if (current.phase() == Search.Phase.READY) {
+                    budget.spendInVain(nowNanos, current.peer, context.network());
+                }
+                holdOff(nowNanos, current.peer);
+                end(nowNanos, current, "no answer from the peer", out);
+            }
+            case TROUBLE -> {
+                paths.tally().searchesStopped++;
+                boolean _ = triesAgain(nowNanos, current);
+                stop(nowNanos, current, "the router is overloaded (" + current.trouble() + ")", out);
+            }
+        }
+    }
+
+    /**
+     * Whether the search ends when it had hardly begun. Then schedules another one for the time when the busy router or
+     * host has recovered.
+     */
+    private boolean triesAgain(long nowNanos, Search current) {
+        boolean isShort = current.isSpent && current.flows() < Search.FLOWS_A_SECOND;
+        if (isShort) {
+            budget.cutShort(nowNanos, current.peer);
+            wanted.put(current.peer, nowNanos + SearchBudget.PAUSE_NANOS);
+        }
+        return isShort;
+    }
+
+    private void startNext(long nowNanos) {
+        for (PublicKey peer : List.copyOf(wanted.keySet())) {
+            if (nowNanos - wanted.getOrDefault(peer, nowNanos) < 0) {
+                continue;
+            }
+            wanted.remove(peer);
+            Search planned = context.isWanted(peer) || isForStandby(nowNanos, paths.of(peer))
+                    ? plan(nowNanos, peer, Search.Phase.ASKING)
+                    : null;
+            if (planned != null && !hasRoom(nowNanos, planned)) {
+                wantAfterPause(nowNanos, peer);
+            } else if (planned != null) {
+                begin(planned);
+                return;
+            }
+        }
+    }
+
+    private void stop(long nowNanos, Search current, String why, Outbox out) {
+        sender.send(current.peer, PortSearchMessage.of(PortSearchMessage.Step.STOP), 0, out);
+        end(nowNanos, current, why, out);
+    }
+
+    private void end(long nowNanos, Search current, @Nullable String why, Outbox out) {
+        search = null;
+        paths.tally().searchFlows += current.flows();
+        wasTableWatched = current.isSpent ? current.isTableWatched() : wasTableWatched;
+        if (why != null) {
+            note(nowNanos, current, why);
+        }
+        current.end(nowNanos, out);
+        PeerPaths peerPaths = paths.find(current.peer);
+        if (peerPaths != null) {
+            peerPaths.searchSockets().end(nowNanos);
+            failedNanos = current.isSpent && !peerPaths.hasWorkingDirectPath() ? nowNanos : failedNanos;
+        }
+    }
+
+    private void note(long nowNanos, Search current, String what) {
+        PeerPaths peerPaths = paths.find(current.peer);
+        if (peerPaths != null) {
+            peerPaths.note(nowNanos, "port search: " + what, current.flows() + " new flows", current.third());
+        }
+    }
+
+    /** When {@link #handleTimeout} is to be called, or {@link Deadlines#NEVER}. */
+    public long nextDeadlineNanos() {
+        long next = sockets.nextDeadlineNanos();
+
+        if (search != null) {
+            return Deadlines.earlier(next, search.nextDeadlineNanos());
+        }
+        for (long atNanos : wanted.values()) {
+            next = Deadlines.earlier(next, atNanos);
+        }
+        return next;
+    }
+}

@@ -1,0 +1,183 @@
+package io.meshd.nat.search;
+
+import io.meshd.identity.PublicKey;
+import io.meshd.nat.PathTimings;
+import io.meshd.nat.Paths;
+import io.meshd.nat.PeerPaths;
+import io.meshd.protocol.Endpoint;
+import io.meshd.protocol.Frame;
+import io.meshd.protocol.Outbox;
+import io.meshd.protocol.time.Deadlines;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+
+/** Numbers the extra sockets of port searches, and keeps those that a path uses open. */
+public final class SearchSocketPool {
+    /** Most paths from port searches that are kept at a time. Further peers behind such NATs are reached by relays. */
+    static final int KEPT_MAX = 8;
+    /** After this time without use, the NAT has forgotten the path, so its socket is closed. */
+    static final long SILENT_NANOS = 120_000_000_000L;
+    /** If several ports were hit at once, both sides have agreed on one of them within this time. */
+    private static final long CHECK_NANOS = 10_000_000_000L;
+
+    public final RecentFlows flows = new RecentFlows();
+    private final LocalSockets sockets;
+    private final Paths paths;
+    private final Map<Integer, Kept> kept = new LinkedHashMap<>();
+    /** The open sockets of {@link AgreedPorts}. Two pairs of them often work, and each host may choose another one. */
+    private final Set<Integer> agreed = new HashSet<>();
+    private int last;
+    private long unwatchedFlows;
+    private long nextCheckNanos = Deadlines.NEVER;
+
+    private static final class Kept {
+        final PublicKey peer;
+        long usedNanos = Deadlines.NEVER;
+
+        Kept(PublicKey peer) {
+            this.peer = peer;
+        }
+
+        boolean isGone(long nowNanos) {
+            return PathTimings.since(usedNanos, nowNanos) > SILENT_NANOS;
+        }
+    }
+
+    SearchSocketPool(LocalSockets sockets, Paths paths) {
+        this.sockets = sockets;
+        this.paths = paths;
+    }
+
+    /** Opens a socket that belongs to no peer. Packets that arrive there create no path. */
+    public int open() {
+        last++;
+        sockets.open(last);
+        return last;
+    }
+
+    /** Opens a socket through which the peer may become reachable. */
+    int open(PublicKey peer) {
+        return assign(peer, open());
+    }
+
+    /** Opens a socket at this port, through which the peer may become reachable. */
+    int open(PublicKey peer, int port) {
+        last++;
+        sockets.open(last, port);
+        agreed.add(last);
+        return assign(peer, last);
+    }
+
+    private int assign(PublicKey peer, int socket) {
+        PeerPaths peerPaths = paths.find(peer);
+        if (peerPaths != null) {
+            peerPaths.searchSockets().opened(socket);
+        }
+        return socket;
+    }
+
+    /** Makes the NAT let in what the other host sends from there to this socket. */
+    void openNat(long nowNanos, int socket, InetSocketAddress towards, int routers) {
+        flows.addProbe(nowNanos, new Endpoint.Direct(towards, socket));
+        sockets.openNat(socket, towards, routers);
+    }
+
+    /** Sends a probe that may begin a new flow in the NAT. */
+    void probe(long nowNanos, PublicKey peer, Endpoint.Direct to, RandomGenerator random, Outbox out) {
+        flows.addProbe(nowNanos, to);
+        out.sendVia(peer, to, new Frame.PathProbe(random.nextLong()));
+    }
+
+    void addUnwatchedFlows(int count) {
+        unwatchedFlows += count;
+    }
+
+    /** How many flows those searches have begun whose third peer would not show a full NAT. */
+    public long unwatchedFlows() {
+        return unwatchedFlows;
+    }
+
+    public void close(int socket) {
+        agreed.remove(socket);
+        sockets.close(socket);
+    }
+
+    /** Closes the sockets of a finished search, except those on which the peer was heard. */
+    void closeUnused(long nowNanos, PublicKey peer, List<Integer> opened, Outbox out) {
+        for (int socket : opened) {
+            PeerPaths peerPaths = paths.find(peer);
+            if (peerPaths != null && peerPaths.isHeardBy(socket)) {
+                kept.put(socket, new Kept(peer));
+            } else {
+                close(nowNanos, peer, socket, out);
+            }
+        }
+        // The sort is stable, so of equal sockets the oldest is closed.
+        kept.keySet().stream().sorted(Comparator.comparingInt(socket -> usageRank(nowNanos, socket)))
+                .limit(Math.max(0, kept.size() - KEPT_MAX)).toList().forEach(socket -> drop(nowNanos, socket, out));
+        nextCheckNanos = kept.isEmpty() ? Deadlines.NEVER : nowNanos + CHECK_NANOS;
+    }
+
+    /** Ranks a socket: 0 if it was only hit by chance, 1 if it was used once, 2 if it is in use. */
+    private int usageRank(long nowNanos, int socket) {
+        Kept one = kept.get(socket);
+        PeerPaths peerPaths = one == null ? null : paths.find(one.peer);
+        if (one == null || peerPaths == null) {
+            return 0;
+        }
+        return peerPaths.isInUse(nowNanos, socket) ? 2 : one.usedNanos == Deadlines.NEVER ? 0 : 1;
+    }
+
+    private void drop(long nowNanos, int socket, Outbox out) {
+        Kept dropped = kept.remove(socket);
+        if (dropped != null) {
+            close(nowNanos, dropped.peer, socket, out);
+        }
+    }
+
+    private void close(long nowNanos, PublicKey peer, int socket, Outbox out) {
+        PeerPaths peerPaths = paths.find(peer);
+        if (peerPaths != null) {
+            peerPaths.socketClosed(nowNanos, socket, out);
+        }
+        close(socket);
+    }
+
+    /** Closes the sockets of a peer that is no longer trusted. */
+    void remove(long nowNanos, PublicKey peer, Outbox out) {
+        for (Map.Entry<Integer, Kept> entry : new ArrayList<>(kept.entrySet())) {
+            if (entry.getValue().peer.equals(peer)) {
+                drop(nowNanos, entry.getKey(), out);
+            }
+        }
+    }
+
+    /** Closes sockets that have been unused for {@link #SILENT_NANOS}. */
+    void handleTimeout(long nowNanos, Outbox out) {
+        if (!Deadlines.isDue(nextCheckNanos, nowNanos)) {
+            return;
+        }
+        for (Map.Entry<Integer, Kept> entry : new ArrayList<>(kept.entrySet())) {
+            PeerPaths peerPaths = paths.find(entry.getValue().peer);
+            if (peerPaths != null && peerPaths.isInUse(nowNanos, entry.getKey())) {
+                entry.getValue().usedNanos = nowNanos;
+            } else if (peerPaths == null || (entry.getValue().isGone(nowNanos)
+                    && !(agreed.contains(entry.getKey()) && peerPaths.mayBePeersChoice(nowNanos, entry.getKey())))) {
+                drop(nowNanos, entry.getKey(), out);
+            }
+        }
+        nextCheckNanos = kept.isEmpty() ? Deadlines.NEVER : nowNanos + CHECK_NANOS;
+    }
+
+    /** When {@link #handleTimeout} is to be called, or {@link Deadlines#NEVER}. */
+    long nextDeadlineNanos() {
+        return nextCheckNanos;
+    }
+}
