@@ -69,6 +69,31 @@ class PortForwardIT {
     }
 
     @Test
+    void membersThatRestartWithoutTheForwardBlameNeitherTrustNorTheirFirewall() throws IOException {
+        Router home = lab.router("home", NatKind.PORT_RESTRICTED);
+        MeshdHost alpha = on(home.host("alpha"));
+        MeshdHost beta = on(lab.router("far", NatKind.PORT_RESTRICTED).host("beta"));
+        MeshdHost gamma = on(lab.router("farther", NatKind.PORT_RESTRICTED).host("gamma"));
+        String outside = home.address() + ":" + PORT;
+        home.forward(PORT, alpha.host(), PORT);
+        alpha.up();
+        beta.meshd("join", LabMesh.invite(alpha, "beta", "--endpoint", outside)).orThrow();
+        gamma.meshd("join", LabMesh.invite(alpha, "gamma", "--endpoint", outside)).orThrow();
+        await(SOON, () -> assertThat(beta.meshd("why", "gamma").out()).contains("reached directly"));
+
+        alpha.kill9();
+        beta.meshd("down").orThrow();
+        beta.meshd("up", "--detach").orThrow();
+
+        await(SOON, () -> {
+            assertSucceeds(beta.ping(gamma.overlay(false)));
+            assertThat(beta.meshd("why", "alpha").out()).contains("its router must forward UDP port " + PORT);
+            assertThat(beta.check("seeds").get("result").asText()).isEqualTo("warn");
+        });
+        assertThat(beta.check("one-sided-trust").get("result").asText()).isEqualTo("pass");
+    }
+
+    @Test
     void aForwardThatAPhoneUsesIsNotAdvisedAndASecondPhoneWithItsKeyIsNoticed() throws IOException {
         Router home = lab.router("home", NatKind.SYMMETRIC_RANDOM);
         MeshdHost alpha = on(home.host("alpha"));

@@ -115,7 +115,10 @@ final class RelayDiagnosis {
                 return refused(peer, neighbours.name(channel.relay()), channel.relay(), channel.reason());
             }
         }
-        return new Reason(Cause.TRYING, "meshd is asking a relay.");
+        // A fallback relay is asked only for a peer that some member reaches.
+        return peer.isPresent() || reached.stream().anyMatch(relay -> relay.grant().relayCapable())
+                ? new Reason(Cause.TRYING, "meshd is asking a relay.")
+                : new Reason(Cause.NO_ANSWER, "No other member reaches it either.");
     }
 
     private Reason refused(Neighbour peer, String relay, PublicKey relayKey, RelayReason reason) {

@@ -219,7 +219,7 @@ final class MeshChecks {
     private void oneSidedTrust() {
         List<String> expected = status.seeds().stream().filter(MeshChecks::isFailing)
                 .filter(seed -> !findsPeersByDht(status) && !seed.source().equals("disk")).map(MeshChecks::nameOf)
-                .toList();
+                .filter(name -> !isRemembered(name)).toList();
         for (PeersReport.Peer peer : snapshot.peers().peers()) {
             boolean isSuspected = peer.distrust() != null;
             if (peer.path().pathClass() == PathClass.NONE && (isSuspected
@@ -229,6 +229,11 @@ final class MeshChecks {
             }
         }
         findings.passUnlessFound(Topic.ONE_SIDED_TRUST, "no peer seems to distrust this host");
+    }
+
+    /** Such a peer has answered before the last start, so its silence says nothing about its trust. */
+    private boolean isRemembered(String peer) {
+        return status.seeds().stream().anyMatch(seed -> seed.source().equals("disk") && peer.equals(seed.peer()));
     }
 
     private static String nameOf(StatusReport.Seed seed) {
