@@ -81,6 +81,26 @@ class GatewayBlocksIT extends GatewayLab {
         await(SOON, () -> assertSucceeds(alpha.ping(WEB)));
     }
 
+    @Test
+    void packetsToTheLanDoNotHideThatThoseToTheInternetAreDropped() {
+        connect();
+        printer.run("ip", "address", "add", WEB + "/32", "dev", "lo").orThrow();
+        shell("ip route add default via " + PRINTER).orThrow();
+        claim(LAN);
+        office.meshd("claim", "0.0.0.0/0").orThrow();
+        useExitNode();
+        await(SOON, this::state, () -> assertSucceeds(alpha.ping(WEB)));
+
+        shell("nft 'table inet own { chain forward { type filter hook forward priority 0; ip daddr " + LAN
+                + " accept; iifname mesh0 drop; }; }'").orThrow();
+
+        await(SOON, this::state, () -> {
+            assertSucceeds(alpha.ping(PRINTER));
+            assertThat(alpha.ping(WEB).status()).isNotZero();
+            assertThat(warnings()).contains("0.0.0.0/0 are dropped");
+        });
+    }
+
     static Stream<Arguments> laterBlocks() {
 
         return Stream.of(Arguments.of("docker", "", "iptables -A FORWARD -d CAMERA -j DROP"),
