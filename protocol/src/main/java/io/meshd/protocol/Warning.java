@@ -19,6 +19,10 @@ public record Warning(Kind kind, String problem, @Nullable String advice, @Nulla
     public static final String NO_IPV6 = "no_ipv6";
     /** The subject if the interface of this host is not set to wake it. */
     public static final String WAKE_UNARMED = "wake_unarmed";
+    /** The subject if the access of this host has expired. */
+    public static final String EXPIRED = "expired";
+    /** The subject if a relay is reached neither by UDP nor by TCP. */
+    public static final String TCP_FAILED = "tcp_failed";
 
     /** The kinds that some command treats apart. Older commands fail on a new kind, so prefer a {@link WarningCode}. */
     public enum Kind {

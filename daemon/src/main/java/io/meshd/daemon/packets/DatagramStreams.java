@@ -170,7 +170,8 @@ public final class DatagramStreams implements Part, AutoCloseable {
                 .filter(view -> view.pathClass() == PathClass.NONE || view.pathClass() == PathClass.RELAY)
                 .filter(view -> view.state() != MemberState.LEFT && (isAlone || view.state() != MemberState.DEAD))
                 .map(view -> view.grant().tunnelKey()).collect(Collectors.toSet()));
-        return Warning.all(WarningCode.RELAY_TCP, refusals.values().stream().sorted().toList());
+        return refusals.values().stream().sorted()
+                .map(text -> Warning.about(WarningCode.RELAY_TCP, Warning.TCP_FAILED, text)).toList();
     }
 
     /** Closes a connection; the node is told. */

@@ -94,9 +94,11 @@ final class NodeReports implements Part {
     public List<Warning> warnings(MeshNode node, long nowNanos, Collection<NeighbourView> peers) {
         Snapshot now = snapshot.get();
         ReportBuilder reportBuilder = reports(nowNanos);
-        return Stream.of(Warning.all(WarningCode.TRUST, StatusWarnings.ownExpiry(now, context.clock().instant())),
-                Warning.all(WarningCode.DEVICE, devices().warnings()),
-                Warning.all(WarningCode.DEVICE, deviceEndpoints(node, reportBuilder).warnings(peers)))
+        return Stream
+                .of(StatusWarnings.ownExpiry(now, context.clock().instant()).stream()
+                        .map(text -> Warning.about(WarningCode.TRUST, Warning.EXPIRED, text)).toList(),
+                        Warning.all(WarningCode.DEVICE, devices().warnings()),
+                        Warning.all(WarningCode.DEVICE, deviceEndpoints(node, reportBuilder).warnings(peers)))
                 .flatMap(List::stream).toList();
     }
 

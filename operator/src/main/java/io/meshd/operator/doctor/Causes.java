@@ -39,6 +39,8 @@ final class Causes {
 
     private static void foldMesh(Findings findings, StatusReport status) {
         boolean isAlone = status.peers().alive() == 0;
+        boolean needsForward = status.nat().router() != null && status.nat().router().needsForward();
+        findings.fold(Findings.Role.EXPIRED, OF_SILENCE);
         Set<Topic> all = EnumSet.copyOf(OF_SILENCE);
         all.addAll(OF_OFFLINE);
         // Peers stay alive without a default route here, because their packets still arrive.
@@ -47,14 +49,15 @@ final class Causes {
         }
         if (isAlone && status.peers().configured() > 0) {
             findings.blind(NEED_PEERS, "no peer is connected");
-            if (findings.hasFailed(Topic.FIREWALL)) {
-                findings.fold(Topic.FIREWALL, all);
+            findings.fold(Findings.Role.PORT_CLOSED, all);
+            if (needsForward) {
+                findings.fold(Findings.Role.CALLS_DROPPED, OF_SILENCE);
             }
             if (findings.hasFailed(Topic.NAT)) {
                 findings.fold(Topic.NAT, all);
             }
         }
-        if (status.nat().router() != null && status.nat().router().needsForward()) {
+        if (needsForward) {
             findings.fold(Topic.NAT, isAlone ? OF_SILENCE : Set.of(Topic.SEEDS, Topic.ADMINISTRATORS));
         }
         if (isAlone) {
@@ -76,7 +79,6 @@ final class Causes {
             case NETWORK_LOST -> List.of(Topic.RETURN_ROUTE);
             case KERNEL -> List.of(Topic.KERNEL_PATH);
             case DHT -> List.of(Topic.DHT);
-            case RELAY_TCP -> List.of(Topic.SEED_ADDRESSES);
             default -> List.of();
         };
     }

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * @param message what was found
  * @param remedy  the command, or the line of a file, that corrects it; null if nothing is wrong
  * @param isChecked false if the check could not look; its result then says nothing about the host
- * @param cause   the topic of the fault from which this one follows; null if there is none
+ * @param cause   the fault from which this one follows; null if there is none
  */
 public record Check(Topic topic, Result result, String message, @Nullable String remedy, boolean isChecked,
-        @Nullable Topic cause) {
+        @Nullable Check cause) {
 
     Check(Topic topic, Result result, String message, @Nullable String remedy) {
         this(topic, result, message, remedy, true, null);
@@ -24,11 +24,16 @@ public record Check(Topic topic, Result result, String message, @Nullable String
         return isChecked && result != Result.PASS;
     }
 
+    /** Whether both are the same finding, whatever is known about its cause. */
+    public boolean isSameAs(Check other) {
+        return topic == other.topic && message.equals(other.message);
+    }
+
     Check unchecked() {
         return new Check(topic, result, message, remedy, false, cause);
     }
 
-    Check following(Topic fault) {
+    Check following(Check fault) {
         return new Check(topic, result, message, remedy, isChecked, fault);
     }
     /** Whether a check passed. */

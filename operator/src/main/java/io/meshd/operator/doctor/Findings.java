@@ -6,7 +6,11 @@ import io.meshd.config.files.HomeCommands;
 import io.meshd.config.files.ShellText;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Collects the results of checks. */
@@ -16,6 +20,19 @@ final class Findings {
 
     private final HomeCommands commands;
     private final List<Check> checks = new ArrayList<>();
+    private final Map<Role, List<Check>> byRole = new EnumMap<>(Role.class);
+
+    /** What a fault means for others, where its topic does not say that. */
+    enum Role {
+        /** A firewall drops all datagrams of the mesh. */
+        PORT_CLOSED,
+        /** It drops those of peers that call first. */
+        CALLS_DROPPED,
+        /** The access of this host has expired. */
+        EXPIRED,
+        /** It follows from whatever keeps this host from its peers. */
+        OF_SILENCE
+    }
 
     /** Creates an empty collection for the daemon with this home and configuration. */
     Findings(Home home, Path config) {
@@ -54,15 +71,40 @@ final class Findings {
     /** Adds a warning of the daemon, which follows from the fault that another check has found, if there is one. */
     void repeat(String message, String remedy, List<Topic> causes) {
         Check check = new Check(Topic.WARNINGS, Check.Result.WARN, message, commands.in(remedy));
-        checks.add(causes.stream().filter(this::hasFault).findFirst().map(check::following).orElse(check));
+        checks.add(causes.stream().flatMap(topic -> worst(topic).stream()).findFirst().map(check::following)
+                .orElse(check));
     }
 
     /** Lets the faults of these topics follow from that of another one, if that has a fault. */
     void fold(Topic cause, Set<Topic> effects) {
-        if (hasFault(cause)) {
-            checks.replaceAll(check -> check.isFault() && check.topic() != cause && check.cause() == null
-                    && effects.contains(check.topic()) ? check.following(cause) : check);
-        }
+        worst(cause).ifPresent(fault -> fold(fault, effects));
+    }
+
+    /** The same for the first fault with this role, if there is one. */
+    void fold(Role cause, Set<Topic> effects) {
+        with(cause).stream().findFirst().ifPresent(fault -> fold(fault, effects));
+    }
+
+    private void fold(Check cause, Set<Topic> effects) {
+        List<Check> further = effects.contains(Topic.TUNNELS) ? with(Role.OF_SILENCE) : List.of();
+        checks.replaceAll(check -> check.isFault() && check.cause() == null
+                && ((check.topic() != cause.topic() && effects.contains(check.topic())) || further.contains(check))
+                        ? check.following(cause)
+                        : check);
+    }
+
+    private Optional<Check> worst(Topic topic) {
+        return checks.stream().filter(check -> check.topic() == topic && check.isFault())
+                .max(Comparator.comparing(Check::result));
+    }
+
+    /** Gives a role to the fault that was added last. */
+    void lastIs(Role role) {
+        byRole.computeIfAbsent(role, _ -> new ArrayList<>()).add(checks.getLast());
+    }
+
+    private List<Check> with(Role role) {
+        return byRole.getOrDefault(role, List.of());
     }
 
     boolean hasFault(Topic topic) {

@@ -189,15 +189,18 @@ final class FirewallChecks {
         if (!answers.isEmpty()) {
             findings.fail(Topic.FIREWALL, "packets to UDP port " + port + " are dropped by "
                     + answers.getFirst().where(), remedy(FirewallOpening.port(port), Stop.merged(answers, calls)));
+            findings.lastIs(Findings.Role.PORT_CLOSED);
         } else if (!calls.isEmpty()) {
             findings.warn(Topic.FIREWALL,
                     "new connections to UDP port " + port + " are dropped by " + calls.getFirst().where()
                             + ": peers cannot contact this host first",
                     remedy(FirewallOpening.port(port), calls));
+            findings.lastIs(Findings.Role.CALLS_DROPPED);
         }
         if (!outward.isEmpty()) {
             findings.fail(Topic.FIREWALL, "packets from UDP port " + port + " are dropped by "
                     + outward.getFirst().where(), remedy(FirewallOpening.portOutward(port), outward));
+            findings.lastIs(Findings.Role.PORT_CLOSED);
         }
     }
 

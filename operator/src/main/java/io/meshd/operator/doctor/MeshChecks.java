@@ -396,5 +396,10 @@ final class MeshChecks {
         findings.repeat(hasCommand ? parts.group(1) : warning.text(),
                 hasCommand ? parts.group(2) : "follow the warning, and check again with: meshd status",
                 Causes.of(warning.code()));
+        if (Warning.EXPIRED.equals(warning.subject())) {
+            findings.lastIs(Findings.Role.EXPIRED);
+        } else if (Warning.TCP_FAILED.equals(warning.subject())) {
+            findings.lastIs(Findings.Role.OF_SILENCE);
+        }
     }
 }

@@ -45,7 +45,8 @@ final class CausesTest {
         node.router = new RouterReport("192.168.1.3", false, true, List.of());
 
         assertThat(leading()).containsExactly(Topic.NAT);
-        assertThat(node.examine()).filteredOn(check -> check.cause() == Topic.NAT).hasSizeGreaterThanOrEqualTo(8);
+        assertThat(node.examine()).filteredOn(check -> check.cause() != null && check.cause().topic() == Topic.NAT)
+                .hasSizeGreaterThanOrEqualTo(8);
         assertThat(node.found(Topic.NAT, Check.Result.FAIL).message()).doesNotContain("trust", "blocked");
     }
 
@@ -65,9 +66,34 @@ final class CausesTest {
         node.host.routes.removeIf(Route::isDefault);
         node.host.routeFaults.put("203.0.113.9", "Network is unreachable");
         node.peers.set(0, HealthyNode.peer(MemberState.ALIVE, PeersReport.Path.NONE, "No answer."));
-        node.warnings.add(Warning.of(WarningCode.RELAY_TCP, "UDP does not reach beta, and TCP neither"));
+        node.warnings.add(
+                Warning.about(WarningCode.RELAY_TCP, Warning.TCP_FAILED, "UDP does not reach beta, and TCP neither"));
 
         assertThat(leading()).containsExactly(Topic.DEFAULT_ROUTE);
+    }
+
+    @Test
+    void anExpiryExplainsAllSilence() {
+        loseAllPeers();
+        node.warnings.add(Warning.about(WarningCode.TRUST, Warning.EXPIRED, "the access of this host has expired"));
+
+        assertThat(leading()).containsExactly(Topic.WARNINGS);
+    }
+
+    @Test
+    void aFirewallExplainsSilenceOnlyByItsRuleForTheUdpPort() {
+        loseAllPeers();
+        node.router = new RouterReport("192.168.1.3", false, true, List.of());
+        node.host.iptables = """
+                *filter
+                :INPUT DROP [0:0]
+                -A INPUT -i eth0 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
+                COMMIT
+                """;
+
+        assertThat(node.found(Topic.FIREWALL, Check.Result.FAIL).message()).contains("from mesh0");
+        assertThat(node.found(Topic.TUNNELS, Check.Result.WARN).cause()).extracting(Check::message).asString()
+                .startsWith("new connections to UDP port");
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,9 +38,8 @@ final class DoctorOutput {
     private int cause(int index) {
         int found = index;
         for (int left = checks.size(); left > 0 && checks.get(found).cause() != null; left--) {
-            Check effect = checks.get(found);
-            found = indices().stream().filter(i -> checks.get(i).topic() == effect.cause() && checks.get(i).isFault())
-                    .max(Comparator.comparing(i -> checks.get(i).result())).orElseThrow();
+            Check cause = Objects.requireNonNull(checks.get(found).cause());
+            found = indices().stream().filter(i -> checks.get(i).isSameAs(cause)).findFirst().orElse(found);
         }
         return found;
     }
