@@ -70,7 +70,8 @@ final class SuitesTest {
             }
         }
         List<String> uncalled;
-        try (Stream<Path> files = Files.walk(TidyTest.ROOT.resolve("build"))) {
+        try (Stream<Path> files = Files.walk(TidyTest.ROOT.resolve("build"))
+                .filter(file -> !Files.isSymbolicLink(file))) {
             uncalled = new ArrayList<>(files.map(file -> TidyTest.ROOT.relativize(file).toString())
                     .filter(file -> file.endsWith(".sh")).toList());
         }

@@ -6,6 +6,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.node.NeighbourView;
 import io.meshd.protocol.RecordExtension;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** What keeps a connection from working in user space, although the peer is reached and a rule allows it. */
@@ -18,10 +19,15 @@ public final class UserspaceLimits {
             String target) {
         AppReport app = userspace == null ? null : userspace.wireguardApp();
         IpAddress address = IpAddress.parse(target).orNull();
-        String lan = app == null || address == null
-                ? null
-                : app.otherLans().stream().filter(one -> Prefix.parse(one).orThrow().contains(address)).findFirst()
-                        .orElse(null);
+        if (app == null || address == null) {
+            return null;
+        }
+        Predicate<String> hasTarget = route -> Prefix.parse(route).orThrow().contains(address);
+        if (app.connected() && !app.current() && app.routes().stream().anyMatch(hasTarget)) {
+            return "the WireGuard app of this host has an outdated file, which may lack the route to " + target
+                    + ": see `meshd status`";
+        }
+        String lan = app.otherLans().stream().filter(hasTarget).findFirst().orElse(null);
         return lan == null
                 ? null
                 : "the WireGuard app of this host does not route " + lan + ", so programs reach " + target

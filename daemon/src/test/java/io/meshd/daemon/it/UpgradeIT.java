@@ -81,7 +81,8 @@ class UpgradeIT {
             throw new AssertionError(
                     """
                             The upgrade of %s in the order %s failed. To repeat it, run:
-                            sudo build/earlier-versions.sh -Dmeshd.upgrade.from=%1$s -Dmeshd.upgrade.seed=%d -Dmeshd.upgrade.orders=%s
+                            sudo build/earlier-versions.sh -Dmeshd.upgrade.from=%1$s \
+                            -Dmeshd.upgrade.seed=%d -Dmeshd.upgrade.orders=%s
                             %s"""
                             .formatted(from.commit(), order, SEED, ORDERS, e.getMessage()),
                     e);

@@ -312,7 +312,7 @@ class WireGuardAppIT {
         assertThat(laptop.type("meshd status")).contains("its file is outdated", "has no route to " + lan,
                 "delete the tunnel");
         assertThat(laptop.type("meshd why " + printer.address() + " || true"))
-                .contains("does not route " + lan, "--lans");
+                .contains("outdated file", "may lack the route to " + printer.address());
         assertThat(laptop.type("meshd wireguard-app --lans --out mesh.conf")).contains("delete it before the import");
         activate();
         String counter = "table inet loop { chain c { type filter hook %s priority 0; %s udp sport 51831 counter; }; }";

@@ -13,7 +13,7 @@ import java.util.List;
  * directly after an upgrade.
  */
 public final class ReleasedMeshd {
-    public static final String MISSING = "needs the earlier versions, which build/earlier-versions.sh builds from the history";
+    public static final String MISSING = "needs the earlier versions, which build/earlier-versions.sh builds";
 
     /** The earlier versions. {@code build/earlier-versions.sh} has the same list. */
     public enum Version {

@@ -136,7 +136,10 @@ record RouterDiagnosis(Neighbours neighbours, OwnEndpoints endpoints, NodeDht dh
             return verdict.advising("If it runs, its router must forward UDP "
                     + "port " + there.port()
                     + " to its present local address, which changes with a new machine. After that, `meshd ping "
-                    + peer.name() + "` here tries again at once.");
+                    + peer.name() + "` here tries again at once." + (there.address() == null
+                            ? ""
+                            : " If that router has a new public address, give it, or better a DNS name that follows it: "
+                                    + "`meshd trust " + peer.name() + " --add --seed HOST:" + there.port() + "`."));
         }
         RouterView here = verdict.cause() == Cause.LEFT || !wasOutside(nowNanos, peer) ? null : view(nowNanos);
         if (here == null) {
@@ -161,7 +164,9 @@ record RouterDiagnosis(Neighbours neighbours, OwnEndpoints endpoints, NodeDht dh
         // Other members prove no forward: they can have come through flows that this host has opened in the router.
         if ((needsPort || !canCall(nowNanos)) && reachedByDevices(nowNanos) == null) {
             return verdict.advising((peer.isPresent() ? "Check" : "If " + peer.name() + " is online, check")
-                    + " that the router here still forwards " + forward);
+                    + " that the router here still forwards " + forward + (canCall(nowNanos)
+                            ? ""
+                            : " If the router has a new public address, see `meshd why` there."));
         }
         boolean isAnyOutside = neighbours.all().stream().anyMatch(
                 other -> other != peer && other.tunnel.hasSession(nowNanos) && isOutside(other.chosen())

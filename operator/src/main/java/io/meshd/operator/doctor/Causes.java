@@ -41,6 +41,7 @@ final class Causes {
         boolean isAlone = status.peers().alive() == 0;
         boolean needsForward = status.nat().router() != null && status.nat().router().needsForward();
         findings.fold(Findings.Role.EXPIRED, OF_SILENCE);
+        findings.fold(Findings.Role.TAKEOVER_CLAIMED, Set.of(Topic.ADMINISTRATORS));
         Set<Topic> all = EnumSet.copyOf(OF_SILENCE);
         all.addAll(OF_OFFLINE);
         // Peers stay alive without a default route here, because their packets still arrive.

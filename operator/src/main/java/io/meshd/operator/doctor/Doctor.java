@@ -158,6 +158,8 @@ public final class Doctor {
     private @Nullable ExaminedNode host(Findings findings, @Nullable SnapshotReport snapshot) {
         Config config = config(findings);
         if (config == null) {
+            findings.skip(Topic.IDENTITY,
+                    "the key, trust files, network and firewall, which cannot be examined without a valid configuration");
             return null;
         }
         TrustChecks trust = new TrustChecks(host, home, config, snapshot == null ? null : snapshot.status(), now,

@@ -30,6 +30,8 @@ final class Findings {
         CALLS_DROPPED,
         /** The access of this host has expired. */
         EXPIRED,
+        /** A member says that the mesh has a new administrator. */
+        TAKEOVER_CLAIMED,
         /** It follows from whatever keeps this host from its peers. */
         OF_SILENCE
     }
@@ -61,6 +63,11 @@ final class Findings {
         checks.add(new Check(topic, Check.Result.WARN, NOT_CHECKED + what, commands.in(remedy)).unchecked());
     }
 
+    /** Adds a check that could not look, and counts as passed. */
+    void skip(Topic topic, String what) {
+        checks.add(new Check(topic, Check.Result.PASS, NOT_CHECKED + what, null).unchecked());
+    }
+
     /** Says of the passed checks of these topics that there was nothing to look at. They stay passed. */
     void blind(Set<Topic> topics, String reason) {
         checks.replaceAll(check -> topics.contains(check.topic()) && check.result() == Check.Result.PASS
@@ -86,7 +93,7 @@ final class Findings {
     }
 
     private void fold(Check cause, Set<Topic> effects) {
-        List<Check> further = effects.contains(Topic.TUNNELS) ? with(Role.OF_SILENCE) : List.of();
+        List<Check> further = effects.contains(Topic.SEEDS) ? with(Role.OF_SILENCE) : List.of();
         checks.replaceAll(check -> check.isFault() && check.cause() == null
                 && ((check.topic() != cause.topic() && effects.contains(check.topic())) || further.contains(check))
                         ? check.following(cause)

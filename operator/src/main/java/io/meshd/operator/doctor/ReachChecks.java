@@ -81,7 +81,7 @@ final class ReachChecks {
     }
 
     private void needsForward(StatusReport status, RouterAdvice router) {
-        String message = "no peer outside has connected since meshd started. This host is behind a NAT and knows no "
+        String message = "no peer outside has connected by itself at this address. This host is behind a NAT and knows no "
                 + "member with a public address, so they are offline, or the router does not let them in";
         String remedy = "if they are online, let the router " + router.forward()
                 + ". If the router has a new public address, they need that address, so run there: meshd trust "

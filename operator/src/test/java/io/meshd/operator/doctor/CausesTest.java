@@ -73,6 +73,15 @@ final class CausesTest {
     }
 
     @Test
+    void aClaimedTakeoverComesBeforeTheAdviceToMakeOne() {
+        node.administrators = List.of("beta");
+        node.peers.set(0, HealthyNode.peer(MemberState.DEAD, PeersReport.Path.NONE, null));
+        node.warnings.add(Warning.of(WarningCode.TAKEOVER_CLAIM, "gamma says that it follows delta"));
+
+        assertThat(leading()).contains(Topic.WARNINGS).doesNotContain(Topic.ADMINISTRATORS);
+    }
+
+    @Test
     void anExpiryExplainsAllSilence() {
         loseAllPeers();
         node.warnings.add(Warning.about(WarningCode.TRUST, Warning.EXPIRED, "the access of this host has expired"));

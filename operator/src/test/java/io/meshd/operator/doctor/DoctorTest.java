@@ -307,8 +307,21 @@ final class DoctorTest {
     }
 
     @Test
+    void anInvalidConfigurationSaysWhatWasNotChecked() {
+        healthyNode.config("[node");
+
+        assertThat(healthyNode.examine()).filteredOn(check -> !check.isChecked()).map(Check::message)
+                .anyMatch(message -> message.contains("without a valid configuration"));
+    }
+
+    @Test
     void oneRemedyOpensTheLanAndTheInternet() {
-        healthyNode.config("[gateway]\nforward = [\"192.0.2.0/24\", \"0.0.0.0/0\"]");
+        healthyNode.up().config("""
+                [node]
+                prefixes = ["192.0.2.0/24", "0.0.0.0/0"]
+                [gateway]
+                forward = ["192.0.2.0/24", "0.0.0.0/0"]
+                """);
         healthyNode.host.iptables = Firewalls.DOCKER;
 
         assertThat(healthyNode.found(Topic.FORWARD_FILTER, Check.Result.FAIL).remedy())

@@ -46,7 +46,8 @@ final class InvitationReach {
     private static void tellChoices(Invocation invocation, RouterAdvice router) {
         if (router.letsPeersIn()) {
             invocation
-                    .note("- add --endpoint HOST:PORT, with the public address at which peers reach this host already");
+                    .note("- add --endpoint HOST:PORT, with the public address at which peers reach this host already. "
+                            + "If they no longer do, let the router " + router.forward());
         }
         invocation.note("- add --dht to meet through BitTorrent's DHT; a company's firewall will see BitTorrent");
         if (!router.letsPeersIn()) {
