@@ -355,7 +355,12 @@ final class MeshChecks {
 
     private void warnings() {
         Set<String> told = new HashSet<>();
+        boolean isExpired = status.warningDetails().stream().anyMatch(one -> Warning.EXPIRED.equals(one.subject()));
         for (Warning warning : status.warningDetails()) {
+            // Peers say the same of an expiry as of a removal, but only a removal needs a new invitation.
+            if (isExpired && warning.kind() == Warning.Kind.DISTRUSTED) {
+                continue;
+            }
             // An exit node that is away has one warning for each address family.
             if (warning.code() == WarningCode.EXIT_NODE && !told.add(warning.text().replaceFirst("\\(.*\\)", ""))) {
                 continue;

@@ -84,6 +84,7 @@ final class CausesTest {
     @Test
     void anExpiryExplainsAllSilence() {
         loseAllPeers();
+        node.warnings.add(Warning.of(Warning.Kind.DISTRUSTED, "beta does not trust this host any more"));
         node.warnings.add(Warning.about(WarningCode.TRUST, Warning.EXPIRED, "the access of this host has expired"));
 
         assertThat(leading()).containsExactly(Topic.WARNINGS);
