@@ -216,6 +216,8 @@ final class Probes {
         }
         if (targets.areAll()) {
             opener.offer(target);
+        } else {
+            opener.postpone();
         }
     }
 

@@ -85,6 +85,22 @@ class MeshSingleRelayTest {
         }
     }
 
+    /** All members would do so at once, and take processor time from the connections that people wait for. */
+    @Test
+    void idleMembersOpenSessionsWithEachOtherOnlyIfTheRelayStaysAway() {
+        SimulatedNetwork network = new SimulatedNetwork(TestSeeds.varied(1));
+        Office office = new Office(network, HOSTS, _ -> Office.CONE).fill();
+        network.run(60 * SECOND);
+        int unconnected = office.unconnected().size();
+
+        office.relay.crash();
+        network.run(100 * SECOND);
+        assertThat(office.unconnected()).hasSizeGreaterThan(unconnected * 9 / 10);
+
+        network.run(4 * 60 * SECOND);
+        assertThat(office.unconnected()).isEmpty();
+    }
+
     /** The office is so large that idle members keep few sessions. */
     @ParameterizedTest
     @MethodSource("seeds")
