@@ -21,7 +21,7 @@ public final class StreamClient {
     private final EventLoopGroup loops;
     final AddressLookup names;
     final int mark;
-    final SslContext tls;
+    private @Nullable SslContext tls;
     /** See {@link #avoid}. */
     volatile List<IpAddress> avoided = List.of();
     final ByteBufAllocator allocator = StreamSocket.allocator();
@@ -44,15 +44,25 @@ public final class StreamClient {
         this.loops = loops;
         this.names = names;
         this.mark = mark;
-        try {
-            // Any certificate is accepted: the session inside the stream proves the relay's identity, and the proxy of
-            // an office may show a certificate of its own.
-            tls = SslContextBuilder.forClient().sslProvider(SslProvider.JDK)
-                    .trustManager(InsecureTrustManagerFactory.INSTANCE).endpointIdentificationAlgorithm(null)
-                    .applicationProtocolConfig(StreamSocket.http1()).build();
-        } catch (SSLException e) {
-            throw new IllegalStateException("this Java runtime has no TLS", e);
+    }
+
+    /**
+     * Loading TLS takes a third of a second and some megabytes. When a relay crashes, all members try its TCP port at the
+     * moment when they need their processor for other paths, so it is loaded only once a connection exists.
+     */
+    synchronized SslContext tls() {
+        if (tls == null) {
+            try {
+                // Any certificate is accepted: the session inside the stream proves the relay's identity, and the proxy
+                // of an office may show a certificate of its own.
+                tls = SslContextBuilder.forClient().sslProvider(SslProvider.JDK)
+                        .trustManager(InsecureTrustManagerFactory.INSTANCE).endpointIdentificationAlgorithm(null)
+                        .applicationProtocolConfig(StreamSocket.http1()).build();
+            } catch (SSLException e) {
+                throw new IllegalStateException("this Java runtime has no TLS", e);
+            }
         }
+        return tls;
     }
 
     /**

@@ -16,6 +16,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -171,17 +172,28 @@ final class StreamOpening {
     private void prepare(Channel channel) {
         StreamSocket.configure(channel, client.allocator);
         stream.use(channel);
-        if (proxy == null) {
-            beginTls(channel);
-        } else {
-            channel.pipeline().addLast(new ProxyStep(proxy));
+        channel.pipeline().addLast(proxy == null ? new TlsStep() : new ProxyStep(proxy));
+    }
+
+    /** Starts TLS as soon as TCP has connected. */
+    private final class TlsStep extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelActive(ChannelHandlerContext context) {
+            beginTls(context.channel());
+            context.pipeline().remove(this);
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            FailureText.logDefect(cause);
+            stream.end("no connection with " + nextName + ": " + FailureText.of(cause));
         }
     }
 
     private void beginTls(Channel channel) {
         HostPort address = url.address();
         SslHandler secure = StreamSocket
-                .secured(client.tls.newHandler(channel.alloc(), address.host(), address.port()));
+                .secured(client.tls().newHandler(channel.alloc(), address.host(), address.port()));
         if (address.address() == null) {
             SSLParameters parameters = secure.engine().getSSLParameters();
             // By default, the JDK sends no host name without a dot. Given as bytes, the name may have underscores.

@@ -48,6 +48,11 @@ public final class RelayClient {
 
     /** An open channel counts as ready without proof for this time. Then a probe must have been answered. */
     private static final long PROOF_NANOS = 3_000_000_000L;
+    /**
+     * The same for a preferred fallback relay. It reaches the peer, which is probably just busy. Each other member that is
+     * asked would first open a session with that peer, and make it busier.
+     */
+    private static final long PREFERRED_PROOF_NANOS = 7_000_000_000L;
     /** After this many unanswered requests, the next relay is asked as well. */
     private static final int PATIENT_TRIES = 3;
     /** A channel that is no longer wanted is closed after this time. */
@@ -473,9 +478,14 @@ public final class RelayClient {
             case OPEN -> {
                 PathState state = pathState(clientChannel);
                 yield state == PathState.ALIVE || state == PathState.UNSOUND
-                        || (state == PathState.UNPROVEN && nowNanos - clientChannel.openedNanos < PROOF_NANOS);
+                        || (state == PathState.UNPROVEN && nowNanos - proofDeadlineNanos(clientChannel) < 0);
             }
         };
+    }
+
+    private long proofDeadlineNanos(ClientChannel channel) {
+        return channel.openedNanos
+                + (isFallback(channel) && preferred.contains(channel.relay) ? PREFERRED_PROOF_NANOS : PROOF_NANOS);
     }
 
     private @Nullable PathState pathState(ClientChannel clientChannel) {
@@ -488,8 +498,8 @@ public final class RelayClient {
         if (!Deadlines.isDue(clientChannel.nextNanos, nowNanos)) {
             nextNanos = Deadlines.earlier(nextNanos, clientChannel.nextNanos);
         }
-        if (clientChannel.isOpen() && nowNanos - clientChannel.openedNanos < PROOF_NANOS) {
-            nextNanos = Deadlines.earlier(nextNanos, clientChannel.openedNanos + PROOF_NANOS);
+        if (clientChannel.isOpen() && nowNanos - proofDeadlineNanos(clientChannel) < 0) {
+            nextNanos = Deadlines.earlier(nextNanos, proofDeadlineNanos(clientChannel));
         }
     }
 
