@@ -11,15 +11,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells one peer where the sender is. Only the two can read it, but nodes of the DHT can show it again later.
+ * Tells one peer the sender's endpoints. Only these two hosts can read a call, but DHT nodes can replay it later.
  *
- * @param epoch      the sender's run
- * @param sequence   orders the calls of a run
- * @param nonce      random; a call that repeats it in {@code echo} was made after this one
- * @param echo       the nonce in the receiver's last call; 0 if there was none
- * @param held       the receiver's endpoint for which the sender's hard NAT has many ports open now; else null
- * @param inbox      the secret of the sender's inbox; null for a peer that must not know it
- * @param endpoints  the outside IPv4 endpoint first, if the sender knows it
+ * @param epoch     the number of the sender's run of the daemon
+ * @param sequence  orders the calls of one run
+ * @param nonce     random; a call that repeats it in {@code echo} was made after this one
+ * @param echo      the nonce in the receiver's last call; 0 if there was none
+ * @param held      the receiver's endpoint towards which the sender holds many ports of its hard NAT open; null if it
+ *                  holds none
+ * @param inbox     the secret of the sender's inbox; null for a peer that must not know it
+ * @param endpoints the sender's endpoints; the outside IPv4 endpoint is first, if the sender knows it
  */
 record Call(long epoch, int sequence, long nonce, long echo, MappingBehaviour mapping, @Nullable InetSocketAddress held,
         @Nullable SlotSecret inbox, List<InetSocketAddress> endpoints) {
@@ -33,7 +34,7 @@ record Call(long epoch, int sequence, long nonce, long echo, MappingBehaviour ma
         endpoints = List.copyOf(endpoints);
     }
 
-    Call numbered(int number) {
+    Call withSequence(int number) {
         return new Call(epoch, number, nonce, echo, mapping, held, inbox, endpoints);
     }
 
@@ -54,7 +55,7 @@ record Call(long epoch, int sequence, long nonce, long echo, MappingBehaviour ma
                 .array(inbox == null ? new byte[0] : inbox.copyOfBytes()).endpoints(endpoints).toArray();
     }
 
-    /** Null if the bytes are no call. Ignores further bytes. */
+    /** Returns null if the bytes are not a call. Ignores trailing bytes. */
     static @Nullable Call decode(byte[] bytes) {
         WireReader reader = new WireReader(bytes, 0, bytes.length);
         int kind = reader.u8();

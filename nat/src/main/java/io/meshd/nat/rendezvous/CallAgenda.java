@@ -14,76 +14,87 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Decides in which slots this host looks for absent peers, and when. */
+/** Schedules the calls to absent peers: which peer, in which slot, and when. */
 final class CallAgenda {
 
     private static final long SECOND = 1_000_000_000L;
 
-    /** So many peers are called when this host has moved. Others wait for their visits. */
+    /** The most peers that are called after this host has moved. The others are found by visits. */
     private static final int CALLED_MAX = 16;
 
-    /** For so many of them, the slots of other days are tried too. */
-    private static final int THOROUGH_MAX = 3;
+    /** The most peers that also get fallback attempts, in the pair slot and in the slots of other days. */
+    private static final int FALLBACK_PEERS_MAX = 3;
 
-    /** Between the calls of two peers. One answer makes most of the others needless. */
+    /** The delay between calls to two peers. One answer makes most of the other calls unnecessary. */
     private static final long NEXT_PEER_NANOS = 2 * SECOND;
-    /** Liars may have misled the lookup of a call. When that call has ended, a new one begins at other nodes. */
-    private static final long AGAIN_NANOS = 90 * SECOND;
+    /**
+     * Malicious DHT nodes may have misled a call's lookup. After this time the call has ended, so a retry begins a new
+     * lookup at other nodes.
+     */
+    private static final long RETRY_NANOS = 90 * SECOND;
 
-    /** A call that could not be made for this long has lost its reason. */
+    /** An attempt that is overdue by this time is dropped. */
     private static final long STALE_NANOS = 300 * SECOND;
 
-    private static final long VISIT_NANOS = 900 * SECOND;
-    private static final long VISIT_OF_PEER_NANOS = 3_600 * SECOND;
+    private static final long VISIT_INTERVAL_NANOS = 900 * SECOND;
+    private static final long PEER_VISIT_INTERVAL_NANOS = 3_600 * SECOND;
 
-    /** With more absent peers, the calls of a lone host would expire before it renews them. */
+    /**
+     * The most peers whose pair slots can be visited in turn before the calls there expire. If more are absent and this
+     * host reaches no peer, every second visit is reserved for the peers that most likely answer.
+     */
     private static final int VISITED_EVENLY_MAX = 8;
 
-    /** Why a slot is used. */
+    /** The reason for an attempt. */
     enum Purpose {
-        /** The peer probably looks there. */
+        /** The peer probably reads this slot. */
         LIKELY,
-        /** The peer may have another inbox, or one of the clocks is wrong. */
+        /** The peer may have a new inbox, or one of the two clocks may be wrong. */
         FALLBACK,
-        /** The peer has called, and has not seen the answer. It may have stopped to look for one. */
+        /** The peer has called, but has not confirmed the answer. It may have stopped polling for one. */
         CALL_BACK,
-        /** Nothing has changed. This host leaves its call in the pair's slot, and reads that of the peer. */
+        /** A periodic visit: this host writes its call to the pair slot, and reads the peer's call. */
         VISIT
     }
 
-    /** A slot to use: the pair's if {@code isOfPair} or the peer's inbox is unknown, of today plus {@code days}. */
-    record Attempt(PublicKey peer, boolean isOfPair, int days, Purpose purpose, long dueNanos) {}
+    /**
+     * A scheduled call.
+     *
+     * @param usesPairSlot whether to use the pair slot even if the peer's inbox is known
+     * @param dayOffset    the day of the slot, relative to today
+     */
+    record Attempt(PublicKey peer, boolean usesPairSlot, int dayOffset, Purpose purpose, long dueNanos) {}
 
     private final List<Attempt> attempts = new ArrayList<>();
-    private final Map<PublicKey, Long> visited = new HashMap<>();
-    /** The peers that may not know this host's inbox, with the day of the last call in the pair's slot. */
-    private final Map<PublicKey, Long> uninformed = new HashMap<>();
-    private long visitNanos = Deadlines.NEVER;
-    private boolean favoursFirst;
+    private final Map<PublicKey, Long> lastVisitNanos = new HashMap<>();
+    /** The peers that may not know this host's inbox, each with the day of the last call in its pair slot. */
+    private final Map<PublicKey, Long> announcedDays = new HashMap<>();
+    private long nextVisitNanos = Deadlines.NEVER;
+    private boolean visitsLikeliest;
 
     /**
-     * This host may have moved.
+     * Replaces all attempts by calls to the absent peers, because this host's address may have changed.
      *
-     * @param absent     those that most likely answer first
-     * @param isThorough the peers for which no other member can look
+     * @param absent         the absent peers; those that most likely answer are first
+     * @param needsFallbacks selects the peers that other members may be unable to find for this host
      */
-    void callAll(long nowNanos, List<PublicKey> absent, Predicate<PublicKey> isThorough) {
+    void callAll(long nowNanos, List<PublicKey> absent, Predicate<PublicKey> needsFallbacks) {
         attempts.clear();
         List<PublicKey> called = absent.stream().limit(CALLED_MAX).toList();
         called.forEach(peer -> call(nowNanos + called.indexOf(peer) * NEXT_PEER_NANOS, peer));
-        called.stream().filter(isThorough).limit(THOROUGH_MAX).forEach(peer -> {
+        called.stream().filter(needsFallbacks).limit(FALLBACK_PEERS_MAX).forEach(peer -> {
             long fromNanos = nowNanos + called.indexOf(peer) * NEXT_PEER_NANOS;
-            fallBack(peer, true, 0, fromNanos + 15 * SECOND);
-            fallBack(peer, false, -1, fromNanos + 25 * SECOND);
-            fallBack(peer, false, 1, fromNanos + 25 * SECOND);
-            fallBack(peer, true, -1, fromNanos + 50 * SECOND);
-            fallBack(peer, false, -2, fromNanos + 60 * SECOND);
-            fallBack(peer, false, 2, fromNanos + 60 * SECOND);
-            fallBack(peer, false, 0, fromNanos + AGAIN_NANOS);
+            addFallback(peer, true, 0, fromNanos + 15 * SECOND);
+            addFallback(peer, false, -1, fromNanos + 25 * SECOND);
+            addFallback(peer, false, 1, fromNanos + 25 * SECOND);
+            addFallback(peer, true, -1, fromNanos + 50 * SECOND);
+            addFallback(peer, false, -2, fromNanos + 60 * SECOND);
+            addFallback(peer, false, 2, fromNanos + 60 * SECOND);
+            addFallback(peer, false, 0, fromNanos + RETRY_NANOS);
         });
     }
 
-    /** Calls one peer where it probably looks. */
+    /** Schedules a call in the peer's inbox, or in the pair slot if the inbox is unknown. */
     void call(long dueNanos, PublicKey peer) {
         if (attempts.stream().filter(one -> one.purpose == Purpose.LIKELY && !one.peer.equals(peer))
                 .count() < CALLED_MAX) {
@@ -92,45 +103,45 @@ final class CallAgenda {
         }
     }
 
-    /** Calls a peer whose own call may have waited in the inbox, unless the peer answers before. */
+    /** Schedules a call to a peer whose own call may be old. It is dropped if the peer answers first. */
     void callBack(long nowNanos, PublicKey peer) {
         attempts.removeIf(one -> one.purpose == Purpose.CALL_BACK && one.peer.equals(peer));
         attempts.add(new Attempt(peer, false, 0, Purpose.CALL_BACK, nowNanos + 20 * SECOND));
     }
 
-    /** Leaves a call in the slot of a pair, unless the peer answers before. */
+    /** Schedules a call in the pair slot. It is dropped if the peer answers first. */
     void callInPairSlot(long nowNanos, PublicKey peer) {
-        attempts.removeIf(one -> one.isOfPair && one.days == 0 && one.peer.equals(peer));
-        fallBack(peer, true, 0, nowNanos + 30 * SECOND);
+        attempts.removeIf(one -> one.usesPairSlot && one.dayOffset == 0 && one.peer.equals(peer));
+        addFallback(peer, true, 0, nowNanos + 30 * SECOND);
     }
 
     /**
-     * Leaves a call in the pair's slot of each new day for a peer that may not know this host's inbox. The peer reads it
-     * when it starts. Visits keep the call there, but the first would come too late.
+     * Schedules a call in each day's pair slot for a peer that may not know this host's inbox. The peer reads that slot
+     * when it starts. Periodic visits renew the call, but the first of them would come too late.
      *
-     * @param isStranger whether this host does not know the peer's inbox either
+     * @param isInboxUnknown whether this host does not know the peer's inbox either
      */
-    void inform(long nowNanos, PublicKey peer, boolean isStranger, LongSupplier pairDay) {
-        if (uninformed.containsKey(peer) || (isStranger && uninformed.size() < VISITED_EVENLY_MAX)) {
+    void announceInbox(long nowNanos, PublicKey peer, boolean isInboxUnknown, LongSupplier pairDay) {
+        if (announcedDays.containsKey(peer) || (isInboxUnknown && announcedDays.size() < VISITED_EVENLY_MAX)) {
             Long day = pairDay.getAsLong();
-            if (!day.equals(uninformed.put(peer, day))) {
+            if (!day.equals(announcedDays.put(peer, day))) {
                 attempts.add(
-                        new Attempt(peer, true, 0, Purpose.LIKELY, nowNanos + uninformed.size() * NEXT_PEER_NANOS));
-                attempts.add(new Attempt(peer, true, 0, Purpose.VISIT, nowNanos + 2 * AGAIN_NANOS));
+                        new Attempt(peer, true, 0, Purpose.LIKELY, nowNanos + announcedDays.size() * NEXT_PEER_NANOS));
+                attempts.add(new Attempt(peer, true, 0, Purpose.VISIT, nowNanos + 2 * RETRY_NANOS));
             }
         }
     }
 
-    /** Forgets what {@link #inform} has done, except for these peers. */
-    void keepInforming(Collection<PublicKey> peers) {
-        uninformed.keySet().retainAll(peers);
+    /** Stops the daily calls of {@link #announceInbox} for all peers but these. */
+    void retainAnnouncements(Collection<PublicKey> peers) {
+        announcedDays.keySet().retainAll(peers);
     }
 
-    private void fallBack(PublicKey peer, boolean isOfPair, int days, long dueNanos) {
-        attempts.add(new Attempt(peer, isOfPair, days, Purpose.FALLBACK, dueNanos));
+    private void addFallback(PublicKey peer, boolean usesPairSlot, int dayOffset, long dueNanos) {
+        attempts.add(new Attempt(peer, usesPairSlot, dayOffset, Purpose.FALLBACK, dueNanos));
     }
 
-    /** Drops the attempts that have lost their reason. */
+    /** Drops the attempts that are long overdue or no longer needed. */
     void retain(long nowNanos, Predicate<Attempt> isNeeded) {
         attempts.removeIf(one -> nowNanos - one.dueNanos > STALE_NANOS || !isNeeded.test(one));
     }
@@ -144,25 +155,27 @@ final class CallAgenda {
         return due;
     }
 
-    /** Notes that this host has used the slot of a pair. */
-    void visited(long nowNanos, PublicKey peer) {
-        visited.put(peer, nowNanos);
+    /** Records that this host has used the pair slot of this peer. */
+    void recordVisit(long nowNanos, PublicKey peer) {
+        lastVisitNanos.put(peer, nowNanos);
     }
 
-    /** The next visit if one is due. {@code absent} is ordered as for {@link #callAll}. */
+    /** Returns the next visit, or null if none is due. {@code absent} is ordered as for {@link #callAll}. */
     @Nullable
     Attempt takeVisit(long nowNanos, List<PublicKey> absent, boolean isAlone) {
-        if (visitNanos != Deadlines.NEVER && !Deadlines.isDue(visitNanos, nowNanos)) {
+        if (nextVisitNanos != Deadlines.NEVER && !Deadlines.isDue(nextVisitNanos, nowNanos)) {
             return null;
         }
-        boolean isFirst = visitNanos == Deadlines.NEVER;
-        visitNanos = nowNanos + VISIT_NANOS;
-        visited.keySet().retainAll(Set.copyOf(absent));
-        favoursFirst = !favoursFirst && isAlone && absent.size() > VISITED_EVENLY_MAX;
-        ToLongFunction<PublicKey> rested = peer -> nowNanos - visited.getOrDefault(peer, nowNanos - Long.MAX_VALUE);
-        return absent.stream().limit(isFirst ? 0 : favoursFirst ? THOROUGH_MAX : absent.size())
-                .filter(peer -> rested.applyAsLong(peer) >= VISIT_OF_PEER_NANOS - SECOND)
-                .max(Comparator.comparingLong(rested)).map(peer -> new Attempt(peer, true, 0, Purpose.VISIT, nowNanos))
+        boolean isFirst = nextVisitNanos == Deadlines.NEVER;
+        nextVisitNanos = nowNanos + VISIT_INTERVAL_NANOS;
+        lastVisitNanos.keySet().retainAll(Set.copyOf(absent));
+        visitsLikeliest = !visitsLikeliest && isAlone && absent.size() > VISITED_EVENLY_MAX;
+        ToLongFunction<PublicKey> sinceVisitNanos = peer -> nowNanos
+                - lastVisitNanos.getOrDefault(peer, nowNanos - Long.MAX_VALUE);
+        return absent.stream().limit(isFirst ? 0 : visitsLikeliest ? FALLBACK_PEERS_MAX : absent.size())
+                .filter(peer -> sinceVisitNanos.applyAsLong(peer) >= PEER_VISIT_INTERVAL_NANOS - SECOND)
+                .max(Comparator.comparingLong(sinceVisitNanos))
+                .map(peer -> new Attempt(peer, true, 0, Purpose.VISIT, nowNanos))
                 .orElse(null);
     }
 }

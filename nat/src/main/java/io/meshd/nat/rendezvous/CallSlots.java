@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The slots in which this host talks with its peers: its own inbox, and those into which it has called. */
+/** The open slots in which this host exchanges calls: its own inbox, and the slots in which it has called peers. */
 final class CallSlots {
 
     private static final long SECOND = 1_000_000_000L;
@@ -31,34 +31,34 @@ final class CallSlots {
     /** A poll costs about 500 bytes, so this is 5.4 MB a day. */
     private static final long WAITING_POLL_NANOS = 8 * SECOND;
     private static final long CALLING_POLL_NANOS = 2 * SECOND;
-    private static final long TALKING_POLL_NANOS = SECOND;
+    private static final long ANSWERING_POLL_NANOS = SECOND;
 
-    /** Time for a lookup, and for several polls of the peer. */
+    /** How long a call lasts: time for a lookup, and for the peer to poll several times. */
     private static final long CALL_NANOS = 75 * SECOND;
     private static final long VISIT_NANOS = 30 * SECOND;
     private static final long SECOND_LOOKUP_NANOS = 20 * SECOND;
 
-    /** Nodes that were found within this time are still the nearest. */
-    private static final long LOOKED_NANOS = 600 * SECOND;
+    /** A lookup that has ended within this time need not be repeated, because its nodes are still the nearest. */
+    private static final long LOOKUP_VALID_NANOS = 600 * SECOND;
 
     private static final int LOOKUPS_MAX = 3;
     private static final int OPEN_MAX = 24;
     private static final int RENEWAL_KIND = 2;
 
-    /** A slot into which this host has called a peer. */
-    private final class Called {
+    /** A slot in which this host has called a peer. */
+    private final class OutgoingCall {
 
         final PublicKey peer;
         final SlotSecret secret;
 
-        /** The pair with a key that this host has given up, if the slot only tells the peer of that; else null. */
+        /** Null, unless this is the pair slot of a former key of this host, which carries only key renewals. */
         final DhtMemory.@Nullable Pair former;
         final DhtSlot slot;
         DhtBudget budget;
         long untilNanos;
-        long againNanos = Deadlines.NEVER;
+        long secondLookupNanos = Deadlines.NEVER;
 
-        Called(long nowNanos, PublicKey peer, SlotSecret secret, long day, DhtMemory.@Nullable Pair former,
+        OutgoingCall(long nowNanos, PublicKey peer, SlotSecret secret, long day, DhtMemory.@Nullable Pair former,
                 DhtBudget budget) {
             this.peer = peer;
             this.secret = secret;
@@ -66,7 +66,7 @@ final class CallSlots {
             this.budget = budget;
             this.untilNanos = nowNanos;
             this.slot = client.open(nowNanos, new SlotKey(secret, day), pace(Deadlines.NEVER, budget),
-                    (atNanos, entry) -> heard(atNanos, this, entry));
+                    (atNanos, entry) -> handleOutgoingSlotEntry(atNanos, this, entry));
         }
 
         void poll(long nowNanos, long pollNanos, long forNanos) {
@@ -75,36 +75,39 @@ final class CallSlots {
         }
     }
 
-    /** Takes what the slots bring. */
+    /** Provides the dialogues, and receives the calls that are read from the slots. */
     interface Owner {
 
         /** Null for a peer that is not trusted. */
         @Nullable
         Dialogue dialogue(PublicKey peer);
 
-        /** A peer has a later call than before. {@code isInPairSlot} says that it may have been there for hours. */
-        void called(long nowNanos, PublicKey peer, Call call, boolean isInPairSlot);
+        /** Handles a new call of a peer. A call in the pair slot may be hours old. */
+        void handleCall(long nowNanos, PublicKey peer, Call call, boolean isInPairSlot);
     }
 
-    private final DhtBudget waiting = new DhtBudget(1, 9);
-    /** For the peers that probably answer, so that calls of those who are off do not cost a laptop its way home. */
-    final DhtBudget meeting = new DhtBudget(10, 40);
-    private final DhtBudget calling = new DhtBudget(4, 4);
-    private final DhtBudget visiting = new DhtBudget(1, 4);
+    private final DhtBudget waitingBudget = new DhtBudget(1, 9);
+    /**
+     * The budget for peers that are probably online. It is separate, so that calls to offline peers cannot use up what
+     * a laptop needs to reconnect.
+     */
+    final DhtBudget meetingBudget = new DhtBudget(10, 40);
+    private final DhtBudget callingBudget = new DhtBudget(4, 4);
+    private final DhtBudget visitingBudget = new DhtBudget(1, 4);
 
     private final DhtClient client;
     private final InboxSecrets secrets;
     private final RendezvousContext context;
     private final Owner owner;
     private final RandomGenerator random;
-    private final List<Called> open = new ArrayList<>();
+    private final List<OutgoingCall> open = new ArrayList<>();
 
-    /** Until when this host answers each peer in its own inbox, the latest caller last. */
-    private final SequencedMap<PublicKey, Long> answered = new LinkedHashMap<>();
+    /** The peers that this host answers in its own inbox, each with the end of that time. The latest caller is last. */
+    private final SequencedMap<PublicKey, Long> answerUntilNanos = new LinkedHashMap<>();
     private Collection<PublicKey> peers = List.of();
-    /** The own inbox, by each time of the {@link SlotClock}. */
+    /** This host's inbox, once for each time in {@link SlotClock#candidateSeconds}. */
     private final List<DailySlot> inboxes = new ArrayList<>();
-    private long alertUntilNanos = Deadlines.NEVER;
+    private long fastPollUntilNanos = Deadlines.NEVER;
 
     CallSlots(DhtClient client, InboxSecrets secrets, RendezvousContext context, Owner owner, RandomGenerator random) {
         this.client = client;
@@ -118,20 +121,22 @@ final class CallSlots {
         return new DhtSlot.Pace(pollNanos, pollNanos == Deadlines.NEVER ? 2 * HOUR : HOUR, true, budget);
     }
 
-    // The own inbox.
+    // This host's inbox.
 
-    /** Keeps the nodes of the inbox, and polls it if a peer is absent. Must be called about once a second. */
-    void watch(long nowNanos, List<Long> wallSeconds, boolean isAnyAbsent) {
+    /** Keeps the inbox open, and polls it if a peer is absent. Must be called about once a second. */
+    void updateInbox(long nowNanos, List<Long> wallSeconds, boolean isAnyAbsent) {
         if (inboxes.size() != wallSeconds.size() || !inboxes.getFirst().secret.equals(secrets.own())) {
             closeInbox();
-            wallSeconds.forEach(_ -> inboxes.add(new DailySlot(client, secrets.own(), this::heardInInbox)));
+            wallSeconds.forEach(_ -> inboxes.add(new DailySlot(client, secrets.own(), this::handleInboxEntry)));
         }
-        boolean isAlert = alertUntilNanos != Deadlines.NEVER && !Deadlines.isDue(alertUntilNanos, nowNanos);
-        long pollNanos = !answered.isEmpty() ? TALKING_POLL_NANOS : isAlert ? CALLING_POLL_NANOS : WAITING_POLL_NANOS;
+        boolean pollsFast = fastPollUntilNanos != Deadlines.NEVER && !Deadlines.isDue(fastPollUntilNanos, nowNanos);
+        long pollNanos = !answerUntilNanos.isEmpty()
+                ? ANSWERING_POLL_NANOS
+                : pollsFast ? CALLING_POLL_NANOS : WAITING_POLL_NANOS;
         DhtSlot.Pace pace = pace(isAnyAbsent ? inboxes.size() * pollNanos : Deadlines.NEVER,
-                answered.isEmpty() || meeting.isSpent(nowNanos) ? waiting : meeting);
+                answerUntilNanos.isEmpty() || meetingBudget.isSpent(nowNanos) ? waitingBudget : meetingBudget);
         for (int i = 0; i < inboxes.size(); i++) {
-            DhtSlot _ = inboxes.get(i).keep(nowNanos, wallSeconds.get(i), pace);
+            DhtSlot _ = inboxes.get(i).update(nowNanos, wallSeconds.get(i), pace);
         }
     }
 
@@ -145,25 +150,25 @@ final class CallSlots {
     }
 
     /** Polls the inbox quickly for a while, because this host has lost a peer or has moved. */
-    void alert(long nowNanos) {
-        alertUntilNanos = nowNanos + CALL_NANOS;
+    void pollFast(long nowNanos) {
+        fastPollUntilNanos = nowNanos + CALL_NANOS;
         for (DhtSlot slot : ownSlots()) {
             slot.readAll(nowNanos);
-            slot.lookAgain(nowNanos, LOOKED_NANOS);
+            slot.lookAgain(nowNanos, LOOKUP_VALID_NANOS);
         }
     }
 
-    private void heardInInbox(long nowNanos, Bytes entry) {
+    private void handleInboxEntry(long nowNanos, Bytes entry) {
         for (PublicKey peer : peers) {
-            if (secrets.ownFor(peer) != null && take(nowNanos, peer, entry, false)) {
-                answered.putLast(peer, nowNanos + Dialogue.PATIENCE_NANOS);
+            if (secrets.ownFor(peer) != null && acceptEntry(nowNanos, peer, entry, false)) {
+                answerUntilNanos.putLast(peer, nowNanos + Dialogue.MEETING_NANOS);
                 return;
             }
         }
     }
 
-    /** Returns whether the entry is a new call of this peer. */
-    private boolean take(long nowNanos, PublicKey peer, Bytes entry, boolean isInPairSlot) {
+    /** Processes an entry, and returns whether it is a new call of this peer. */
+    private boolean acceptEntry(long nowNanos, PublicKey peer, Bytes entry, boolean isInPairSlot) {
         Dialogue dialogue = owner.dialogue(peer);
         byte[] content = dialogue == null ? null : dialogue.open(entry);
         if (dialogue == null || content == null) {
@@ -171,33 +176,36 @@ final class CallSlots {
         }
         Call call = Call.decode(content);
         if (call == null) {
-            takeRenewal(peer, content);
+            handleRenewal(peer, content);
             return false;
         }
-        boolean isNew = dialogue.take(nowNanos, call);
+        boolean isNew = dialogue.accept(nowNanos, call);
         if (isNew) {
             dialogue.begin(nowNanos);
-            owner.called(nowNanos, peer, call, isInPairSlot);
+            owner.handleCall(nowNanos, peer, call, isInPairSlot);
         }
         return isNew;
     }
 
-    // The slots of others.
+    // The peers' inboxes and the pair slots.
 
-    /** Whether a further call would be made at its usual speed. */
+    /** Whether another call can begin without waiting for other lookups, and without too many open slots. */
     boolean hasRoom() {
         return open.size() < OPEN_MAX
                 && open.stream().filter(one -> one.slot.isLooking()).count() < LOOKUPS_MAX;
     }
 
     /**
-     * Makes an attempt, unless its budget is needed for more likely ones. Returns whether it uses the pair's slot.
+     * Calls a peer, unless the budget is spent or its remainder is reserved for more likely attempts. Returns whether
+     * the call was made in the pair slot.
      *
-     * @param isPromising whether the peer probably runs
+     * @param isProbablyOnline whether the peer is probably online
      */
-    boolean call(long nowNanos, long wallSeconds, CallAgenda.Attempt attempt, boolean isPromising) {
+    boolean call(long nowNanos, long wallSeconds, CallAgenda.Attempt attempt, boolean isProbablyOnline) {
         boolean isVisit = attempt.purpose() == CallAgenda.Purpose.VISIT;
-        DhtBudget budget = isVisit ? visiting : isPromising && attempt.days() == 0 ? meeting : calling;
+        DhtBudget budget = isVisit
+                ? visitingBudget
+                : isProbablyOnline && attempt.dayOffset() == 0 ? meetingBudget : callingBudget;
         Dialogue dialogue = owner.dialogue(attempt.peer());
         if (dialogue == null || budget.isSpent(nowNanos)
                 || (attempt.purpose() != CallAgenda.Purpose.LIKELY && budget.isHalfSpent(nowNanos))) {
@@ -206,51 +214,56 @@ final class CallSlots {
 
         dialogue.begin(nowNanos);
         List<DhtMemory.Pair> pairs = secrets.pairs(attempt.peer());
-        SlotSecret ofPeer = attempt.isOfPair() ? null : secrets.inbox(attempt.peer());
-        long seconds = wallSeconds + attempt.days() * SlotKey.DAY_SECONDS;
-        Called called = open(nowNanos, seconds, attempt.peer(), ofPeer == null ? pairs.getLast().secret() : ofPeer,
+        SlotSecret peerInbox = attempt.usesPairSlot() ? null : secrets.inbox(attempt.peer());
+        long seconds = wallSeconds + attempt.dayOffset() * SlotKey.DAY_SECONDS;
+        OutgoingCall outgoing = open(nowNanos, seconds, attempt.peer(),
+                peerInbox == null ? pairs.getLast().secret() : peerInbox,
                 null, budget);
         if (isVisit) {
-            called.untilNanos = nowNanos + Math.max(VISIT_NANOS, called.untilNanos - nowNanos);
+            outgoing.untilNanos = nowNanos + Math.max(VISIT_NANOS, outgoing.untilNanos - nowNanos);
         } else {
-            called.budget = budget;
-            called.poll(nowNanos, CALLING_POLL_NANOS, CALL_NANOS);
+            outgoing.budget = budget;
+            outgoing.poll(nowNanos, CALLING_POLL_NANOS, CALL_NANOS);
         }
         if (attempt.purpose() == CallAgenda.Purpose.LIKELY && open.size() <= LOOKUPS_MAX) {
-            called.againNanos = nowNanos + SECOND_LOOKUP_NANOS;
+            outgoing.secondLookupNanos = nowNanos + SECOND_LOOKUP_NANOS;
         }
-        if (ofPeer == null && attempt.days() == 0) {
+        if (peerInbox == null && attempt.dayOffset() == 0) {
             pairs.subList(0, pairs.size() - 1)
-                    .forEach(former -> tellRenewal(nowNanos, seconds, attempt.peer(), former, budget));
+                    .forEach(former -> writeRenewal(nowNanos, seconds, attempt.peer(), former, budget));
         }
-        return ofPeer == null;
+        return peerInbox == null;
     }
 
-    private Called open(long nowNanos, long wallSeconds, PublicKey peer, SlotSecret secret,
+    private OutgoingCall open(long nowNanos, long wallSeconds, PublicKey peer, SlotSecret secret,
             DhtMemory.@Nullable Pair former, DhtBudget budget) {
         long day = SlotKey.day(secret, wallSeconds);
         return open.stream().filter(one -> one.secret.equals(secret) && one.slot.day() == day && one.peer.equals(peer))
                 .findFirst().orElseGet(() -> {
-                    open.add(new Called(nowNanos, peer, secret, day, former, budget));
+                    open.add(new OutgoingCall(nowNanos, peer, secret, day, former, budget));
                     return open.getLast();
                 });
     }
 
-    /** The former key may be stolen, so its slot gets only the statement, which names no address and no inbox. */
-    private void tellRenewal(long nowNanos, long wallSeconds, PublicKey peer, DhtMemory.Pair former, DhtBudget budget) {
+    /**
+     * Writes the key renewal to the pair slot of a former key. That key may be stolen, so the slot gets no call, which
+     * would reveal this host's endpoints and inbox.
+     */
+    private void writeRenewal(long nowNanos, long wallSeconds, PublicKey peer, DhtMemory.Pair former,
+            DhtBudget budget) {
         KeyRenewal renewal = context.renewal(former.own());
         if (renewal != null) {
-            SlotSecret sending = former.from(former.own());
-            Called called = open(nowNanos, wallSeconds, peer, former.secret(), former, budget);
-            // Polls show if the call of the peer has displaced it.
-            called.poll(nowNanos, WAITING_POLL_NANOS, VISIT_NANOS);
-            called.slot.write(nowNanos,
+            SlotSecret sending = former.entrySecret(former.own());
+            OutgoingCall outgoing = open(nowNanos, wallSeconds, peer, former.secret(), former, budget);
+            // Polling detects when the peer's call has displaced the renewal.
+            outgoing.poll(nowNanos, WAITING_POLL_NANOS, VISIT_NANOS);
+            outgoing.slot.write(nowNanos,
                     List.of(sending.seal(new WireWriter(1).u8(RENEWAL_KIND).array(renewal.encode()).toArray(), random)),
                     entry -> sending.open(entry) != null);
         }
     }
 
-    private void takeRenewal(PublicKey peer, byte @Nullable [] content) {
+    private void handleRenewal(PublicKey peer, byte @Nullable [] content) {
         KeyRenewal renewal = content == null || content.length == 0 || content[0] != RENEWAL_KIND
                 ? null
                 : KeyRenewal.decode(Arrays.copyOfRange(content, 1, content.length));
@@ -260,41 +273,45 @@ final class CallSlots {
         }
     }
 
-    private void heard(long nowNanos, Called called, Bytes entry) {
-        if (called.former != null) {
-            takeRenewal(called.peer, called.former.from(called.peer).open(entry));
-        } else if (take(nowNanos, called.peer, entry, isOfPair(called))) {
-            called.budget = meeting.isSpent(nowNanos) ? called.budget : meeting;
-            called.poll(nowNanos, TALKING_POLL_NANOS, Dialogue.PATIENCE_NANOS);
+    private void handleOutgoingSlotEntry(long nowNanos, OutgoingCall outgoing, Bytes entry) {
+        if (outgoing.former != null) {
+            handleRenewal(outgoing.peer, outgoing.former.entrySecret(outgoing.peer).open(entry));
+        } else if (acceptEntry(nowNanos, outgoing.peer, entry, isPairSlot(outgoing))) {
+            outgoing.budget = meetingBudget.isSpent(nowNanos) ? outgoing.budget : meetingBudget;
+            outgoing.poll(nowNanos, ANSWERING_POLL_NANOS, Dialogue.MEETING_NANOS);
         }
     }
 
-    private boolean isOfPair(Called called) {
-        return secrets.pairs(called.peer).stream().anyMatch(pair -> pair.secret().equals(called.secret));
+    private boolean isPairSlot(OutgoingCall outgoing) {
+        return secrets.pairs(outgoing.peer).stream().anyMatch(pair -> pair.secret().equals(outgoing.secret));
     }
 
     // All slots.
 
-    /** Closes the slots that have served. {@code writes} brings this host's calls in the others up to date. */
+    /**
+     * Closes the slots whose time is over or whose peer is no longer absent. If {@code writes} is true, updates this
+     * host's calls in the remaining slots.
+     */
     void update(long nowNanos, Collection<PublicKey> trusted, Set<PublicKey> absent, boolean writes) {
         peers = trusted;
-        for (Iterator<Called> each = open.iterator(); each.hasNext();) {
-            Called called = each.next();
-            if (Deadlines.isDue(called.untilNanos, nowNanos) || !absent.contains(called.peer)) {
-                called.slot.close();
+        for (Iterator<OutgoingCall> each = open.iterator(); each.hasNext();) {
+            OutgoingCall outgoing = each.next();
+            if (Deadlines.isDue(outgoing.untilNanos, nowNanos) || !absent.contains(outgoing.peer)) {
+                outgoing.slot.close();
                 each.remove();
-            } else if (called.former == null && writes) {
-                write(nowNanos, called.slot, List.of(called.peer));
-                if (Deadlines.isDue(called.againNanos, nowNanos) && !called.slot.isLooking()) {
-                    called.againNanos = Deadlines.NEVER;
-                    called.slot.lookAgain(nowNanos, 0);
+            } else if (outgoing.former == null && writes) {
+                write(nowNanos, outgoing.slot, List.of(outgoing.peer));
+                if (Deadlines.isDue(outgoing.secondLookupNanos, nowNanos) && !outgoing.slot.isLooking()) {
+                    outgoing.secondLookupNanos = Deadlines.NEVER;
+                    outgoing.slot.lookAgain(nowNanos, 0);
                 }
             }
         }
-        answered.entrySet()
+        answerUntilNanos.entrySet()
                 .removeIf(one -> Deadlines.isDue(one.getValue(), nowNanos) || !absent.contains(one.getKey()));
         if (writes) {
-            ownSlots().forEach(slot -> write(nowNanos, slot, List.copyOf(answered.sequencedKeySet().reversed())));
+            ownSlots()
+                    .forEach(slot -> write(nowNanos, slot, List.copyOf(answerUntilNanos.sequencedKeySet().reversed())));
         }
     }
 
@@ -311,19 +328,19 @@ final class CallSlots {
         slot.write(nowNanos, entries, entry -> dialogues.stream().anyMatch(dialogue -> dialogue.isOwn(entry)));
     }
 
-    /** Whether this host talks with a peer, or waits for its answer. */
+    /** Whether this host is answering this peer, or has a slot open to call it. */
     boolean isCalling(PublicKey peer) {
-        return answered.containsKey(peer) || open.stream().anyMatch(one -> one.peer.equals(peer));
+        return answerUntilNanos.containsKey(peer) || open.stream().anyMatch(one -> one.peer.equals(peer));
     }
 
-    /** Whether it does so with any. */
+    /** Whether this host is answering or calling any peer. */
     boolean isCalling() {
-        return !answered.isEmpty() || !open.isEmpty();
+        return !answerUntilNanos.isEmpty() || !open.isEmpty();
     }
 
-    /** Ends the calls in the inboxes of others, because a former peer may know these. */
-    void leaveInboxes() {
-        open.stream().filter(one -> !isOfPair(one)).forEach(one -> one.slot.close());
-        open.removeIf(one -> !isOfPair(one));
+    /** Ends the calls in the peers' inboxes, because a removed peer may know their secrets. */
+    void closePeerInboxes() {
+        open.stream().filter(one -> !isPairSlot(one)).forEach(one -> one.slot.close());
+        open.removeIf(one -> !isPairSlot(one));
     }
 }

@@ -5,14 +5,14 @@ import java.net.InetSocketAddress;
 import java.util.List;
 
 /**
- * What the DHT has brought of one peer, for reports.
+ * The state of the calls with one peer, for reports.
  *
- * @param isCalling  whether this host calls the peer now
- * @param knowsInbox whether this host can call it where it looks all the time
+ * @param isCalling  whether this host is calling or answering the peer
+ * @param knowsInbox whether this host knows the peer's inbox and may use it
  * @param heardNanos when this host read the peer's last call; {@link Deadlines#NEVER} if it has read none
- * @param isFresh    whether that call answered one of this host, so that the peer ran then
- * @param mapping    of the peer's NAT, by that call
- * @param endpoints  the public ones in that call
+ * @param isFresh    whether that call answered a call of this host, which proves that the peer was online then
+ * @param mapping    the behaviour of the peer's NAT, according to that call
+ * @param endpoints  the public endpoints in that call
  */
 public record CallView(boolean isCalling, boolean knowsInbox, long heardNanos, boolean isFresh,
         MappingBehaviour mapping,

@@ -17,20 +17,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the date to peers whose clocks are wrong, and learns it from them. All other slots change each day, so such a peer
- * finds none of them. It cannot set its clock either if its internet traffic needs an exit node.
+ * Publishes this host's time for peers whose clocks are wrong, and reads the time of peers. All other slots change
+ * daily, so a host with a wrong clock finds none of them. If its internet traffic needs an exit node, it cannot set its
+ * clock by NTP either.
  *
- * <p>A clock slot follows from an inbox's secret, and does not change with the day. Nodes beside it could therefore follow
- * the address of a traveller. So only hosts that stay in one place write one, and only a host that has found nobody since
- * its start reads any.
+ * <p>A clock slot is derived from an inbox's secret, and does not change daily. The DHT nodes that store it could
+ * therefore track the address of a travelling host. So only exit nodes and stationary hosts write a clock slot, and a
+ * host reads them only until it has found a peer after its start.
  */
 final class ClockSlots {
     private static final long SECOND = 1_000_000_000L;
     private static final long HOUR = 3_600 * SECOND;
     private static final int KIND = 6;
     private static final long POLL_NANOS = 20 * SECOND;
-    /** Nodes keep a value for two hours. */
-    private static final long WRITE_SECONDS = 3_600;
+    /** DHT nodes keep a value for two hours. */
+    private static final long WRITE_INTERVAL_SECONDS = 3_600;
     private static final int READ_MAX = 2;
 
     private final DhtClient client;
@@ -38,17 +39,17 @@ final class ClockSlots {
     private final Map<SlotSecret, DhtSlot> written = new HashMap<>();
     private final Map<SlotSecret, DhtSlot> read = new HashMap<>();
     private long writtenSeconds;
-    private long heardSeconds;
+    private long latestReadSeconds;
 
     ClockSlots(DhtClient client, DhtBudget budget) {
         this.client = client;
         this.budget = budget;
     }
 
-    /** Keeps this host's time beside its inbox; null ends that. */
+    /** Keeps this host's time in the clock slot of its inbox. Stops writing if {@code inbox} is null. */
     void write(long nowNanos, long wallSeconds, @Nullable SlotSecret inbox) {
-        keep(nowNanos, written, inbox == null ? List.of() : List.of(inbox), Deadlines.NEVER, (_, _) -> {});
-        if (Math.abs(wallSeconds - writtenSeconds) >= WRITE_SECONDS) {
+        setOpenSlots(nowNanos, written, inbox == null ? List.of() : List.of(inbox), Deadlines.NEVER, (_, _) -> {});
+        if (Math.abs(wallSeconds - writtenSeconds) >= WRITE_INTERVAL_SECONDS) {
             writtenSeconds = wallSeconds;
         }
         written.values().forEach(slot -> slot.write(nowNanos,
@@ -56,19 +57,22 @@ final class ClockSlots {
                 _ -> true));
     }
 
-    /** Reads the times beside the first of these inboxes. Returns the latest so far, in seconds since 1970, or 0. */
+    /**
+     * Polls the clock slots of the first {@link #READ_MAX} inboxes. Returns the latest time that was ever read, in
+     * seconds since 1970, or 0.
+     */
     long read(long nowNanos, Stream<SlotSecret> inboxes) {
-        keep(nowNanos, read, inboxes.limit(READ_MAX).toList(), POLL_NANOS, (_, entry) -> {
+        setOpenSlots(nowNanos, read, inboxes.limit(READ_MAX).toList(), POLL_NANOS, (_, entry) -> {
             WireReader reader = new WireReader(entry.toArray(), 0, entry.length());
             if (reader.u8() == KIND) {
-                // Nodes may show an old value.
-                heardSeconds = Math.max(heardSeconds, Math.min(reader.i64(), Invitation.EXPIRES_MAX));
+                // DHT nodes may return an old value.
+                latestReadSeconds = Math.max(latestReadSeconds, Math.min(reader.i64(), Invitation.EXPIRES_MAX));
             }
         });
-        return heardSeconds;
+        return latestReadSeconds;
     }
 
-    private void keep(long nowNanos, Map<SlotSecret, DhtSlot> slots, List<SlotSecret> inboxes, long pollNanos,
+    private void setOpenSlots(long nowNanos, Map<SlotSecret, DhtSlot> slots, List<SlotSecret> inboxes, long pollNanos,
             DhtSlot.Listener listener) {
         slots.forEach((inbox, slot) -> {
             if (!inboxes.contains(inbox)) {

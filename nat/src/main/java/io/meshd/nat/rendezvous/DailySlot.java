@@ -10,22 +10,25 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A slot that this host polls for longer than a day. It moves to the keys of each new day. */
+/** A slot that stays open for longer than a day. It changes to the keys of each new day. */
 final class DailySlot {
 
-    /** A host that has written just before the day ended is still answered. */
+    /** How long yesterday's slot stays open, so that a host that wrote just before the day ended gets an answer. */
     private static final long OVERLAP_NANOS = 180_000_000_000L;
 
-    /** Others find the true nearest nodes by a second lookup if liars have misled the first. So must this host. */
+    /**
+     * Malicious DHT nodes may have misled the first lookup. Callers correct that by a second lookup, so this host needs
+     * one too, to end at the same nodes.
+     */
     private static final long SECOND_LOOKUP_NANOS = 20_000_000_000L;
 
     private final DhtClient client;
     private final DhtSlot.Listener listener;
     final SlotSecret secret;
-    private @Nullable DhtSlot present;
-    private @Nullable DhtSlot former;
-    private long formerUntilNanos;
-    private long againNanos = Deadlines.NEVER;
+    private @Nullable DhtSlot current;
+    private @Nullable DhtSlot previous;
+    private long previousUntilNanos;
+    private long secondLookupNanos = Deadlines.NEVER;
 
     DailySlot(DhtClient client, SlotSecret secret, DhtSlot.Listener listener) {
         this.client = client;
@@ -33,24 +36,24 @@ final class DailySlot {
         this.listener = listener;
     }
 
-    /** Must be called about once a second. Returns the slot of today. */
-    DhtSlot keep(long nowNanos, long wallSeconds, DhtSlot.Pace pace) {
+    /** Must be called about once a second. Returns today's slot. */
+    DhtSlot update(long nowNanos, long wallSeconds, DhtSlot.Pace pace) {
         long day = SlotKey.day(secret, wallSeconds);
-        if (former != null
-                && (Deadlines.isDue(formerUntilNanos, nowNanos) || (present != null && present.day() != day))) {
-            former.close();
-            former = null;
+        if (previous != null
+                && (Deadlines.isDue(previousUntilNanos, nowNanos) || (current != null && current.day() != day))) {
+            previous.close();
+            previous = null;
         }
-        DhtSlot today = present;
+        DhtSlot today = current;
         if (today == null || today.day() != day) {
-            former = today;
-            formerUntilNanos = nowNanos + OVERLAP_NANOS;
-            againNanos = nowNanos + SECOND_LOOKUP_NANOS;
+            previous = today;
+            previousUntilNanos = nowNanos + OVERLAP_NANOS;
+            secondLookupNanos = nowNanos + SECOND_LOOKUP_NANOS;
             today = client.open(nowNanos, new SlotKey(secret, day), pace, listener);
-            present = today;
+            current = today;
         }
-        if (Deadlines.isDue(againNanos, nowNanos) && !today.isLooking()) {
-            againNanos = Deadlines.NEVER;
+        if (Deadlines.isDue(secondLookupNanos, nowNanos) && !today.isLooking()) {
+            secondLookupNanos = Deadlines.NEVER;
             today.lookAgain(nowNanos, 0);
         }
         slots().forEach(slot -> slot.pace(nowNanos, pace));
@@ -58,7 +61,7 @@ final class DailySlot {
     }
 
     List<DhtSlot> slots() {
-        return Stream.of(present, former).filter(Objects::nonNull).toList();
+        return Stream.of(current, previous).filter(Objects::nonNull).toList();
     }
 
     void close() {

@@ -13,15 +13,15 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes a random value to the DHT, and reads it back by a lookup of its own, as another host would. */
+/** Tests the DHT: writes to a random slot, and reads the value back after a separate lookup, as another host would. */
 public final class DhtCheck {
 
     private static final long SECOND = 1_000_000_000L;
 
-    /** Two lookups of a slow DHT. */
+    /** Time for two lookups in a slow DHT. */
     public static final long TIME_MAX_NANOS = 30 * SECOND;
 
-    /** Nodes that answer do so within this time, also if names must be looked up first. */
+    /** The check fails if no DHT node has answered within this time, which allows for DNS lookups. */
     private static final long SILENT_NANOS = 8 * SECOND;
 
     private static final long TICK_NANOS = SECOND / 10;
@@ -29,7 +29,7 @@ public final class DhtCheck {
     /**
      * The result.
      *
-     * @param written how many nodes have taken the value
+     * @param written how many DHT nodes have stored the value
      */
     public record Checked(int written, boolean isReadBack, long tookNanos) {}
 
@@ -52,14 +52,14 @@ public final class DhtCheck {
         writer.write(nowNanos, List.of(Bytes.copyOf(new byte[1])), _ -> true);
     }
 
-    /** Must be followed by that of the {@link DhtClient}. */
+    /** Must be followed by {@link DhtClient#handleTimeout}. */
     public void handleTimeout(long nowNanos) {
         if (!Deadlines.isDue(tickNanos, nowNanos)) {
             return;
         }
         tickNanos = nowNanos + TICK_NANOS;
         long tookNanos = nowNanos - begunNanos;
-        // Some nodes never take the value, and a few copies are enough for a peer.
+        // Some nodes never store the value, and a few copies are enough for a peer.
         boolean isWritten = (!writer.isLooking() && 2 * writer.written() > writer.nodes().size())
                 || (writer.written() > 0 && tookNanos >= TIME_MAX_NANOS / 2);
         if (reader == null && isWritten) {

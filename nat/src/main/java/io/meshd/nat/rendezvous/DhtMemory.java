@@ -8,18 +8,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a host keeps over a restart to meet its peers through the DHT.
+ * The state that a host saves, so that it finds its peers through the DHT after a restart.
  *
- * @param nodes       those of the DHT that have answered, the latest last
+ * @param nodes       the DHT nodes that have answered, the latest last
  * @param isRefreshed whether this run has collected a full set of nodes; it is not saved
- * @param inbox       the secret of its own inbox; null before the DHT was first used
- * @param peers       all that may know this secret
+ * @param inbox       the secret of this host's inbox; null before the DHT was first used
+ * @param peers       all peers that may know this secret
  */
 public record DhtMemory(List<InetSocketAddress> nodes, boolean isRefreshed, @Nullable SlotSecret inbox,
         List<Partner> peers) {
 
     public static final DhtMemory EMPTY = new DhtMemory(List.of(), null, List.of());
-    /** With so many nodes, a host that restarts at once needs no bootstrap node. */
+    /** With this many saved nodes, a host that restarts at once needs no bootstrap node. */
     private static final int NODES_FOR_RESTART = 8;
 
     public DhtMemory {
@@ -27,12 +27,15 @@ public record DhtMemory(List<InetSocketAddress> nodes, boolean isRefreshed, @Nul
         peers = List.copyOf(peers);
     }
 
-    /** As it was saved. */
+    /** Creates the state from its saved fields. */
     public DhtMemory(List<InetSocketAddress> nodes, @Nullable SlotSecret inbox, List<Partner> peers) {
         this(nodes, false, inbox, peers);
     }
 
-    /** A value that changes when this must be saved at once. Other changes wait, so that the host's disks can sleep. */
+    /**
+     * Returns a value that changes when this state must be saved at once. Other changes are saved later, so that the
+     * host's disks can sleep.
+     */
     public Object essence() {
         List<Partner> secrets = peers.stream()
                 .map(peer -> peer.seenAt(Long.signum(peer.seenSeconds))).toList();
@@ -41,13 +44,14 @@ public record DhtMemory(List<InetSocketAddress> nodes, boolean isRefreshed, @Nul
     }
 
     /**
-     * What concerns one peer.
+     * The saved state for one peer.
      *
-     * @param pairs       for the last keys of this host, the present one last. A backup of the peer knows a former one
+     * @param pairs       the pair secrets for this host's latest keys, the current one last. A peer that is restored
+     *                    from a backup may know only a former key
      * @param inbox       the secret of the peer's inbox, or null
      * @param isExposed   whether a host that is no longer trusted may know that secret
-     * @param former      the last inboxes that the peer had before; the DHT may still show calls that name them
-     * @param seenSeconds about when they last had a session, since 1970; 0 if never
+     * @param former      the peer's previous inboxes; the DHT may still return calls that name them
+     * @param seenSeconds the approximate time of the last session with the peer, since 1970; 0 if there was none
      */
     public record Partner(PublicKey key, List<Pair> pairs, @Nullable SlotSecret inbox, boolean isExposed,
             List<SlotSecret> former, long seenSeconds) {
@@ -58,7 +62,7 @@ public record DhtMemory(List<InetSocketAddress> nodes, boolean isRefreshed, @Nul
             former = List.copyOf(former.subList(Math.max(0, former.size() - FORMER_MAX), former.size()));
         }
 
-        /** Whether a removed host may know this secret of the peer. */
+        /** Whether a removed host may know this inbox secret of the peer. */
         boolean isSuspect(SlotSecret secret) {
             return former.contains(secret) || (isExposed && secret.equals(inbox));
         }
@@ -77,11 +81,11 @@ public record DhtMemory(List<InetSocketAddress> nodes, boolean isRefreshed, @Nul
         }
     }
 
-    /** The secret that this host shares with a peer under one of its own keys. */
+    /** The secret of a pair slot, with the key of this host from which it was derived. */
     public record Pair(PublicKey own, SlotSecret secret) {
 
-        /** The key of the entries that one of the two writes. */
-        SlotSecret from(PublicKey writer) {
+        /** Returns the secret that seals the entries of {@code writer}, which is one of the two hosts. */
+        SlotSecret entrySecret(PublicKey writer) {
             return secret.derive("entry", writer.bytes());
         }
     }

@@ -6,12 +6,12 @@ import java.net.InetSocketAddress;
 import java.util.List;
 
 /**
- * How a host uses the DHT.
+ * The settings with which a host uses the DHT.
  *
- * @param bootstrap the nodes to begin with if it knows no others
- * @param invited   the nodes that came with its invitation
- * @param seniority the members of its mesh in the order of their admissions, with the host itself; empty without a log
- * @param firstPeers the members that its inviter has named, until it has the log
+ * @param bootstrap  the DHT nodes to begin with if the host knows no others
+ * @param invited    the DHT nodes that came with its invitation
+ * @param seniority  the members of its mesh, including the host, in the order of their admission; empty without a log
+ * @param firstPeers the members that its inviter has named, until the host has the log
  */
 public record DhtPlan(List<HostPort> bootstrap, List<InetSocketAddress> invited, List<PublicKey> seniority,
         List<PublicKey> firstPeers) {

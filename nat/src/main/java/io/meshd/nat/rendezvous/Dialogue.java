@@ -20,30 +20,33 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls between this host and one peer, in whichever slots they are.
+ * The state of the calls between this host and one peer, across all slots.
  *
- * <p>Any call makes this host try a handshake, as a remembered address does. A port search sends far more, so it needs a
- * fresh call: one that echoes the present nonce.
+ * <p>Any call of the peer makes this host try a handshake, as a remembered address does. A port search sends far more
+ * packets, so it requires a fresh call: one that echoes this host's current nonce.
  */
 final class Dialogue {
 
     private static final long SECOND = 1_000_000_000L;
 
-    /** A nonce is replaced at its next use after this time, and its echo proves nothing after twice this time. */
-    private static final long NONCE_NANOS = 120 * SECOND;
+    /** A nonce of this age is replaced at its next use. At twice this age, its echo no longer makes a call fresh. */
+    private static final long NONCE_LIFETIME_NANOS = 120 * SECOND;
 
-    /** How long both sides go on after a call. */
-    static final long PATIENCE_NANOS = 60 * SECOND;
+    /** How long both hosts try to connect after a call. */
+    static final long MEETING_NANOS = 60 * SECOND;
 
-    /** After this time, a call of a run with a lower number counts again: the peer may have lost its state. */
-    private static final long EPOCH_NANOS = 600 * SECOND;
+    /**
+     * Calls with a lower epoch are ignored for this time after the last call. Then they are accepted, because the peer
+     * may have lost its state.
+     */
+    private static final long LOWER_EPOCH_IGNORED_NANOS = 600 * SECOND;
 
-    /** How often a meeting is tried again although the peer has answered from the same endpoint. */
+    /** The most retries of a failed meeting while the peer keeps the same outside endpoint. */
     private static final int RETRIES_MAX = 2;
-    /** Between single handshakes after a failed meeting. */
-    private static final long HANDSHAKE_NANOS = 40 * SECOND;
-    /** They end when the provider has probably given the peer another address. */
-    private static final long ADDRESS_NANOS = 86_400 * SECOND;
+    /** The interval between single handshakes after a failed meeting. */
+    private static final long HANDSHAKE_INTERVAL_NANOS = 40 * SECOND;
+    /** Those handshakes stop after this time, because the peer's provider has probably changed its address. */
+    private static final long ADDRESS_LIFETIME_NANOS = 86_400 * SECOND;
 
     private final PublicKey peer;
     private final SlotSecret sending;
@@ -55,63 +58,67 @@ final class Dialogue {
 
     private long nonce;
     private long nonceNanos = Deadlines.NEVER;
-    private @Nullable Call own;
-    private Bytes entry = Bytes.EMPTY;
+    private @Nullable Call ownCall;
+    private Bytes sealedCall = Bytes.EMPTY;
 
-    private @Nullable Call heard;
-    private long heardNanos = Deadlines.NEVER;
+    private @Nullable Call peerCall;
+    private long peerCallNanos = Deadlines.NEVER;
     private long freshNanos = Deadlines.NEVER;
     private boolean wasFresh;
-    private boolean isFollowed = true;
+    private boolean hasTriedEndpoints = true;
 
-    /** When this host began its part of a port search for the present nonces, or {@link Deadlines#NEVER}. */
+    /** When this host began its part of a port search for the current nonces, or {@link Deadlines#NEVER}. */
     private long searchNanos = Deadlines.NEVER;
-    /** When the peer has first said that it holds its present ports. */
+    /** When this host first read that the peer holds its current set of ports open. */
     private long heldNanos;
     private int retries;
     /** When to send the next handshake; {@link Deadlines#NEVER} unless a meeting has failed. */
-    private long handshakeNanos = Deadlines.NEVER;
+    private long nextHandshakeNanos = Deadlines.NEVER;
 
     Dialogue(PublicKey peer, DhtMemory.Pair pair, long epoch, IntSupplier sequence, RendezvousContext context,
             RandomGenerator random) {
         this.peer = peer;
-        this.sending = pair.from(pair.own());
-        this.receiving = pair.from(peer);
+        this.sending = pair.entrySecret(pair.own());
+        this.receiving = pair.entrySecret(peer);
         this.epoch = epoch;
         this.sequence = sequence;
         this.context = context;
         this.random = random;
     }
 
-    /** Must be called when this host begins to call or to answer. */
+    /** Renews the nonce if necessary. Must be called when this host begins to call or to answer. */
     void begin(long nowNanos) {
-        if (nonceNanos == Deadlines.NEVER || nowNanos - nonceNanos > NONCE_NANOS) {
+        if (nonceNanos == Deadlines.NEVER || nowNanos - nonceNanos > NONCE_LIFETIME_NANOS) {
             nonce = random.nextLong() | 1;
             nonceNanos = nowNanos;
             searchNanos = Deadlines.NEVER;
         }
     }
 
-    /** The call of this host; none while it does not know where others can reach it. */
+    /** Returns this host's sealed call, or an empty list while this host knows no public endpoint of its own. */
     List<Bytes> entries(long nowNanos, @Nullable SlotSecret inbox) {
         List<InetSocketAddress> endpoints = ownEndpoints();
         if (endpoints.stream().noneMatch(at -> AddressScope.of(at) == AddressScope.GLOBAL)) {
             return List.of();
         }
-        InetSocketAddress held = heard != null && context.mapping().isDependent()
-                && isWithin(searchNanos, PATIENCE_NANOS, nowNanos)
-                        ? heard.outside()
+        InetSocketAddress held = peerCall != null && context.mapping().isDependent()
+                && isWithin(searchNanos, MEETING_NANOS, nowNanos)
+                        ? peerCall.outside()
                         : null;
-        Call next = new Call(epoch, own == null ? 0 : own.sequence(), nonce, heard == null ? 0 : heard.nonce(),
+        Call next = new Call(epoch, ownCall == null ? 0 : ownCall.sequence(), nonce,
+                peerCall == null ? 0 : peerCall.nonce(),
                 context.mapping(), held, inbox, endpoints);
-        if (!next.equals(own)) {
-            own = next.numbered(sequence.getAsInt());
-            entry = sending.seal(own.encode(), random);
+        if (!next.equals(ownCall)) {
+            ownCall = next.withSequence(sequence.getAsInt());
+            sealedCall = sending.seal(ownCall.encode(), random);
         }
-        return List.of(entry);
+        return List.of(sealedCall);
     }
 
-    /** One endpoint of each sort. A hard NAT has no port that is worth telling, so the call keeps the host's own. */
+    /**
+     * Returns at most one endpoint of each kind: outside IPv4, other public IPv4, public IPv6 and private IPv4. The
+     * outside port of a hard NAT is useless to the peer, so the local port replaces it.
+     */
     private List<InetSocketAddress> ownEndpoints() {
         List<SignalCandidate> all = context.ownCandidates();
         Optional<InetSocketAddress> local = first(all, one -> one.kind() == SignalCandidate.Kind.LOCAL
@@ -133,31 +140,31 @@ final class Dialogue {
         return all.stream().filter(which).map(SignalCandidate::address).findFirst();
     }
 
-    /** Whether the peer has just answered, so that both hosts try to connect now. */
+    /** Whether the peer's last call is fresh, so that both hosts are trying to connect. */
     boolean isAnswered() {
         return freshNanos != Deadlines.NEVER;
     }
 
-    /** Whether the peer has called so lately that it still tries to reach this host. */
-    boolean isUnderWay(long nowNanos) {
-        return isWithin(heardNanos, PATIENCE_NANOS, nowNanos);
+    /** Whether the peer's last call is so recent that the peer may still be trying to reach this host. */
+    boolean isMeeting(long nowNanos) {
+        return isWithin(peerCallNanos, MEETING_NANOS, nowNanos);
     }
 
     boolean isOwn(Bytes sealed) {
         return sending.open(sealed) != null;
     }
 
-    /** The content of an entry; null unless the peer has written it. */
+    /** Decrypts an entry. Returns null unless the peer has written it. */
     byte @Nullable [] open(Bytes sealed) {
         return receiving.open(sealed);
     }
 
-    /** Takes a call of the peer. Returns whether it is later than all before. */
-    boolean take(long nowNanos, Call call) {
-        Call last = heard;
+    /** Stores a call of the peer if it is newer than the last one, and returns whether it is. */
+    boolean accept(long nowNanos, Call call) {
+        Call last = peerCall;
         if (last != null && (call.epoch() == last.epoch()
                 ? call.sequence() <= last.sequence()
-                : call.epoch() < last.epoch() && isWithin(heardNanos, EPOCH_NANOS, nowNanos))) {
+                : call.epoch() < last.epoch() && isWithin(peerCallNanos, LOWER_EPOCH_IGNORED_NANOS, nowNanos))) {
             return false;
         }
         if (last == null || call.nonce() != last.nonce() || !Objects.equals(call.outside(), last.outside())
@@ -171,31 +178,35 @@ final class Dialogue {
         if (last != null && !Objects.equals(call.outside(), last.outside())) {
             retries = 0;
         }
-        heard = call;
-        heardNanos = nowNanos;
-        freshNanos = call.echo() == nonce && isWithin(nonceNanos, 2 * NONCE_NANOS, nowNanos)
+        peerCall = call;
+        peerCallNanos = nowNanos;
+        freshNanos = call.echo() == nonce && isWithin(nonceNanos, 2 * NONCE_LIFETIME_NANOS, nowNanos)
                 ? nowNanos
                 : Deadlines.NEVER;
         wasFresh = freshNanos != Deadlines.NEVER;
-        isFollowed = false;
+        hasTriedEndpoints = false;
         return true;
     }
 
-    /** Acts on the last call of a peer that is absent. Returns whether the meeting has failed, and is worth another try. */
-    boolean follow(long nowNanos) {
-        Call call = heard;
+    /**
+     * Tries to connect to the absent peer at the endpoints of its last call. Returns true if the meeting has failed and
+     * the peer should be called again.
+     */
+    boolean tryToConnect(long nowNanos) {
+        Call call = peerCall;
         if (call == null) {
             return false;
         }
         boolean isFresh = freshNanos != Deadlines.NEVER;
-        if (!isUnderWay(nowNanos)) {
+        if (!isMeeting(nowNanos)) {
             freshNanos = Deadlines.NEVER;
             if (isFresh) {
-                handshakeNanos = nowNanos + HANDSHAKE_NANOS;
-            } else if (Deadlines.isDue(handshakeNanos, nowNanos) && isWithin(heardNanos, ADDRESS_NANOS, nowNanos)) {
-                // Nothing tells either host that somebody has forwarded a port or opened a firewall.
-                handshakeNanos = nowNanos + HANDSHAKE_NANOS;
-                context.tryOnce(nowNanos, peer, usable(call));
+                nextHandshakeNanos = nowNanos + HANDSHAKE_INTERVAL_NANOS;
+            } else if (Deadlines.isDue(nextHandshakeNanos, nowNanos)
+                    && isWithin(peerCallNanos, ADDRESS_LIFETIME_NANOS, nowNanos)) {
+                // Neither host is notified when somebody forwards a port or opens a firewall, so keep trying.
+                nextHandshakeNanos = nowNanos + HANDSHAKE_INTERVAL_NANOS;
+                context.tryOnce(nowNanos, peer, usableEndpoints(call));
             }
             if (!isFresh || (call.mapping().isDependent() && context.mapping().isDependent())
                     || retries++ >= RETRIES_MAX) {
@@ -204,60 +215,66 @@ final class Dialogue {
             nonceNanos = Deadlines.NEVER;
             return true;
         }
-        if (!isFollowed) {
-            isFollowed = true;
-            context.found(nowNanos, peer, usable(call), isFresh ? call.nonce() ^ call.echo() : null);
+        if (!hasTriedEndpoints) {
+            hasTriedEndpoints = true;
+            context.found(nowNanos, peer, usableEndpoints(call), isFresh ? call.nonce() ^ call.echo() : null);
         }
-        InetSocketAddress there = call.outside();
-        if (isFresh && there != null && searchNanos == Deadlines.NEVER && !isBeside(call)
-                && search(nowNanos, call, there)) {
+        InetSocketAddress peerOutside = call.outside();
+        if (isFresh && peerOutside != null && searchNanos == Deadlines.NEVER && !isBehindSameNat(call)
+                && beginSearch(nowNanos, call, peerOutside)) {
             searchNanos = nowNanos;
         }
         return false;
     }
 
-    private boolean search(long nowNanos, Call call, InetSocketAddress there) {
+    private boolean beginSearch(long nowNanos, Call call, InetSocketAddress peerOutside) {
         return context.mapping().isDependent()
-                ? !call.mapping().isDependent() && context.holdPorts(nowNanos, peer, there)
+                ? !call.mapping().isDependent() && context.holdPorts(nowNanos, peer, peerOutside)
                 : ownEndpoints().stream().anyMatch(at -> at.equals(call.held()))
-                        && context.searchPorts(nowNanos, peer, there.getAddress(), heldNanos);
+                        && context.searchPorts(nowNanos, peer, peerOutside.getAddress(), heldNanos);
     }
 
-    /** A private address means something only behind the same NAT. */
-    private List<InetSocketAddress> usable(Call call) {
+    /** Returns the peer's endpoints to try. A private address is useful only behind the same NAT. */
+    private List<InetSocketAddress> usableEndpoints(Call call) {
         return Stream.concat(call.endpoints().stream().filter(at -> AddressScope.of(at) == AddressScope.GLOBAL
-                || (AddressScope.of(at) == AddressScope.PRIVATE && isBeside(call))), forwarded(call)).distinct()
+                || (AddressScope.of(at) == AddressScope.PRIVATE && isBehindSameNat(call))), forwardedEndpoint(call))
+                .distinct()
                 .toList();
     }
 
-    /** Behind a hard NAT, a forwarded port may be the only way. The peer's router may give its own flows another one. */
-    private Stream<InetSocketAddress> forwarded(Call call) {
-        InetSocketAddress there = call.outside();
-        return there == null || !context.mapping().isDependent()
+    /**
+     * Returns the peer's outside address with its local port, in case its router forwards that port. A host behind a
+     * hard NAT may reach no other port. The call's outside port may differ, because the peer's router can give outgoing
+     * flows another one.
+     */
+    private Stream<InetSocketAddress> forwardedEndpoint(Call call) {
+        InetSocketAddress peerOutside = call.outside();
+        return peerOutside == null || !context.mapping().isDependent()
                 ? Stream.empty()
                 : call.endpoints().stream().filter(at -> AddressScope.of(at) == AddressScope.PRIVATE).limit(1)
-                        .map(local -> new InetSocketAddress(there.getAddress(), local.getPort()));
+                        .map(local -> new InetSocketAddress(peerOutside.getAddress(), local.getPort()));
     }
 
-    private boolean isBeside(Call call) {
-        InetSocketAddress there = call.outside();
-        return there != null && context.ownCandidates().stream()
-                .anyMatch(one -> one.address().getAddress().equals(there.getAddress()));
+    private boolean isBehindSameNat(Call call) {
+        InetSocketAddress peerOutside = call.outside();
+        return peerOutside != null && context.ownCandidates().stream()
+                .anyMatch(one -> one.address().getAddress().equals(peerOutside.getAddress()));
     }
 
     CallView view(boolean isCalling, boolean knowsInbox) {
-        return heard == null
+        return peerCall == null
                 ? new CallView(isCalling, knowsInbox, Deadlines.NEVER, false, MappingBehaviour.UNKNOWN, List.of())
-                : new CallView(isCalling, knowsInbox, heardNanos, wasFresh, heard.mapping(),
-                        heard.endpoints().stream().filter(at -> AddressScope.of(at) == AddressScope.GLOBAL).toList());
+                : new CallView(isCalling, knowsInbox, peerCallNanos, wasFresh, peerCall.mapping(),
+                        peerCall.endpoints().stream().filter(at -> AddressScope.of(at) == AddressScope.GLOBAL)
+                                .toList());
     }
 
-    /** The peer is reached, so the next meeting begins anew. */
-    void met() {
-        handshakeNanos = Deadlines.NEVER;
+    /** Resets the state after the peer was reached, so that the next meeting begins with a new nonce. */
+    void reset() {
+        nextHandshakeNanos = Deadlines.NEVER;
         nonceNanos = Deadlines.NEVER;
         freshNanos = Deadlines.NEVER;
-        isFollowed = true;
+        hasTriedEndpoints = true;
         retries = 0;
     }
 

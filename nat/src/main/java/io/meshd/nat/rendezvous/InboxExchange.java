@@ -18,40 +18,44 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
-/** Tells peers in their sessions where this host's inbox is, and some nodes of the DHT, and takes the same from them. */
+/** Exchanges inbox secrets and lists of DHT nodes with connected peers, by {@link Frame.DhtInbox}. */
 final class InboxExchange {
 
     private static final long SECOND = 1_000_000_000L;
 
-    /** A peer that has answered is told again with its first session after this time, so that its nodes stay fresh. */
-    private static final long AGAIN_NANOS = 1_800 * SECOND;
+    /**
+     * A peer that has confirmed gets the frame again in its first session after this time, to refresh its list of DHT
+     * nodes.
+     */
+    private static final long REFRESH_NANOS = 1_800 * SECOND;
 
-    /** A host passes nodes on only if it has used the DHT itself within this time. */
-    private static final long USED_NANOS = 3 * 3_600 * SECOND;
+    /** A host passes on DHT nodes only if the DHT has answered it within this time. */
+    private static final long NODES_VALID_NANOS = 3 * 3_600 * SECOND;
 
-    private static final int NODES_OF_FAMILY = 12;
+    private static final int NODES_PER_FAMILY = 12;
     private static final int LATEST_NODES = 4;
 
-    /** An exchange that was not answered is repeated after this time. */
+    /** An unanswered frame is repeated after this time. */
     private static final long REPEAT_NANOS = 2 * SECOND;
-    private static final int TIMES_MAX = 3;
+    private static final int SENDS_MAX = 3;
     /**
-     * A connected peer learns of a removal within this time, and takes a new inbox. If it keeps its inbox, that is newer
-     * than the removal, or only this host's operator has ended the trust.
+     * How long to wait before accepting a peer's inbox that a removed host may know. A connected peer learns of a
+     * removal within this time, and creates a new inbox. If the peer still names the same inbox afterwards, no new one
+     * will come: either the peer created it after the removal, or the host was untrusted only on this host.
      */
-    private static final long SUSPECT_NANOS = 30 * SECOND;
+    private static final long SUSPECT_DELAY_NANOS = 30 * SECOND;
 
     private final DhtClient client;
     private final InboxSecrets secrets;
     private final RendezvousContext context;
     private final RandomGenerator random;
 
-    /** When each peer confirmed what this host has to say now. */
+    /** When each peer confirmed this host's current inbox and state. */
     private final Map<PublicKey, Long> confirmed = new HashMap<>();
 
-    /** How often each peer is still told. */
-    private final Map<PublicKey, Integer> waiting = new LinkedHashMap<>();
-    /** From when each peer is believed if it names a suspect inbox once more. */
+    /** How many more times the frame is sent to each peer that has not confirmed it. */
+    private final Map<PublicKey, Integer> sendsLeft = new LinkedHashMap<>();
+    /** For each peer that has named a suspect inbox, the time from which that inbox is accepted. */
     private final Map<PublicKey, Long> suspects = new LinkedHashMap<>();
     private final Set<PublicKey> blocked = new HashSet<>();
     private long repeatNanos = Deadlines.NEVER;
@@ -65,60 +69,63 @@ final class InboxExchange {
         this.random = random;
     }
 
-    /** Whether a peer has said that the DHT does not answer it. */
+    /** Whether a peer has reported that the DHT does not answer it. */
     boolean isBlocked(PublicKey peer) {
         return blocked.contains(peer);
     }
 
-    /** A session with a peer that uses the DHT has begun. */
-    void greet(long nowNanos, PublicKey peer) {
+    /** Must be called when a session with a peer that uses the DHT has begun. */
+    void handleHello(long nowNanos, PublicKey peer) {
         Long atNanos = confirmed.get(peer);
-        if (atNanos == null || secrets.isExposed(peer) || nowNanos - atNanos >= AGAIN_NANOS) {
-            waiting.put(peer, TIMES_MAX);
+        if (atNanos == null || secrets.isExposed(peer) || nowNanos - atNanos >= REFRESH_NANOS) {
+            sendsLeft.put(peer, SENDS_MAX);
         }
     }
 
-    /** Tells all peers, because there is news. */
-    void tellAll(Collection<RendezvousContext.Member> members) {
+    /** Schedules a frame for all present peers that use the DHT, because its content has changed. */
+    void sendToAll(Collection<RendezvousContext.Member> members) {
         confirmed.clear();
         suspects.clear();
         members.stream().filter(one -> one.isPresent() && one.usesDht())
-                .forEach(one -> waiting.put(one.key(), TIMES_MAX));
+                .forEach(one -> sendsLeft.put(one.key(), SENDS_MAX));
     }
 
     /** Must be called about once a second. {@code isBlockedNow} says whether the DHT has long been silent. */
     void update(long nowNanos, Map<PublicKey, RendezvousContext.Member> members, boolean isBlockedNow) {
-        Stream.of(confirmed.keySet(), waiting.keySet(), blocked).forEach(keys -> keys.retainAll(members.keySet()));
+        Stream.of(confirmed.keySet(), sendsLeft.keySet(), blocked).forEach(keys -> keys.retainAll(members.keySet()));
         suspects.keySet().removeIf(peer -> !members.containsKey(peer) || !members.get(peer).isPresent());
         suspects.forEach((peer, dueNanos) -> {
             if (Deadlines.isDue(dueNanos, nowNanos)) {
-                waiting.putIfAbsent(peer, 1);
+                sendsLeft.putIfAbsent(peer, 1);
             }
         });
         boolean hasNodesNow = hasOwnNodes(nowNanos);
         if (isBlocked != isBlockedNow || (hasNodesNow && !hasNodes)) {
-            tellAll(members.values());
+            sendToAll(members.values());
         }
         isBlocked = isBlockedNow;
         hasNodes = hasNodesNow;
-        if (!waiting.isEmpty() && (repeatNanos == Deadlines.NEVER || Deadlines.isDue(repeatNanos, nowNanos))) {
+        if (!sendsLeft.isEmpty() && (repeatNanos == Deadlines.NEVER || Deadlines.isDue(repeatNanos, nowNanos))) {
             repeatNanos = nowNanos + REPEAT_NANOS;
-            waiting.keySet().forEach(peer -> tell(nowNanos, peer, false));
-            waiting.replaceAll((_, times) -> times - 1);
-            waiting.values().removeIf(times -> times == 0);
+            sendsLeft.keySet().forEach(peer -> send(nowNanos, peer, false));
+            sendsLeft.replaceAll((_, times) -> times - 1);
+            sendsLeft.values().removeIf(times -> times == 0);
         }
     }
 
-    private void tell(long nowNanos, PublicKey peer, boolean isAnswer) {
+    private void send(long nowNanos, PublicKey peer, boolean isAnswer) {
         context.tell(nowNanos, peer, new Frame.DhtInbox(isAnswer, isBlocked, secrets.ownFor(peer), nodes(nowNanos)));
     }
 
-    /** The latest nodes, and other ones each time, so that a peer that does not use the DHT itself collects many. */
+    /**
+     * Returns the DHT nodes for a frame: the latest ones, and a random choice of the others. So a peer that does not
+     * use the DHT itself collects many nodes over time.
+     */
     private List<InetSocketAddress> nodes(long nowNanos) {
         return client.families().stream().filter(family -> hasUsed(family, nowNanos)).flatMap(family -> {
             List<InetSocketAddress> all = new ArrayList<>(family.nodes().reversed());
             Collections.shuffle(all.subList(Math.min(all.size(), LATEST_NODES), all.size()), random);
-            return all.stream().limit(NODES_OF_FAMILY);
+            return all.stream().limit(NODES_PER_FAMILY);
         }).toList();
     }
 
@@ -127,30 +134,30 @@ final class InboxExchange {
     }
 
     private static boolean hasUsed(DhtFamily family, long nowNanos) {
-        return family.isReached() && nowNanos - family.repliedNanos() < USED_NANOS;
+        return family.isReached() && nowNanos - family.repliedNanos() < NODES_VALID_NANOS;
     }
 
     void handle(long nowNanos, long wallSeconds, PublicKey peer, Frame.DhtInbox frame) {
-        secrets.seen(peer, wallSeconds);
+        secrets.recordSeen(peer, wallSeconds);
         if (!secrets.isSuspect(peer, frame.inbox())
-                || Deadlines.isDue(suspects.computeIfAbsent(peer, _ -> nowNanos + SUSPECT_NANOS), nowNanos)) {
+                || Deadlines.isDue(suspects.computeIfAbsent(peer, _ -> nowNanos + SUSPECT_DELAY_NANOS), nowNanos)) {
             suspects.remove(peer);
-            secrets.told(peer, frame.inbox());
+            secrets.setPeerInbox(peer, frame.inbox());
         }
         if (frame.isBlocked()) {
             blocked.add(peer);
         } else {
             blocked.remove(peer);
         }
-        // A peer must not displace the nodes that this host has found itself.
+        // A peer's nodes must not displace the nodes that this host has found itself.
         if (frame.inbox() != null && secrets.ownFor(peer) != null && !hasOwnNodes(nowNanos)) {
             client.remember(frame.nodes());
         }
         if (frame.isAnswer()) {
             confirmed.put(peer, nowNanos);
-            waiting.remove(peer);
+            sendsLeft.remove(peer);
         } else {
-            tell(nowNanos, peer, true);
+            send(nowNanos, peer, true);
         }
     }
 }

@@ -15,36 +15,40 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the secrets of this host's inbox, of its peers' inboxes, and of each pair.
+ * Keeps the secrets of this host's inbox, of its peers' inboxes, and of the pair slots.
  *
- * <p>Whoever knows an inbox can block it, and can place nodes beside it to see who comes. So when the trust in a peer ends,
- * this host takes a new inbox, and avoids those of others until they have named them again.
+ * <p>Whoever knows an inbox's secret can block the inbox, and can run DHT nodes near it to see who uses it. So when a
+ * peer is no longer trusted, this host creates a new inbox. It also marks the peers' inboxes as exposed, and does not
+ * use one until its owner has named an inbox again.
  */
 final class InboxSecrets {
 
-    /** A peer that has missed more keys of this host needs a new invitation. */
+    /**
+     * Pair secrets are kept for this many keys of this host. A peer that knows only an older key needs a new
+     * invitation.
+     */
     private static final int PAIRS_MAX = 4;
 
-    /** Times are rounded to this, so that the memory seldom changes. */
-    private static final long SEEN_SECONDS = 600;
+    /** The times of sessions are rounded to this, so that the saved state seldom changes. */
+    private static final long SEEN_RESOLUTION_SECONDS = 600;
 
     private final Identity identity;
     private final RandomGenerator random;
     private final Map<PublicKey, DhtMemory.Partner> peers = new LinkedHashMap<>();
-    private Set<PublicKey> holders;
+    private Set<PublicKey> inboxHolders;
     private SlotSecret inbox;
 
     InboxSecrets(Identity identity, DhtMemory memory, RandomGenerator random) {
         this.identity = identity;
         this.random = random;
         memory.peers().forEach(peer -> peers.put(peer.key(), peer));
-        this.holders = Set.copyOf(peers.keySet());
-        // A former key may have been stolen together with the inboxes.
+        this.inboxHolders = Set.copyOf(peers.keySet());
+        // A former key may have been stolen together with the inbox secrets.
         boolean hasNewKey = memory.peers().stream()
                 .anyMatch(
                         peer -> !peer.pairs().isEmpty() && !peer.pairs().getLast().own().equals(identity.publicKey()));
-        SlotSecret kept = memory.inbox();
-        this.inbox = kept == null || hasNewKey ? SlotSecret.generate(random) : kept;
+        SlotSecret saved = memory.inbox();
+        this.inbox = saved == null || hasNewKey ? SlotSecret.generate(random) : saved;
         if (hasNewKey) {
             exposeAll();
         }
@@ -54,23 +58,23 @@ final class InboxSecrets {
         return inbox;
     }
 
-    /** The secret of the own inbox as this peer may know it. */
+    /** Returns the secret of this host's inbox, or null if this peer must not know it. */
     @Nullable
     SlotSecret ownFor(PublicKey peer) {
-        return holders.contains(peer) ? inbox : null;
+        return inboxHolders.contains(peer) ? inbox : null;
     }
 
-    /** Takes the trusted peers. Returns whether this host has a new inbox. */
+    /** Sets the trusted peers. Returns whether this host has created a new inbox. */
     boolean trust(Collection<RendezvousContext.Member> members, List<PublicKey> firstPeers) {
-        Set<PublicKey> before = holders;
-        holders = members.stream().filter(one -> one.isLasting() || firstPeers.contains(one.key()))
+        Set<PublicKey> before = inboxHolders;
+        inboxHolders = members.stream().filter(one -> one.isLasting() || firstPeers.contains(one.key()))
                 .map(RendezvousContext.Member::key)
                 .collect(Collectors.toSet());
         peers.keySet().retainAll(members.stream().map(RendezvousContext.Member::key).collect(Collectors.toSet()));
         members.forEach(member -> peers.compute(member.key(),
-                (key, known) -> withPresentPair(
+                (key, known) -> withCurrentPair(
                         known == null ? new DhtMemory.Partner(key, List.of(), null, false, List.of(), 0) : known)));
-        if (holders.containsAll(before)) {
+        if (inboxHolders.containsAll(before)) {
             return false;
         }
         inbox = SlotSecret.generate(random);
@@ -82,7 +86,7 @@ final class InboxSecrets {
         peers.replaceAll((_, peer) -> peer.exposed());
     }
 
-    private DhtMemory.Partner withPresentPair(DhtMemory.Partner peer) {
+    private DhtMemory.Partner withCurrentPair(DhtMemory.Partner peer) {
         SlotSecret secret = !peer.pairs().isEmpty() && peer.pairs().getLast().own().equals(identity.publicKey())
                 ? null
                 : SlotSecret.between(identity, peer.key());
@@ -98,9 +102,9 @@ final class InboxSecrets {
     }
 
     /** Whether a host that is no longer trusted may know this inbox of a peer. */
-    boolean isSuspect(PublicKey key, @Nullable SlotSecret ofPeer) {
+    boolean isSuspect(PublicKey key, @Nullable SlotSecret peerInbox) {
         DhtMemory.Partner peer = peers.get(key);
-        return peer != null && ofPeer != null && peer.isSuspect(ofPeer);
+        return peer != null && peerInbox != null && peer.isSuspect(peerInbox);
     }
 
     boolean isExposed(PublicKey key) {
@@ -108,34 +112,34 @@ final class InboxSecrets {
         return peer != null && peer.isExposed();
     }
 
-    /** Takes the inbox that a peer names. */
-    void told(PublicKey key, @Nullable SlotSecret ofPeer) {
-        peers.computeIfPresent(key, (_, peer) -> peer.withInbox(ofPeer));
+    /** Stores the inbox that a peer has named. */
+    void setPeerInbox(PublicKey key, @Nullable SlotSecret peerInbox) {
+        peers.computeIfPresent(key, (_, peer) -> peer.withInbox(peerInbox));
     }
 
-    void seen(PublicKey key, long wallSeconds) {
-        long rounded = wallSeconds / SEEN_SECONDS * SEEN_SECONDS;
+    void recordSeen(PublicKey key, long wallSeconds) {
+        long rounded = wallSeconds / SEEN_RESOLUTION_SECONDS * SEEN_RESOLUTION_SECONDS;
         DhtMemory.Partner before = peers.get(key);
         if (before != null && before.seenSeconds() > rounded) {
-            // The clock has gone back. Absent peers must not look like those that were seen last.
+            // The clock was set back. Absent peers must not appear to have been seen after this one.
             peers.replaceAll((_, peer) -> peer.seenAt(Math.min(peer.seenSeconds(), rounded)));
         }
         peers.computeIfPresent(key, (_, peer) -> peer.seenAt(rounded));
     }
 
-    /** About when this host last had a session with any peer, in seconds since 1970; 0 if never. */
+    /** The approximate time of the last session with any peer, in seconds since 1970; 0 if there was none. */
     long lastSeenSeconds() {
         return peers.values().stream().mapToLong(DhtMemory.Partner::seenSeconds).max().orElse(0);
     }
 
-    /** The peers that were there when this host last had any. */
-    Set<PublicKey> lastSeen() {
+    /** Returns the peers that were present when this host last had a session. */
+    Set<PublicKey> lastSeenPeers() {
         long latest = lastSeenSeconds();
-        return peers.values().stream().filter(peer -> latest - peer.seenSeconds() <= SEEN_SECONDS)
+        return peers.values().stream().filter(peer -> latest - peer.seenSeconds() <= SEEN_RESOLUTION_SECONDS)
                 .map(DhtMemory.Partner::key).collect(Collectors.toSet());
     }
 
-    /** The inbox of a peer, if it is known and may be used. */
+    /** Returns the secret of a peer's inbox, or null if it is unknown or exposed. */
     @Nullable
     SlotSecret inbox(PublicKey key) {
         DhtMemory.Partner peer = peers.get(key);
@@ -150,6 +154,6 @@ final class InboxSecrets {
 
     DhtMemory memory(List<InetSocketAddress> nodes, boolean isRefreshed) {
         return new DhtMemory(nodes, isRefreshed, inbox,
-                peers.values().stream().filter(peer -> holders.contains(peer.key())).toList());
+                peers.values().stream().filter(peer -> inboxHolders.contains(peer.key())).toList());
     }
 }

@@ -6,25 +6,25 @@ import io.meshd.protocol.WireReader;
 import io.meshd.protocol.WireWriter;
 import org.jspecify.annotations.Nullable;
 
-/** An entry in the slot of an invitation, which its holders and one administrator can read. */
+/** An entry in the slot of an invitation. The holders of the invitation and one administrator can read it. */
 sealed interface InvitationEntry {
 
     int CHALLENGE = 3;
     int REQUEST = 4;
     int ANSWER = 5;
 
-    /** The administrator's nonce. A request must echo it, so that an old one admits nobody. */
+    /** The administrator's nonce. A request must echo it, so that a replayed request admits nobody. */
     record Challenge(long nonce) implements InvitationEntry {}
 
     /**
-     * The two fields of a {@link Frame.ForwardedJoin} that the slot does not imply.
+     * A join request, with the two fields of {@link Frame.ForwardedJoin} that do not follow from the slot.
      *
      * @param attempt random for each run of {@code meshd join}
-     * @param round   grows while the newcomer waits, so that the administrator notices that
+     * @param round   grows while the newcomer waits, so that the administrator sees a new entry and answers again
      */
     record Request(long echo, long attempt, int round, Bytes signature, Bytes content) implements InvitationEntry {}
 
-    /** The same for the {@link Frame.ForwardedAnswer} to an attempt. */
+    /** The answer to an attempt, with the signature and content of a {@link Frame.ForwardedAnswer}. */
     record Response(long attempt, Bytes signature, Bytes content) implements InvitationEntry {}
 
     default Bytes encode() {
@@ -38,7 +38,7 @@ sealed interface InvitationEntry {
         }).toArray());
     }
 
-    /** Null if the bytes are no entry of a known kind. */
+    /** Returns null if the bytes are not an entry of a known kind. */
     static @Nullable InvitationEntry decode(Bytes bytes) {
         WireReader reader = new WireReader(bytes.toArray(), 0, bytes.length());
         InvitationEntry entry = switch (reader.u8()) {

@@ -24,44 +24,52 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds absent peers through the DHT, and lets them find this host. Exists only while the DHT is on.
+ * Finds absent peers through the DHT, and lets them find this host. Exists only while the DHT is turned on.
  *
- * <p>Has no clock or socket of its own; one thread owns it. A call proves no path. It only gives addresses to the node,
- * which tries handshakes there.
+ * <p>Has no clock or socket of its own; one thread owns it. A call does not prove that a path works. It only gives the
+ * node addresses at which to try handshakes.
  */
 public final class Rendezvous {
 
     private static final long SECOND = 1_000_000_000L;
     private static final long TICK_NANOS = SECOND;
 
-    /** After a start or a move, known addresses and the local network get this time first. */
+    /**
+     * After a start or a network change, the DHT waits this long, so that known addresses and local discovery are tried
+     * first.
+     */
     private static final long GRACE_NANOS = 2 * SECOND;
 
-    /** For this time after a peer was lost, it has probably moved, or this host has. */
+    /** For this time after a peer was lost, it counts as probably online: one of the two hosts may only have moved. */
     private static final long LOST_NANOS = 300 * SECOND;
 
-    /** A newcomer's daemon has started within this time. */
+    /** The daemon of an admitted newcomer starts within this time. */
     private static final long EXPECTED_NANOS = 180 * SECOND;
 
-    /** After a silence of this length, peers take this host's place, and it has probably missed calls. */
+    /**
+     * After the DHT has been silent for this time, this host tells its peers, so that another one becomes a watcher.
+     */
     private static final long BLOCKED_NANOS = 30 * SECOND;
 
-    /** The nodes agree on the outside endpoint within this time, if they ever do. */
+    /** The DHT nodes agree on this host's outside endpoint within this time, if they ever do. */
     private static final long VOTE_NANOS = 15 * SECOND;
 
-    /** A member in the local network is reached within this time after others have named it. */
-    private static final long UNSEEN_NANOS = 5 * SECOND;
+    /**
+     * How long this host waits before it asks the DHT for its outside endpoint. A member in the local network is
+     * reached directly within this time, which may make the question unnecessary.
+     */
+    private static final long OBSERVER_WAIT_NANOS = 5 * SECOND;
 
-    /** How often an outside endpoint that stays the same is passed on. */
+    /** The interval at which an unchanged outside endpoint is reported to the node again. */
     private static final long CONFIRM_NANOS = 60 * SECOND;
 
-    /** Of the peers that a lone host has seen last, so many probably run. */
-    private static final int PROMISING_MAX = 2;
-    /** A host that is awake in one network for so long is no traveller. */
+    /** A host that reaches no peer assumes that this many absent peers are online: the first in {@link #absent}. */
+    private static final int ASSUMED_ONLINE_MAX = 2;
+    /** A host that has been awake in one network for this time counts as stationary, and may write a clock slot. */
     private static final long STATIONARY_NANOS = 12 * 3_600 * SECOND;
     /** If no peer has answered within this time after a start, the clock may be wrong. */
-    private static final long CLOCK_NANOS = 25 * SECOND;
-    /** After this time NTP has set the clock, unless NTP needs the exit node. */
+    private static final long CLOCK_READ_DELAY_NANOS = 25 * SECOND;
+    /** NTP has set the clock within this time, unless it needs the exit node to reach its servers. */
     private static final long NTP_NANOS = 600 * SECOND;
 
     private final long epoch;
@@ -80,34 +88,37 @@ public final class Rendezvous {
     private final Map<PublicKey, Dialogue> dialogues = new LinkedHashMap<>();
     private final Map<PublicKey, Long> lost = new HashMap<>();
     private final Map<PublicKey, Long> expected = new LinkedHashMap<>();
-    private final Map<DhtFamily, Voted> voted = new HashMap<>();
+    private final Map<DhtFamily, Vote> votes = new HashMap<>();
 
     private Map<PublicKey, RendezvousContext.Member> members = Map.of();
     private final Watchers watchers;
     private List<PublicKey> firstPeers = List.of();
-    /** Since when this host is awake in its present network. */
-    private long settledNanos;
+    /** Since when this host has been awake in its current network. */
+    private long networkSinceNanos;
     /** Whether a peer has answered in this run, which shows that the clock is good enough. */
-    private boolean hasMet;
-    private int calls;
+    private boolean hasPeerAnswered;
+    private int callSequence;
     private boolean isWatching;
     private long tickNanos;
     private long graceUntilNanos;
     private long silentSinceNanos = Deadlines.NEVER;
-    /** Since when no peer sees this host from outside, although one should. */
-    private long unseenSinceNanos = Deadlines.NEVER;
+    /** Since when this host has needed the DHT to learn its outside endpoint, or {@link Deadlines#NEVER}. */
+    private long noObserverSinceNanos = Deadlines.NEVER;
 
-    /** When the outside endpoint last came into doubt. */
-    private long doubtedNanos = Deadlines.NEVER;
+    /** When the outside endpoint may last have changed: at a network change, or at the loss of a peer. */
+    private long endpointUncertainNanos = Deadlines.NEVER;
 
     /** Whether this host must call all absent peers as soon as it can. */
-    private boolean hasMoved = true;
-
-    /** {@code toldNanos} is {@link Deadlines#NEVER} if the node must be told at once. */
-    private record Voted(AddressVote.Majority outside, long toldNanos) {}
+    private boolean mustCallAll = true;
 
     /**
-     * Starts without a slot.
+     * The last result of the vote on the outside endpoint. {@code reportedNanos} is {@link Deadlines#NEVER} if the next
+     * result must be reported to the node at once.
+     */
+    private record Vote(AddressVote.Majority outside, long reportedNanos) {}
+
+    /**
+     * Starts without open slots.
      *
      * @param epoch           the number of this run of the daemon
      * @param wallOffsetNanos what to add to {@code nowNanos} for nanoseconds since 1970
@@ -116,26 +127,27 @@ public final class Rendezvous {
             DhtClient client, RendezvousContext context, RandomGenerator random) {
         this.epoch = epoch;
         this.clock = new SlotClock(wallOffsetNanos);
-        this.settledNanos = nowNanos;
+        this.networkSinceNanos = nowNanos;
         this.context = context;
         this.random = random;
         this.client = client;
         this.secrets = new InboxSecrets(identity, memory, random);
         this.exchange = new InboxExchange(client, secrets, context, random);
-        this.slots = new CallSlots(client, secrets, context, new Calls(), random);
-        this.clockSlots = new ClockSlots(client, slots.meeting);
+        this.slots = new CallSlots(client, secrets, context, new SlotOwner(), random);
+        this.clockSlots = new ClockSlots(client, slots.meetingBudget);
         this.refresh = new NodeRefresh(client, random);
         this.survey = new AddressSurvey(client, random);
-        this.tableCheck = new NatTableCheck(client, context.searchSockets(), slots.meeting);
+        this.tableCheck = new NatTableCheck(client, context.searchSockets(), slots.meetingBudget);
         this.watchers = new Watchers(identity.publicKey());
         this.tickNanos = nowNanos;
         this.graceUntilNanos = nowNanos + GRACE_NANOS;
-        // The DHT may be turned off and on again within a run, and the numbers of calls must go on growing.
-        this.calls = Math.clamp((clock.wallSeconds(nowNanos) * 1_000 - epoch) / 100, 0, Integer.MAX_VALUE / 2);
+        // The DHT may be turned off and on again within a run, and the sequence numbers of calls must keep growing.
+        this.callSequence = Math.clamp((clock.wallSeconds(nowNanos) * 1_000 - epoch) / 100, 0, Integer.MAX_VALUE / 2);
         client.remember(memory.nodes());
-        // The epoch is at least the time of an earlier start, but it never recovers from a clock that was ahead.
+        // The time of the last session shows whether the clock is behind. The epoch is only the second choice, because
+        // it stays too high for ever once the clock has been ahead.
         long seenSeconds = secrets.lastSeenSeconds();
-        boolean _ = clock.hasPassed(nowNanos, seenSeconds == 0 ? epoch / 1_000 : seenSeconds);
+        boolean _ = clock.observe(nowNanos, seenSeconds == 0 ? epoch / 1_000 : seenSeconds);
     }
 
     // Input.
@@ -145,22 +157,23 @@ public final class Rendezvous {
         watchers.rank(plan.seniority());
         firstPeers = plan.firstPeers();
         Set<PublicKey> before = members.keySet();
-        look(nowNanos);
+        refreshMembers(nowNanos);
         Stream.of(dialogues, lost).forEach(map -> map.keySet().retainAll(members.keySet()));
         boolean isNewInbox = secrets.trust(members.values(), firstPeers);
         if (isNewInbox) {
             slots.closeInbox();
-            slots.leaveInboxes();
-            agenda.keepInforming(List.of());
-            hasMoved = true;
+            slots.closePeerInboxes();
+            agenda.retainAnnouncements(List.of());
+            mustCallAll = true;
         }
         if (isNewInbox || before.isEmpty()) {
-            exchange.tellAll(members.values());
+            exchange.sendToAll(members.values());
         }
-        // A host that has just joined or has a new key may wait in the slot of the pair.
+        // A host that has just joined or has a new key may be waiting in the pair slot.
         if (!before.containsAll(members.keySet()) && isAlone()) {
-            hasMoved = true;
-            // The new key of an administrator has no grants until this host has its decisions.
+            mustCallAll = true;
+            // An administrator's new key has no grants until this host has its decisions. Such a key is called only
+            // while it counts as lost.
             members.values().stream()
                     .filter(one -> !before.isEmpty() && !before.contains(one.key()) && !one.isLasting())
                     .forEach(one -> lost.put(one.key(), nowNanos));
@@ -171,7 +184,10 @@ public final class Rendezvous {
         tickNanos = nowNanos;
     }
 
-    /** The newcomer may be unable to reach its inviter. An ephemeral one is sought only if no public member helps it. */
+    /**
+     * Calls a new member, which may be unable to reach its inviter. An ephemeral member is called only if neither this
+     * host nor a present member is public.
+     */
     private void callNewcomer(long nowNanos, RendezvousContext.Member newcomer) {
         if (!newcomer.isLasting() && !context.isPublic()
                 && members.values().stream().noneMatch(one -> one.isPresent() && one.isPublic())) {
@@ -183,11 +199,11 @@ public final class Rendezvous {
     /** Must be called when this host has other addresses or routes, or has slept. */
     public void networkChanged(long nowNanos) {
         tableCheck.endRound();
-        voted.replaceAll((_, last) -> new Voted(last.outside, Deadlines.NEVER));
-        settledNanos = nowNanos;
-        doubtedNanos = nowNanos;
+        votes.replaceAll((_, last) -> new Vote(last.outside, Deadlines.NEVER));
+        networkSinceNanos = nowNanos;
+        endpointUncertainNanos = nowNanos;
         graceUntilNanos = nowNanos + GRACE_NANOS;
-        hasMoved = true;
+        mustCallAll = true;
     }
 
     /** Must be called when the DHT is turned off. */
@@ -197,53 +213,54 @@ public final class Rendezvous {
 
     /** Must be called when the wall clock was set. */
     public void clockSet(long offsetNanos) {
-        hasMoved |= clock.set(offsetNanos);
+        mustCallAll |= clock.set(offsetNanos);
     }
 
-    /** Looks for a newcomer that was admitted through the DHT, as soon as it is trusted. */
+    /** Calls a newcomer that was admitted through the DHT, as soon as it is trusted. */
     public void expect(long nowNanos, PublicKey newcomer) {
         expected.put(newcomer, nowNanos + EXPECTED_NANOS);
     }
 
     /** Handles the hello of a peer that uses the DHT. */
     public void handleHello(long nowNanos, PublicKey peer) {
-        exchange.greet(nowNanos, peer);
+        exchange.handleHello(nowNanos, peer);
     }
 
     public void handle(long nowNanos, PublicKey peer, Frame.DhtInbox frame) {
         exchange.handle(nowNanos, seenSeconds(nowNanos), peer, frame);
     }
 
-    /** Must be followed by that of the {@link DhtClient}. */
+    /** Must be followed by {@link DhtClient#handleTimeout}. */
     public void handleTimeout(long nowNanos) {
         if (!Deadlines.isDue(tickNanos, nowNanos)) {
             return;
         }
-        look(nowNanos);
-        client.families().forEach(family -> followVote(nowNanos, family));
-        boolean isBlocked = followSilence(nowNanos);
+        refreshMembers(nowNanos);
+        client.families().forEach(family -> updateVote(nowNanos, family));
+        boolean isBlocked = updateSilence(nowNanos);
         exchange.update(nowNanos, members, isBlocked);
         List<PublicKey> absent = absent();
         if (Deadlines.isDue(graceUntilNanos, nowNanos)) {
-            watch(nowNanos, absent);
+            updateWatching(nowNanos, absent);
             exchangeClocks(nowNanos, absent);
         }
         for (PublicKey peer : absent) {
             Dialogue dialogue = dialogues.get(peer);
-            if (dialogue != null && dialogue.isUnderWay(nowNanos) && !context.mapping().isDependent()) {
+            if (dialogue != null && dialogue.isMeeting(nowNanos) && !context.mapping().isDependent()) {
                 survey.checkPort(nowNanos);
             }
-            if (dialogue != null && dialogue.follow(nowNanos)) {
+            if (dialogue != null && dialogue.tryToConnect(nowNanos)) {
                 agenda.call(nowNanos, peer);
             }
         }
-        // A call with the former address would send the peer there, and waste its port search.
-        boolean isSure = doubtedNanos == Deadlines.NEVER || nowNanos - doubtedNanos > VOTE_NANOS
+        // Calls wait until the outside endpoint is known. An outdated one would make the peer waste its port search.
+        boolean isEndpointCurrent = endpointUncertainNanos == Deadlines.NEVER
+                || nowNanos - endpointUncertainNanos > VOTE_NANOS
                 || client.families().getFirst().outside(nowNanos) != null;
-        slots.update(nowNanos, members.keySet(), Set.copyOf(absent), isSure);
+        slots.update(nowNanos, members.keySet(), Set.copyOf(absent), isEndpointCurrent);
         survey.update(nowNanos,
 
-                slots.isCalling() || (unseenSinceNanos != Deadlines.NEVER && survey.isWorthwhile(nowNanos)));
+                slots.isCalling() || (noObserverSinceNanos != Deadlines.NEVER && survey.isWorthwhile(nowNanos)));
         tableCheck.update(nowNanos);
         refresh.update(nowNanos, isWatching && !slots.isCalling());
         tickNanos = nowNanos + (slots.isCalling() ? TICK_NANOS / 4 : TICK_NANOS);
@@ -253,10 +270,10 @@ public final class Rendezvous {
         return tickNanos;
     }
 
-    // What the host has noticed.
+    // Changes of the members and of the network.
 
-    /** Finds the peers that have come and gone. */
-    private void look(long nowNanos) {
+    /** Reads the members from the node, and handles those that have become present or absent. */
+    private void refreshMembers(long nowNanos) {
         Map<PublicKey, RendezvousContext.Member> before = members;
         members = new LinkedHashMap<>();
         for (RendezvousContext.Member member : context.members(nowNanos)) {
@@ -264,54 +281,60 @@ public final class Rendezvous {
             RendezvousContext.Member was = before.get(member.key());
             boolean wasPresent = was != null && was.isPresent();
             if (member.isPresent()) {
-                secrets.seen(member.key(), seenSeconds(nowNanos));
+                secrets.recordSeen(member.key(), seenSeconds(nowNanos));
                 lost.remove(member.key());
                 expected.remove(member.key());
                 if (!wasPresent && dialogues.containsKey(member.key())) {
-                    dialogues.get(member.key()).met();
+                    dialogues.get(member.key()).reset();
                 }
             } else if (wasPresent && !member.hasLeft() && member.usesDht()) {
                 lost.put(member.key(), nowNanos);
                 agenda.call(nowNanos, member.key());
-                // It may have removed its only relay and taken a new inbox, or return from a backup that has only a
-                // former key of this host.
+                // The pair slot covers two cases: the peer has removed its only relay and so has a new inbox, or it was
+                // restored from a backup that has only a former key of this host.
                 agenda.callInPairSlot(nowNanos, member.key());
                 client.forgetOutside();
-                doubtedNanos = nowNanos;
-                slots.alert(nowNanos);
+                endpointUncertainNanos = nowNanos;
+                slots.pollFast(nowNanos);
             }
         }
         lost.values().removeIf(atNanos -> nowNanos - atNanos > LOST_NANOS);
         expected.values().removeIf(untilNanos -> Deadlines.isDue(untilNanos, nowNanos));
     }
 
-    /** Until NTP has had its time, an old clock must not replace the date that a second power cut would need. */
+    /**
+     * Returns the time to save for a session. Until NTP has had time to set the clock, this is the later of the
+     * candidate times. Otherwise a clock that was reset by a power cut would overwrite the saved date, which the host
+     * needs again after the next power cut.
+     */
     private long seenSeconds(long nowNanos) {
-        return nowNanos - settledNanos < NTP_NANOS ? clock.all(nowNanos).getFirst() : clock.wallSeconds(nowNanos);
+        return nowNanos - networkSinceNanos < NTP_NANOS
+                ? clock.candidateSeconds(nowNanos).getFirst()
+                : clock.wallSeconds(nowNanos);
     }
 
-    private void followVote(long nowNanos, DhtFamily family) {
+    private void updateVote(long nowNanos, DhtFamily family) {
         AddressVote.Majority outside = family.outside(nowNanos);
-        Voted last = voted.get(family);
+        Vote last = votes.get(family);
         if (outside == null) {
             return;
         }
-        boolean isOther = last != null && !last.outside.agreesWith(outside);
-        boolean isNew = last == null || isOther || last.toldNanos == Deadlines.NEVER;
-        // After a change of the network, this host has called its peers already.
-        hasMoved |= last != null && isOther && last.toldNanos != Deadlines.NEVER;
-        if (last == null || isNew || nowNanos - last.toldNanos >= CONFIRM_NANOS) {
-            voted.put(family, new Voted(outside, nowNanos));
+        boolean hasChanged = last != null && !last.outside.agreesWith(outside);
+        boolean isNew = last == null || hasChanged || last.reportedNanos == Deadlines.NEVER;
+        // If a network change has caused the new endpoint, it has also caused calls to the peers already.
+        mustCallAll |= last != null && hasChanged && last.reportedNanos != Deadlines.NEVER;
+        if (last == null || isNew || nowNanos - last.reportedNanos >= CONFIRM_NANOS) {
+            votes.put(family, new Vote(outside, nowNanos));
             context.voted(nowNanos, outside, isNew);
             tableCheck.seenAt(outside.address());
         }
     }
 
-    /** Returns whether the DHT has been silent for long. */
-    private boolean followSilence(long nowNanos) {
+    /** Tracks whether the DHT answers. Returns whether it has been silent for {@link #BLOCKED_NANOS}. */
+    private boolean updateSilence(long nowNanos) {
         boolean wasBlocked = silentSinceNanos != Deadlines.NEVER && nowNanos - silentSinceNanos >= BLOCKED_NANOS;
         if (client.isReached()) {
-            hasMoved |= silentSinceNanos != Deadlines.NEVER;
+            mustCallAll |= silentSinceNanos != Deadlines.NEVER;
             silentSinceNanos = Deadlines.NEVER;
         } else if (client.isSilent() && silentSinceNanos == Deadlines.NEVER) {
             silentSinceNanos = nowNanos;
@@ -323,14 +346,17 @@ public final class Rendezvous {
         return members.values().stream().noneMatch(RendezvousContext.Member::isPresent);
     }
 
-    /** The absent peers that the DHT can bring back, those first that most likely watch their inboxes. */
+    /**
+     * Returns the absent peers that can be called through the DHT. Exit nodes are first, then the peers that were seen
+     * last, then the senior ones, because these most likely poll their inboxes.
+     */
     private List<PublicKey> absent() {
         List<PublicKey> absent = members.values().stream()
                 .filter(one -> !one.isPresent() && (one.usesDht() || expected.containsKey(one.key()))
                         && (one.isLasting() || firstPeers.contains(one.key()) || lost.containsKey(one.key())
                                 || expected.containsKey(one.key())))
                 .map(RendezvousContext.Member::key).toList();
-        Set<PublicKey> lastSeen = absent.size() > 1 ? secrets.lastSeen() : Set.of();
+        Set<PublicKey> lastSeen = absent.size() > 1 ? secrets.lastSeenPeers() : Set.of();
         return absent.stream()
                 .sorted(Comparator.comparing((PublicKey key) -> !isExit(key))
                         .thenComparing(key -> !lastSeen.contains(key))
@@ -338,39 +364,41 @@ public final class Rendezvous {
                 .toList();
     }
 
-    // What it does about that.
+    // Polls and calls.
 
-    private void watch(long nowNanos, List<PublicKey> absent) {
+    private void updateWatching(long nowNanos, List<PublicKey> absent) {
         boolean wasWatching = isWatching;
-        boolean wasUnseen = unseenSinceNanos != Deadlines.NEVER;
+        boolean hadNoObserver = noObserverSinceNanos != Deadlines.NEVER;
         boolean needsObserver = Watchers.lacksObserver(members.values(), context.mapping())
                 || context.needsOwnEndpoint(nowNanos)
                 || (members.values().stream().noneMatch(RendezvousContext.Member::isFarV4)
                         && context.missesDevice(nowNanos));
-        unseenSinceNanos = context.isPublic() || !needsObserver
+        noObserverSinceNanos = context.isPublic() || !needsObserver
                 ? Deadlines.NEVER
-                : wasUnseen ? unseenSinceNanos : nowNanos;
-        boolean isUnseen = unseenSinceNanos != Deadlines.NEVER
-                && nowNanos - unseenSinceNanos >= UNSEEN_NANOS + watchers.turnNanos(members.values());
-        if (!wasUnseen && unseenSinceNanos != Deadlines.NEVER) {
-            // The NAT may have another address, which slow polls would show only after a minute.
-            slots.alert(nowNanos);
+                : hadNoObserver ? noObserverSinceNanos : nowNanos;
+        boolean asksOwnEndpoint = noObserverSinceNanos != Deadlines.NEVER
+                && nowNanos - noObserverSinceNanos >= OBSERVER_WAIT_NANOS + watchers.staggerNanos(members.values());
+        if (!hadNoObserver && noObserverSinceNanos != Deadlines.NEVER) {
+            // The NAT may have a new address, which slow polls would show only after a minute.
+            slots.pollFast(nowNanos);
         }
-        isWatching = isUnseen || watchers.includesThisHost(members.values(), context.isPublic(), exchange::isBlocked);
+        isWatching = asksOwnEndpoint
+                || watchers.includesThisHost(members.values(), context.isPublic(), exchange::isBlocked);
         boolean isAlone = isAlone();
         if (isWatching) {
-            slots.watch(nowNanos, clock.all(nowNanos), isUnseen || !absent.isEmpty());
+            slots.updateInbox(nowNanos, clock.candidateSeconds(nowNanos), asksOwnEndpoint || !absent.isEmpty());
         } else if (wasWatching) {
             slots.closeInbox();
         }
-        // The DHT shows a new address before membership has given up the peers that it cuts off.
-        boolean isLosingPeers = absent.isEmpty() && unseenSinceNanos != Deadlines.NEVER;
-        if (hasMoved && !isLosingPeers && (!isWatching || absent.isEmpty() || client.isReached())) {
-            hasMoved = false;
+        // The DHT reports a new address before membership notices that peers are unreachable. The calls wait for that,
+        // because only absent peers are called.
+        boolean isLosingPeers = absent.isEmpty() && noObserverSinceNanos != Deadlines.NEVER;
+        if (mustCallAll && !isLosingPeers && (!isWatching || absent.isEmpty() || client.isReached())) {
+            mustCallAll = false;
             if (isWatching && !absent.isEmpty()) {
                 agenda.callAll(nowNanos, absent,
                         peer -> isAlone || lost.containsKey(peer) || secrets.inbox(peer) == null);
-                slots.alert(nowNanos);
+                slots.pollFast(nowNanos);
             }
         }
         agenda.retain(nowNanos, attempt -> absent.contains(attempt.peer())
@@ -379,9 +407,9 @@ public final class Rendezvous {
                     case FALLBACK -> (isAlone || lost.containsKey(attempt.peer())) && !isAnswered(attempt.peer());
                     case CALL_BACK -> isWatching && !isAnswered(attempt.peer());
                 });
-        agenda.keepInforming(isWatching ? absent : List.of());
+        agenda.retainAnnouncements(isWatching ? absent : List.of());
         if (client.isReached()) {
-            call(nowNanos, absent, isAlone);
+            makeDueCalls(nowNanos, absent, isAlone);
         }
     }
 
@@ -390,15 +418,16 @@ public final class Rendezvous {
         return dialogue != null && dialogue.isAnswered();
     }
 
-    private void call(long nowNanos, List<PublicKey> absent, boolean isAlone) {
+    private void makeDueCalls(long nowNanos, List<PublicKey> absent, boolean isAlone) {
         for (PublicKey newcomer : expected.keySet()) {
             if (absent.contains(newcomer) && !slots.isCalling(newcomer) && slots.hasRoom()) {
-                attempt(nowNanos, new CallAgenda.Attempt(newcomer, true, 0, CallAgenda.Purpose.LIKELY, nowNanos));
+                makeAttempt(nowNanos, new CallAgenda.Attempt(newcomer, true, 0, CallAgenda.Purpose.LIKELY, nowNanos));
             }
         }
         for (PublicKey peer : isWatching ? absent : List.<PublicKey>of()) {
-            agenda.inform(nowNanos, peer, secrets.inbox(peer) == null && !secrets.pairs(peer).isEmpty(),
-                    () -> SlotKey.day(secrets.pairs(peer).getLast().secret(), clock.all(nowNanos).getFirst()));
+            agenda.announceInbox(nowNanos, peer, secrets.inbox(peer) == null && !secrets.pairs(peer).isEmpty(),
+                    () -> SlotKey.day(secrets.pairs(peer).getLast().secret(),
+                            clock.candidateSeconds(nowNanos).getFirst()));
         }
         while (isWatching && slots.hasRoom()) {
             CallAgenda.Attempt due = agenda.takeDue(nowNanos);
@@ -406,42 +435,42 @@ public final class Rendezvous {
             if (due == null) {
                 return;
             }
-            attempt(nowNanos, due);
+            makeAttempt(nowNanos, due);
         }
     }
 
-    private void attempt(long nowNanos, CallAgenda.Attempt attempt) {
+    private void makeAttempt(long nowNanos, CallAgenda.Attempt attempt) {
         PublicKey peer = attempt.peer();
         CallView view = view(peer);
-        boolean isPromising = lost.containsKey(peer) || expected.containsKey(peer)
+        boolean isProbablyOnline = lost.containsKey(peer) || expected.containsKey(peer)
                 || (view != null && view.heardNanos() != Deadlines.NEVER && nowNanos - view.heardNanos() < LOST_NANOS)
-                || (isAlone() && absent().stream().limit(PROMISING_MAX).anyMatch(peer::equals));
-        List<Long> times = clock.all(nowNanos);
+                || (isAlone() && absent().stream().limit(ASSUMED_ONLINE_MAX).anyMatch(peer::equals));
+        List<Long> times = clock.candidateSeconds(nowNanos);
         for (long seconds : attempt.purpose() == CallAgenda.Purpose.LIKELY ? times : List.of(times.getFirst())) {
-            if (slots.call(nowNanos, seconds, attempt, isPromising) && attempt.days() == 0) {
-                agenda.visited(nowNanos, peer);
+            if (slots.call(nowNanos, seconds, attempt, isProbablyOnline) && attempt.dayOffset() == 0) {
+                agenda.recordVisit(nowNanos, peer);
             }
         }
     }
 
     private void exchangeClocks(long nowNanos, List<PublicKey> absent) {
-        boolean tells = isWatching && !absent.isEmpty()
-                && (context.isExit() || nowNanos - settledNanos >= STATIONARY_NANOS);
-        clockSlots.write(nowNanos, clock.wallSeconds(nowNanos), tells ? secrets.own() : null);
-        hasMet |= members.values().stream().anyMatch(one -> one.isFar() || isAnswered(one.key()));
-        long waitedNanos = nowNanos - settledNanos;
-        Stream<PublicKey> asked = hasMet || !isWatching || waitedNanos < CLOCK_NANOS
+        boolean publishes = isWatching && !absent.isEmpty()
+                && (context.isExit() || nowNanos - networkSinceNanos >= STATIONARY_NANOS);
+        clockSlots.write(nowNanos, clock.wallSeconds(nowNanos), publishes ? secrets.own() : null);
+        hasPeerAnswered |= members.values().stream().anyMatch(one -> one.isFar() || isAnswered(one.key()));
+        long waitedNanos = nowNanos - networkSinceNanos;
+        Stream<PublicKey> timeSources = hasPeerAnswered || !isWatching || waitedNanos < CLOCK_READ_DELAY_NANOS
                 ? Stream.empty()
                 : absent.stream().filter(peer -> waitedNanos < NTP_NANOS || isExit(peer));
-        long toldSeconds = clockSlots.read(nowNanos, asked.map(secrets::inbox).filter(Objects::nonNull));
-        hasMoved |= !hasMet && clock.hasPassed(nowNanos, toldSeconds);
+        long peerSeconds = clockSlots.read(nowNanos, timeSources.map(secrets::inbox).filter(Objects::nonNull));
+        mustCallAll |= !hasPeerAnswered && clock.observe(nowNanos, peerSeconds);
     }
 
     private boolean isExit(PublicKey peer) {
         return Objects.requireNonNull(members.get(peer)).isExit();
     }
 
-    private final class Calls implements CallSlots.Owner {
+    private final class SlotOwner implements CallSlots.Owner {
 
         @Override
         public @Nullable Dialogue dialogue(PublicKey peer) {
@@ -449,14 +478,14 @@ public final class Rendezvous {
             return pairs.isEmpty()
                     ? null
                     : dialogues.computeIfAbsent(peer,
-                            _ -> new Dialogue(peer, pairs.getLast(), epoch, () -> ++calls, context, random));
+                            _ -> new Dialogue(peer, pairs.getLast(), epoch, () -> ++callSequence, context, random));
         }
 
         @Override
-        public void called(long nowNanos, PublicKey peer, Call call, boolean isInPairSlot) {
+        public void handleCall(long nowNanos, PublicKey peer, Call call, boolean isInPairSlot) {
             SlotSecret inbox = call.inbox();
             if (inbox != null && !secrets.isSuspect(peer, inbox)) {
-                secrets.told(peer, inbox);
+                secrets.setPeerInbox(peer, inbox);
             }
             CallView view = view(peer);
             if (isInPairSlot && view != null && !view.isFresh() && view.knowsInbox()) {
@@ -477,13 +506,13 @@ public final class Rendezvous {
 
     /** Null for a peer that is not trusted. */
     public @Nullable CallView view(PublicKey peer) {
-        Dialogue dialogue = new Calls().dialogue(peer);
+        Dialogue dialogue = new SlotOwner().dialogue(peer);
         return dialogue == null ? null : dialogue.view(slots.isCalling(peer), secrets.inbox(peer) != null);
     }
 
     /**
-     * The members that a newcomer most likely finds through the DHT, best first. Absent ones come last: they may return,
-     * or this host may have started a moment ago.
+     * Returns the members that a newcomer most likely finds through the DHT, best first. Absent members are included,
+     * at the end, because they may return, or this host may have only just started.
      */
     public Stream<PublicKey> easiestToReach() {
         return members.values().stream().filter(one -> one.isLasting() && one.usesDht())

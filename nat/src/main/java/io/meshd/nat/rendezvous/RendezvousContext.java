@@ -16,16 +16,16 @@ import org.jspecify.annotations.Nullable;
 public interface RendezvousContext {
 
     /**
-     * A trusted node as it is now.
+     * The current state of a trusted peer.
      *
      * @param isPresent whether this host or a third one reaches it
-     * @param hasLeft   whether it has said that it stops
+     * @param hasLeft   whether it has announced that it stops
      * @param isLasting whether it is neither ephemeral nor on hold, so that it may know this host's inbox
-     * @param usesDht   false if its record says that it does not
-     * @param isPublic  whether strangers can reach it over IPv4
-     * @param isNear    whether it is in this host's local network
-     * @param isFar     whether a direct path leads to a public address of it
-     * @param isFarV4   whether that is an IPv4 address, so that it sees where this host's NAT is
+     * @param usesDht   false if its node record says that it does not use the DHT
+     * @param isPublic  whether anybody can reach it over IPv4
+     * @param isNear    whether a direct path to a private address of the peer works, as in a local network
+     * @param isFar     whether a direct path to a public address of the peer works
+     * @param isFarV4   whether such a path uses IPv4, so that the peer sees the outside address of this host's NAT
      * @param isExit    whether it is this host's exit node
      */
     record Member(PublicKey key, boolean isPresent, boolean hasLeft, boolean isLasting, boolean usesDht,
@@ -33,7 +33,7 @@ public interface RendezvousContext {
 
     List<Member> members(long nowNanos);
 
-    /** Whether strangers can reach this host over IPv4. */
+    /** Whether anybody can reach this host over IPv4. */
     boolean isPublic();
 
     /** Whether this host offers itself as an exit node. */
@@ -42,21 +42,21 @@ public interface RendezvousContext {
     /** Whether a WireGuard device of this host is silent, as it is after the outside address has changed. */
     boolean missesDevice(long nowNanos);
 
-    /** Where this host may be reached, best first. */
+    /** The endpoints at which this host may be reached, best first. */
     List<SignalCandidate> ownCandidates();
 
     MappingBehaviour mapping();
 
-    /** The sockets of port searches, with the count of flows that the DHT shares with them. */
+    /** The sockets of port searches, with the count of NAT flows that searches and the DHT share. */
     SearchSocketPool searchSockets();
 
     /**
-     * Whether packets wait for a member that has no path, and no peer sees the main port from outside. The paths that
-     * searches find use other ports.
+     * Whether packets wait for a member that has no path, while no peer sees this host's main port from outside. Paths
+     * that port searches have found do not show that port, because they use other sockets.
      */
     boolean needsOwnEndpoint(long nowNanos);
 
-    /** Takes this host's outside endpoint. {@code isNew} is false if it is only confirmed. */
+    /** Reports the outside endpoint on which the DHT nodes agree. {@code isNew} is false if it is only confirmed. */
     void voted(long nowNanos, AddressVote.Majority outside, boolean isNew);
 
     /** Sends a frame if there is a session with the peer. */
@@ -65,14 +65,18 @@ public interface RendezvousContext {
     /**
      * Tries to reach a peer at these endpoints.
      *
-     * @param agreement a random number that both hosts know, if the peer waits there now and has lost this host; else null
+     * @param agreement a random number that both hosts know, if the peer has sent a fresh call and is trying to connect
+     *                  too; else null
      */
     void found(long nowNanos, PublicKey peer, List<InetSocketAddress> endpoints, @Nullable Long agreement);
 
-    /** Sends one handshake to each of these endpoints, which {@link #found} has got before, also from a new port. */
+    /**
+     * Sends one handshake to each endpoint, and also tries from a new local port. The endpoints were passed to
+     * {@link #found} before.
+     */
     void tryOnce(long nowNanos, PublicKey peer, List<InetSocketAddress> endpoints);
 
-    /** Opens many ports of this host's hard NAT for a peer. Returns false if that is not possible now. */
+    /** Opens many ports of this host's hard NAT towards a peer. Returns false if that is not possible now. */
     boolean holdPorts(long nowNanos, PublicKey peer, InetSocketAddress there);
 
     /** Searches for one of the ports that a peer holds open. Returns false if that is not possible now. */
@@ -82,6 +86,6 @@ public interface RendezvousContext {
     @Nullable
     KeyRenewal renewal(PublicKey former);
 
-    /** Takes a peer's statement that it has a new key. Both signatures are valid. */
+    /** Reports a peer's statement that it has a new key. Both signatures are valid. */
     void renewed(KeyRenewal renewal);
 }

@@ -3,13 +3,13 @@ package io.meshd.nat.rendezvous;
 import java.util.List;
 
 /**
- * The times by which a host chooses the day of a slot. If its clock is far behind a time that it has seen, it cannot tell
- * which of the two is wrong, and uses both.
+ * Provides the time from which the day of a slot is computed. If the host's clock is far behind a time that the host
+ * has saved or read from a peer, either may be wrong, so both are used.
  */
 final class SlotClock {
     private static final long SECOND = 1_000_000_000L;
-    /** A smaller difference mostly leaves the day the same, and callers try the neighbouring days. */
-    private static final long FAR_SECONDS = 3 * 3_600;
+    /** A smaller difference is ignored: it seldom changes the day, and callers also try the adjacent days. */
+    private static final long TOLERANCE_SECONDS = 3 * 3_600;
     private static final long STEP_NANOS = 300 * SECOND;
 
     private long offsetNanos;
@@ -20,7 +20,7 @@ final class SlotClock {
         this.offsetNanos = offsetNanos;
     }
 
-    /** Follows the host's clock. Returns whether that has made a large step. */
+    /** Must be called when the host's clock was set. Returns whether it has jumped by more than {@link #STEP_NANOS}. */
     boolean set(long nextOffsetNanos) {
         boolean isStep = Math.abs(nextOffsetNanos - offsetNanos) > STEP_NANOS;
         offsetNanos = nextOffsetNanos;
@@ -28,11 +28,11 @@ final class SlotClock {
         return isStep;
     }
 
-    /** Notes a time that has passed by some clock. Returns whether {@link #all} changes by that. */
-    boolean hasPassed(long nowNanos, long seconds) {
-        boolean isNews = seconds - wallSeconds(nowNanos) > behindSeconds + FAR_SECONDS;
-        behindSeconds = isNews ? seconds - wallSeconds(nowNanos) : behindSeconds;
-        return isNews;
+    /** Records a time that some clock has already shown. Returns whether this changes {@link #candidateSeconds}. */
+    boolean observe(long nowNanos, long seconds) {
+        boolean isFurtherBehind = seconds - wallSeconds(nowNanos) > behindSeconds + TOLERANCE_SECONDS;
+        behindSeconds = isFurtherBehind ? seconds - wallSeconds(nowNanos) : behindSeconds;
+        return isFurtherBehind;
     }
 
     /** The time of the host's clock, in seconds since 1970. */
@@ -45,8 +45,8 @@ final class SlotClock {
         return behindSeconds;
     }
 
-    /** One or two times in seconds since 1970, the likelier first. */
-    List<Long> all(long nowNanos) {
+    /** Returns one or two times in seconds since 1970, the more likely one first. */
+    List<Long> candidateSeconds(long nowNanos) {
         long own = wallSeconds(nowNanos);
         return behindSeconds == 0 ? List.of(own) : List.of(own + behindSeconds, own);
     }
