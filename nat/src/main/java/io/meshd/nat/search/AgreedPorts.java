@@ -21,23 +21,22 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * Connects two hosts whose routers take packets for themselves that nobody behind them asked for.
+ * Connects two hosts behind Linux routers that masquerade, but do not filter packets addressed to the router.
  *
- * <p>A Linux router that masquerades, but filters nothing that arrives for itself, remembers such packets. If a host
- * behind it then sends to their sender, the router gives its packets another port, because the usual one is taken. The
- * other side does not expect that port, and each further try keeps the router's memory alive. So whichever packet comes
- * first makes a connection impossible.
+ * <p>Such a router creates a connection tracking entry for an unsolicited packet. If a host behind it then sends to
+ * that packet's sender, the usual outside port is taken, and the router assigns another one. The peer does not expect
+ * that port, and each of its retries keeps the entry alive. So the first packet that arrives prevents the connection.
  *
- * <p>Therefore each node uses two more ports for a peer, which both can calculate from their keys. At the first it waits
- * for the peer: it opens this port in its own NAT by {@link LocalSockets#openNat}, which the peer's router does not
- * notice. From the second it sends to the port where the peer waits. Of two nodes that begin at different times, the
- * second gets through.
+ * <p>Each node therefore uses two more ports for a peer, which both can compute from their keys. At the first port it
+ * waits for the peer. It opens this port in its own NAT by {@link LocalSockets#openNat}, which leaves no entry in the
+ * peer's router. From the second port it sends to the port at which the peer waits. If the nodes begin at different
+ * times, the packets of the later one get through.
  *
- * <p>A router that changes port numbers makes these ports useless, but its host has told the outside port of its main
- * socket. If the peer is known to run, each node therefore waits at its main port too.
+ * <p>A router that changes port numbers makes these ports useless, but the outside port of its host's main socket is
+ * known. So if the peer is known to be online, each node also waits at its main port.
  *
- * <p>A node does not know how many NATs it is behind. A datagram that opens two would leave a trace in the peer's router
- * if there is only one. So the peer has a port for each case.
+ * <p>A node does not know how many NATs it is behind. A datagram that opens two NATs would leave an entry in the peer's
+ * router if there is only one. So the peer sends from a separate port for each case.
  *
  * <p>Has no clock or socket of its own; belongs to {@code Signalling}. The peer's answer creates a candidate of
  * {@link PeerPaths}, as in a port search.
@@ -46,23 +45,29 @@ public final class AgreedPorts {
     private static final long MILLIS = 1_000_000L;
     private static final long SECONDS = 1_000 * MILLIS;
 
-    /** Time for the usual ports, and for {@link SourcePorts}, which return to them. */
+    /**
+     * The delay before the first try. The main port and {@link SourcePorts}, whose paths later move back to the main
+     * port, come first.
+     */
     private static final long GRACE_NANOS = SourcePorts.GRACE_NANOS + SECONDS;
-    /** Time from opening the own port to the first packet for the peer, which may be about to open its port. */
-    private static final long OPENED_NANOS = 500 * MILLIS;
-    private static final long AGAIN_NANOS = 4 * SECONDS;
+    /** The delay from opening this node's port to the first probe, so that the peer can open its port too. */
+    private static final long OPEN_DELAY_NANOS = 500 * MILLIS;
+    private static final long RETRY_NANOS = 4 * SECONDS;
     /** Routers forget an unanswered packet after 30 s. */
-    private static final long AGAIN_NANOS_MAX = 20 * SECONDS;
-    /** After this time, hosts that have not met make a new agreement. */
+    private static final long RETRY_NANOS_MAX = 20 * SECONDS;
+    /** How long both hosts try the ports of an agreement. If they fail, they make a new agreement. */
     private static final long AGREEMENT_NANOS = 60 * SECONDS;
     private static final int TRIES_BEFORE_AGREEMENT = 2;
 
-    /** A peer that others reach may have missed an agreement, or be too old for it. So the usual ports return. */
-    private static final long ONE_SIDED_NANOS = 10 * SECONDS;
+    /**
+     * How long an agreement lasts with a peer that other members reach. That peer may have missed the signal, or run a
+     * version without agreements, so the usual ports are tried again afterwards.
+     */
+    private static final long SIGNALLED_AGREEMENT_NANOS = 10 * SECONDS;
 
-    /** Most peers at a time. Others have to wait. */
+    /** The most peers that are tried at a time. Others have to wait. */
     static final int PEERS_MAX = 8;
-    /** Linux gives these ports to no program that asks for any port. */
+    /** The ports lie below Linux's ephemeral range, so the kernel does not assign them to other programs. */
     private static final int PORT_FIRST = 20_000;
     private static final int PORTS = 12_000;
 
@@ -71,7 +76,7 @@ public final class AgreedPorts {
     private final SignallingContext context;
     private final SearchSocketPool sockets;
     private final RandomGenerator random;
-    private final Map<PublicKey, Try> tries = new LinkedHashMap<>();
+    private final Map<PublicKey, Attempt> attempts = new LinkedHashMap<>();
     private final DeadlineMap<PublicKey> due = new DeadlineMap<>();
 
     /** What a port is for. */
@@ -82,7 +87,7 @@ public final class AgreedPorts {
         SEND_THROUGH_TWO
     }
 
-    private static final class Try {
+    private static final class Attempt {
         final List<Integer> sockets = new ArrayList<>();
         long agreement;
         long agreedNanos;
@@ -98,7 +103,7 @@ public final class AgreedPorts {
         this.random = random;
     }
 
-    /** Returns the port that one node uses for another one. */
+    /** Returns the port that {@code owner} uses for {@code other}, before an agreement shifts it. */
     static int port(PublicKey owner, PublicKey other, Purpose purpose) {
         CRC32C sum = new CRC32C();
         sum.update(purpose.ordinal());
@@ -109,45 +114,46 @@ public final class AgreedPorts {
 
     /** Begins to try a peer that is wanted and has no direct path, unless this node already does. */
     public void seek(long nowNanos, PublicKey peer) {
-        if (tries.size() < PEERS_MAX && tries.putIfAbsent(peer, new Try()) == null) {
+        if (attempts.size() < PEERS_MAX && attempts.putIfAbsent(peer, new Attempt()) == null) {
             due.set(peer, nowNanos + GRACE_NANOS);
         }
     }
 
     /**
-     * Begins anew with ports that also follow from a number which both hosts have just agreed on. The routers may remember
-     * packets for the usual ports, from a path that has failed or from a host that has begun much earlier.
+     * Starts again with ports that are shifted by {@code agreement}, a number that both hosts have just agreed on. The
+     * routers may still have entries for the usual ports, from a failed path or because one host began much earlier.
      */
     public void agree(long nowNanos, PublicKey peer, long agreement, Outbox out) {
-        Try before = tries.get(peer);
-        if (before == null ? tries.size() < PEERS_MAX : before.agreement != agreement) {
+        Attempt before = attempts.get(peer);
+        if (before == null ? attempts.size() < PEERS_MAX : before.agreement != agreement) {
             remove(nowNanos, peer, out);
-            Try agreed = tries.computeIfAbsent(peer, _ -> new Try());
+            Attempt agreed = attempts.computeIfAbsent(peer, _ -> new Attempt());
             agreed.agreement = agreement;
             agreed.agreedNanos = nowNanos;
-            due.set(peer, nowNanos + OPENED_NANOS);
+            due.set(peer, nowNanos + OPEN_DELAY_NANOS);
         }
     }
 
     /**
-     * Takes a signal that this node has just sent to a peer, or got from it, as an agreement if the usual ports have
-     * failed. Both hosts send requests, so only those of the smaller key count.
+     * Derives an agreement from a signal that this node has just sent to the peer or received from it, if the usual
+     * ports have failed. Both hosts send requests, so only the requests of the host with the smaller key count.
      */
     public void signalled(long nowNanos, PublicKey peer, Frame.Signal signal, Outbox out) {
-        Try one = tries.get(peer);
-        if (one != null && one.sent >= TRIES_BEFORE_AGREEMENT && context.isPresent(peer) && !signal.isAnswer()
+        Attempt attempt = attempts.get(peer);
+        if (attempt != null && attempt.sent >= TRIES_BEFORE_AGREEMENT && context.isPresent(peer) && !signal.isAnswer()
                 && signal.from().compareTo(signal.to()) < 0) {
             agree(nowNanos, peer, signal.epoch() + signal.sequence(), out);
         }
     }
 
-    private static int port(PublicKey owner, PublicKey other, Purpose purpose, Try one) {
-        return PORT_FIRST + (port(owner, other, purpose) - PORT_FIRST + Math.floorMod(one.agreement, PORTS)) % PORTS;
+    private static int port(PublicKey owner, PublicKey other, Purpose purpose, Attempt attempt) {
+        return PORT_FIRST
+                + (port(owner, other, purpose) - PORT_FIRST + Math.floorMod(attempt.agreement, PORTS)) % PORTS;
     }
 
-    /** Ends the tries for a peer. A port by which it was heard stays open for as long as it is used. */
+    /** Ends the tries for a peer. A port at which the peer was heard stays open for as long as it is used. */
     public void remove(long nowNanos, PublicKey peer, Outbox out) {
-        Try ended = tries.remove(peer);
+        Attempt ended = attempts.remove(peer);
         due.remove(peer);
         if (ended != null && !ended.sockets.isEmpty()) {
             sockets.closeUnused(nowNanos, peer, ended.sockets, out);
@@ -156,71 +162,74 @@ public final class AgreedPorts {
 
     public void handleTimeout(long nowNanos, Outbox out) {
         for (PublicKey peer = due.takeDue(nowNanos); peer != null; peer = due.takeDue(nowNanos)) {
-            Try one = tries.get(peer);
+            Attempt attempt = attempts.get(peer);
             PeerPaths peerPaths = paths.find(peer);
-            if (one == null || peerPaths == null || peerPaths.hasDirectPath() || !goesOn(nowNanos, peer, one)) {
+            if (attempt == null || peerPaths == null || peerPaths.hasDirectPath()
+                    || !shouldContinue(nowNanos, peer, attempt)) {
                 remove(nowNanos, peer, out);
-            } else if (one.agreement != 0
-                    && nowNanos - one.agreedNanos > (context.isPresent(peer) ? ONE_SIDED_NANOS : 2 * AGREEMENT_NANOS)) {
+            } else if (attempt.agreement != 0
+                    && nowNanos - attempt.agreedNanos > (context.isPresent(peer)
+                            ? SIGNALLED_AGREEMENT_NANOS
+                            : 2 * AGREEMENT_NANOS)) {
                 agree(nowNanos, peer, 0, out);
             } else {
-                due.set(peer, nowNanos + tryAgain(nowNanos, peer, one, peerPaths, out));
+                due.set(peer, nowNanos + tryAgain(nowNanos, peer, attempt, peerPaths, out));
             }
         }
     }
 
-    /** The peer relies on an agreement, so even an overloaded node, which puts off other tries, keeps it. */
-    private boolean goesOn(long nowNanos, PublicKey peer, Try one) {
-        return context.isWanted(peer) || (one.agreement != 0 && nowNanos - one.agreedNanos < AGREEMENT_NANOS);
+    /** The peer relies on an agreement, so its tries continue even if this node is overloaded and postpones others. */
+    private boolean shouldContinue(long nowNanos, PublicKey peer, Attempt attempt) {
+        return context.isWanted(peer) || (attempt.agreement != 0 && nowNanos - attempt.agreedNanos < AGREEMENT_NANOS);
     }
 
     public long nextDeadlineNanos() {
         return due.nextNanos();
     }
 
-    /** Returns the time until the next step. */
-    private long tryAgain(long nowNanos, PublicKey peer, Try one, PeerPaths peerPaths, Outbox out) {
+    /** Opens the NAT and sends the probes of one try. Returns the time until the next step. */
+    private long tryAgain(long nowNanos, PublicKey peer, Attempt attempt, PeerPaths peerPaths, Outbox out) {
         List<InetSocketAddress> known = peerPaths.unansweredAddresses(SourcePorts.ADDRESSES_MAX).stream()
                 .filter(PortSearch::isPublicV4)
                 .toList();
         List<InetAddress> addresses = known.stream().map(InetSocketAddress::getAddress).distinct().toList();
         if (addresses.isEmpty() || context.mapping().isDependent() || hasPublicAddress()) {
-            return AGAIN_NANOS;
+            return RETRY_NANOS;
         }
-        boolean isNew = one.sockets.isEmpty();
+        boolean isNew = attempt.sockets.isEmpty();
         if (isNew) {
-            one.sockets.add(sockets.open(peer, port(self, peer, Purpose.WAIT, one)));
-            one.sockets.add(sockets.open(peer, port(self, peer, Purpose.SEND, one)));
+            attempt.sockets.add(sockets.open(peer, port(self, peer, Purpose.WAIT, attempt)));
+            attempt.sockets.add(sockets.open(peer, port(self, peer, Purpose.SEND, attempt)));
         }
-        boolean isRunning = one.agreement != 0 || (one.sent > 0 && context.isPresent(peer));
-        if (isRunning && one.sockets.size() < Purpose.values().length) {
-            one.sockets.add(sockets.open(peer, port(self, peer, Purpose.SEND_THROUGH_TWO, one)));
+        boolean isPeerOnline = attempt.agreement != 0 || (attempt.sent > 0 && context.isPresent(peer));
+        if (isPeerOnline && attempt.sockets.size() < Purpose.values().length) {
+            attempt.sockets.add(sockets.open(peer, port(self, peer, Purpose.SEND_THROUGH_TWO, attempt)));
         }
-        addresses.forEach(address -> openNats(nowNanos, peer, one, address, isRunning));
+        addresses.forEach(address -> openNats(nowNanos, peer, attempt, address, isPeerOnline));
         if (isNew) {
-            return OPENED_NANOS;
+            return OPEN_DELAY_NANOS;
         }
-        int to = port(peer, self, Purpose.WAIT, one);
+        int to = port(peer, self, Purpose.WAIT, attempt);
         List<InetSocketAddress> targets = Stream
                 .concat(addresses.stream().map(address -> new InetSocketAddress(address, to)),
-                        isRunning ? known.stream() : Stream.empty())
+                        isPeerOnline ? known.stream() : Stream.empty())
                 .toList();
-        for (int socket : one.sockets.subList(1, isRunning ? 3 : 2)) {
+        for (int socket : attempt.sockets.subList(1, isPeerOnline ? 3 : 2)) {
             targets.forEach(
                     at -> sockets.probe(nowNanos, peer, new Endpoint.Direct(at, socket), random, out));
         }
-        return PathTimings.doubled(AGAIN_NANOS, one.sent++, AGAIN_NANOS_MAX);
+        return PathTimings.doubled(RETRY_NANOS, attempt.sent++, RETRY_NANOS_MAX);
     }
 
-    private void openNats(long nowNanos, PublicKey peer, Try one, InetAddress address, boolean isRunning) {
-        InetSocketAddress throughOne = new InetSocketAddress(address, port(peer, self, Purpose.SEND, one));
-        sockets.openNat(nowNanos, one.sockets.getFirst(), throughOne, 1);
-        if (isRunning) {
+    private void openNats(long nowNanos, PublicKey peer, Attempt attempt, InetAddress address, boolean isPeerOnline) {
+        InetSocketAddress throughOne = new InetSocketAddress(address, port(peer, self, Purpose.SEND, attempt));
+        sockets.openNat(nowNanos, attempt.sockets.getFirst(), throughOne, 1);
+        if (isPeerOnline) {
             InetSocketAddress throughTwo = new InetSocketAddress(address,
-                    port(peer, self, Purpose.SEND_THROUGH_TWO, one));
+                    port(peer, self, Purpose.SEND_THROUGH_TWO, attempt));
             sockets.openNat(nowNanos, Endpoint.ONE_PORT, throughOne, 1);
             sockets.openNat(nowNanos, Endpoint.ONE_PORT, throughTwo, 2);
-            sockets.openNat(nowNanos, one.sockets.getFirst(), throughTwo, 2);
+            sockets.openNat(nowNanos, attempt.sockets.getFirst(), throughTwo, 2);
         }
     }
 

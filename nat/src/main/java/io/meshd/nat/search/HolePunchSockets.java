@@ -17,7 +17,7 @@ final class HolePunchSockets {
     private int wanted;
     private long repeatNanos;
     private long roundNanos;
-    /** How many sockets have sent again in the present round. */
+    /** How many sockets have repeated their probe in the current round. */
     private int repeated;
 
     /** Starts without open sockets. */
@@ -27,7 +27,7 @@ final class HolePunchSockets {
         this.sockets = sockets;
     }
 
-    /** Sets how many sockets to open, and after what time each sends again. */
+    /** Sets how many sockets to open, and the interval at which each repeats its probe. */
     void setCount(long nowNanos, int count, long everyNanos) {
         wanted = count;
         repeatNanos = everyNanos;
@@ -36,11 +36,12 @@ final class HolePunchSockets {
     }
 
     /**
-     * Sends at most {@code most} datagrams and returns how many of them began new flows.
+     * Sends at most {@code most} datagrams, and returns how many of them began new flows.
      *
      * @param room         how many sockets may be added
-     * @param changesPorts whether a socket is replaced instead of sending again. The tries that have missed it keep the
-     *                     peer's NAT open for a while, and the new port may be among them.
+     * @param changesPorts whether a socket is replaced when its probe is due again. The peer's failed tries keep the
+     *                     peer's NAT open for the ports that they went to, and the new outside port may be one of
+     *                     these.
      */
     int send(long nowNanos, int most, int room, boolean changesPorts, RandomGenerator random, Outbox out) {
         int flows = 0;

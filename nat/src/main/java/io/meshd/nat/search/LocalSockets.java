@@ -9,12 +9,12 @@ public interface LocalSockets {
     /** Opens a socket with this number. If there is no room for it, datagrams sent through it are lost. */
     void open(int number);
 
-    /** Like {@link #open(int)}, at this port. If another program has the port, datagrams count as lost too. */
+    /** Like {@link #open(int)}, at this port. If another program has the port, the datagrams are lost too. */
     void open(int number, int port);
 
     /**
-     * Sends a datagram that makes this host's NAT let in answers from there. It passes so many routers that run Linux.
-     * The next one drops it without a trace.
+     * Sends a datagram that makes this host's NAT accept packets from {@code towards}. The datagram passes
+     * {@code routers} Linux routers. The next one drops it without creating a NAT entry.
      */
     void openNat(int number, InetSocketAddress towards, int routers);
 

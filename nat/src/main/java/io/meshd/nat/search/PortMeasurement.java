@@ -11,29 +11,29 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out which port the NAT in front of this node assigned last, and how far the next one will be from it. A third
- * peer reports at which ports it sees new sockets, opened one after the other.
+ * Measures which port this node's NAT assigned last, and the step from one port to the next. Several new sockets send a
+ * probe each, and a third peer reports the outside port of each probe.
  */
 final class PortMeasurement {
     /** Three sockets give two steps. If both agree, the ports are in order. */
     static final int SOCKETS = 3;
-    /** A later answer says nothing about the next port any more. */
+    /** An answer after this time is too old to predict the next port. */
     static final long ANSWER_TIMEOUT_NANOS = 1_000_000_000L;
 
     private final List<Integer> sockets;
     private final long untilNanos;
-    /** The socket of each question, by token. */
-    private final Map<Long, Integer> asked = new HashMap<>();
+    /** The socket of each unanswered probe, by token. */
+    private final Map<Long, Integer> pending = new HashMap<>();
     private final PortSequence sequence = new PortSequence();
 
-    /** Sends a question from each of these open sockets. */
+    /** Sends a probe from each of these open sockets. */
     PortMeasurement(long nowNanos, List<Integer> sockets, RouterLoadMonitor routerLoad, RandomGenerator random,
             Outbox out) {
         this.sockets = List.copyOf(sockets);
         this.untilNanos = nowNanos + ANSWER_TIMEOUT_NANOS;
         for (int socket : sockets) {
             long token = random.nextLong();
-            asked.put(token, socket);
+            pending.put(token, socket);
             out.sendVia(routerLoad.third(), new Endpoint.Direct(routerLoad.via().address(), socket),
                     new Frame.PathProbe(token));
         }
@@ -43,9 +43,9 @@ final class PortMeasurement {
         return sockets;
     }
 
-    /** Processes an answer, and says whether it belongs to one of these questions. */
+    /** Processes an answer, and returns whether it belongs to one of these probes. */
     boolean answered(long token, @Nullable InetSocketAddress seen) {
-        Integer socket = asked.remove(token);
+        Integer socket = pending.remove(token);
         if (socket != null && seen != null) {
             // The socket numbers give the order in which the sockets were opened, and so that of their mappings.
             sequence.seen(socket, seen.getPort());
@@ -54,7 +54,7 @@ final class PortMeasurement {
     }
 
     boolean isOver(long nowNanos) {
-        return asked.isEmpty() || nowNanos - untilNanos >= 0;
+        return pending.isEmpty() || nowNanos - untilNanos >= 0;
     }
 
     /** Returns the difference from each port to the next; 0 if they are not in order. */

@@ -30,39 +30,44 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a direct path if a NAT assigns one end another port for each destination, so that nobody knows at which port it
- * will appear.
+ * Finds a direct path when one end is behind a hard NAT, whose outside port for the peer is unknown.
  *
- * <p>If the NAT assigns ports in order, its next ports are predicted. Otherwise the end behind it (the hard side) sends
- * from {@link Search#HOLES} ports, and the other end (the easy side) tries {@link PortTries#RANDOM} random ports, one
- * of which is very likely right.
+ * <p>If the NAT assigns ports in order, its next ports are predicted. Otherwise the hard side sends from
+ * {@link Search#HOLES} ports, and the easy side tries {@link PortTries#RANDOM} random ports, one of which is very
+ * likely right.
  *
- * <p>A search begins only when packets for the peer are wanted, ordinary rounds of signals have failed and both ends
- * agree. A node makes one search at a time, within {@link SearchBudget} and {@link Search#FLOWS_A_SECOND}, and stops
- * when the router is overloaded.
+ * <p>Both ends must agree to a search, by signals or by calls in the DHT. A node asks for one when ordinary hole
+ * punching has failed and packets need the peer, or when it is a standby relay. It makes one search at a time, within
+ * {@link SearchBudget} and {@link Search#FLOWS_A_SECOND}, and stops when the router is overloaded.
  *
- * <p>Has no clock or socket of its own; belongs to {@code Signalling}. A search proves no path. Endpoints at which the
- * peer is heard become candidates of {@link PeerPaths}, which probes them.
+ * <p>Has no clock or socket of its own; belongs to {@code Signalling}. A search does not prove that a path works.
+ * Endpoints at which the peer is heard become candidates of {@link PeerPaths}, which probes them.
  */
 public final class PortSearch {
     private static final double MILLIS = 1e6;
     private static final long SECONDS = 1_000_000_000L;
 
-    /** A signal older than this says nothing about where the peer is now. */
-    static final long HEARD_NANOS = 30 * SECONDS;
+    /** The addresses in an older signal may be outdated, so no search is based on it. */
+    static final long SIGNAL_VALID_NANOS = 30 * SECONDS;
     /** Pause after the other side was busy. */
     static final long BUSY_PAUSE_NANOS = 3 * SECONDS;
     /**
-     * Pause after the other side refused or did not do what it announced. It may agree later, and does not delay
-     * searches with others until then.
+     * Pause after the peer refused a search or did not do its part. The peer may agree later, and must not delay
+     * searches with other peers meanwhile.
      */
     static final long REFUSED_PAUSE_NANOS = 300 * SECONDS;
 
-    /** The same without a relay. The question has probably gone by a path that had just failed. */
+    /**
+     * Replaces {@link #REFUSED_PAUSE_NANOS} if a direct path is needed. The request was probably lost on a path that
+     * had just failed.
+     */
     static final long URGENT_PAUSE_NANOS = 10 * SECONDS;
     /** Time for ordinary hole punching after the signal of an idle peer. */
     private static final long STANDBY_DELAY_NANOS = 3 * SECONDS;
-    /** What made a search fail, such as a busy router, may last. Searches for idle peers must not use up the budget then. */
+    /**
+     * Pause of searches for idle peers after any search has failed. The cause, such as a busy router, may persist, and
+     * these searches must not use up the budget.
+     */
     private static final long STANDBY_PAUSE_NANOS = 90 * SECONDS;
 
     private final PublicKey self;
@@ -72,24 +77,24 @@ public final class PortSearch {
     private final RandomGenerator random;
     private final SignalSender sender;
     private final SearchBudget budget = new SearchBudget();
-    /** The peers to ask for a search, and when. Only peers that {@link Paths} knows. */
+    /** The peers to ask for a search, and when. Contains only peers that {@link Paths} knows. */
     private final Map<PublicKey, Long> wanted = new LinkedHashMap<>();
-    private final Map<PublicKey, Long> heldOff = new LinkedHashMap<>();
-    private final Map<PublicKey, Heard> heard = new LinkedHashMap<>();
-    /** Where each peer was when a search for it was last considered. */
+    private final Map<PublicKey, Long> pausedUntilNanos = new LinkedHashMap<>();
+    private final Map<PublicKey, LastSignal> lastSignals = new LinkedHashMap<>();
+    /** The outside address of each peer when a search for it was last considered. */
     private final Map<PublicKey, InetAddress> targets = new HashMap<>();
     private @Nullable Search search;
 
-    /** Whether no marked relay carried the packets when the search began. */
-    private boolean isOnlyWay;
-    /** Whether the last search would have noticed a full NAT, so that {@link RecentFlows} did not limit it. */
-    private boolean wasTableWatched;
-    /** When the last search ended that had begun new flows and found nothing. */
+    /** Whether {@link #isRelayEnough} was false when the search began. */
+    private boolean needsDirectPath;
+    /** Whether the last search could detect a full NAT table, so that {@link RecentFlows} did not limit it. */
+    private boolean wasTableMonitored;
+    /** When the last search ended that had begun new flows and found no path. */
     private long failedNanos = Deadlines.NEVER;
     private boolean allowed = true;
 
     /** The last signal of a peer. */
-    private record Heard(Frame.Signal signal, long atNanos) {}
+    private record LastSignal(Frame.Signal signal, long atNanos) {}
 
     public PortSearch(PublicKey self, Paths paths, SignallingContext context, LocalSockets localSockets,
             RandomGenerator random, SignalSender sender) {
@@ -111,7 +116,7 @@ public final class PortSearch {
         return sockets.flows;
     }
 
-    // Calls of Signalling.
+    // Called by Signalling.
 
     boolean isRunning() {
         return search != null;
@@ -131,9 +136,9 @@ public final class PortSearch {
 
     /** Requests a search, because rounds of signals have failed. */
     public void want(long nowNanos, PublicKey peer) {
-        Long untilNanos = heldOff.get(peer);
+        Long untilNanos = pausedUntilNanos.get(peer);
         if (allowed && (untilNanos == null || nowNanos - untilNanos >= 0)) {
-            heldOff.remove(peer);
+            pausedUntilNanos.remove(peer);
             wanted.putIfAbsent(peer, nowNanos);
         }
     }
@@ -146,8 +151,8 @@ public final class PortSearch {
         }
 
         wanted.remove(peer);
-        heldOff.remove(peer);
-        heard.remove(peer);
+        pausedUntilNanos.remove(peer);
+        lastSignals.remove(peer);
         targets.remove(peer);
         sockets.remove(nowNanos, peer, out);
     }
@@ -155,26 +160,26 @@ public final class PortSearch {
     /** Processes a new and correctly signed signal of a peer. */
     public void handle(long nowNanos, Frame.Signal signal, Outbox out) {
         PublicKey peer = signal.from();
-        heard.put(peer, new Heard(signal, nowNanos));
+        lastSignals.put(peer, new LastSignal(signal, nowNanos));
         if (context.isStandbyRelay() && paths.of(peer).isSparing(nowNanos)) {
             want(nowNanos + STANDBY_DELAY_NANOS, peer);
         }
         Search current = search != null && search.peer.equals(peer) ? search : null;
         if (signal.search().step() == PortSearchMessage.Step.ASK) {
-            asked(nowNanos, peer, current, out);
+            handleAsk(nowNanos, peer, current, out);
         } else if (current != null) {
             handleStep(nowNanos, signal, current, out);
         } else if (search == null && signal.search().step() == PortSearchMessage.Step.OPEN) {
-            // The peer has begun on a call in the DHT, while this node was busy with another.
+            // The peer began its search after a call in the DHT, while this node was busy with another search.
             Search planned = plan(nowNanos, peer, Search.Phase.READY);
             if (planned != null && planned.role == SearchRole.EASY) {
                 begin(planned);
-                opened(nowNanos, planned);
+                handleOpen(nowNanos, planned);
             }
         }
     }
 
-    private void asked(long nowNanos, PublicKey peer, @Nullable Search current, Outbox out) {
+    private void handleAsk(long nowNanos, PublicKey peer, @Nullable Search current, Outbox out) {
         if (current != null) {
             // Both sides asked at the same time, or the answer was lost.
             sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.READY), 0, out);
@@ -207,17 +212,17 @@ public final class PortSearch {
             case READY -> agreeIfAsking(nowNanos, current, out);
             case AIM -> {
                 agreeIfAsking(nowNanos, current, out);
-                if (current.aimed(nowNanos, signal.search().port(), signal.portStep(), out)) {
+                if (current.handleAim(nowNanos, signal.search().port(), signal.portStep(), out)) {
                     spend(nowNanos, current, "the peer's NAT uses ports in order; meshd tries the next ones");
                 }
             }
             case OPEN -> {
                 agreeIfAsking(nowNanos, current, out);
-                opened(nowNanos, current);
+                handleOpen(nowNanos, current);
             }
             case STOP -> {
-                if (!triesAgain(nowNanos, current)) {
-                    holdOff(nowNanos, current.peer);
+                if (!retryIfCutShort(nowNanos, current)) {
+                    pause(nowNanos, current.peer);
                 }
                 end(nowNanos, current, "the peer refused or stopped it", out);
             }
@@ -230,8 +235,8 @@ public final class PortSearch {
         }
     }
 
-    private void opened(long nowNanos, Search current) {
-        if (current.opened(nowNanos)) {
+    private void handleOpen(long nowNanos, Search current) {
+        if (current.handleOpen(nowNanos)) {
             spend(nowNanos, current, "the peer sends from many ports; meshd tries random ones");
         }
     }
@@ -243,13 +248,14 @@ public final class PortSearch {
     }
 
     private void agree(long nowNanos, Search current, Outbox out) {
-        if (current.agreed(nowNanos, out)) {
+        if (current.handleAgreement(nowNanos, out)) {
             spend(nowNanos, current, "this host's NAT uses another port for each destination");
         }
     }
 
     /**
-     * Processes a probe reply, and says whether it belongs to a search. Then it says nothing about the peer's paths.
+     * Processes a probe reply, and returns whether it belongs to a search. If so, it must not count for the peer's
+     * paths.
      */
     public boolean answered(long nowNanos, Frame.PathProbeReply reply) {
         return search != null && search.answered(nowNanos, reply);
@@ -257,28 +263,31 @@ public final class PortSearch {
 
     // Searches on which the hosts have agreed through the DHT.
 
-    /** Holds ports of this node's hard NAT open for a peer at this endpoint. Returns false if that is not allowed now. */
-    public boolean hold(long nowNanos, PublicKey peer, InetSocketAddress there, Outbox out) {
-        Search begun = beginAgreed(nowNanos, peer, there.getAddress(), there, out);
+    /** Holds ports of this node's hard NAT open towards a peer. Returns false if that is not allowed now. */
+    public boolean hold(long nowNanos, PublicKey peer, InetSocketAddress peerOutside, Outbox out) {
+        Search begun = beginAgreed(nowNanos, peer, peerOutside.getAddress(), peerOutside, out);
         if (begun != null) {
             agree(nowNanos, begun, out);
         }
         return begun != null;
     }
 
-    /** Tries random ports of a peer that holds some since {@code heldNanos}. Returns false if that is not allowed now. */
-    public boolean tryPorts(long nowNanos, PublicKey peer, InetAddress there, long heldNanos, Outbox out) {
+    /**
+     * Tries random ports of a peer that has held ports open since {@code heldNanos}. Returns false if that is not
+     * allowed now.
+     */
+    public boolean tryPorts(long nowNanos, PublicKey peer, InetAddress peerOutside, long heldNanos, Outbox out) {
         Search begun = nowNanos - heldNanos < Search.SLOW_HOLD_NANOS
-                ? beginAgreed(nowNanos, peer, there, null, out)
+                ? beginAgreed(nowNanos, peer, peerOutside, null, out)
                 : null;
         if (begun != null) {
-            opened(nowNanos, begun);
-            begun.heldSince(heldNanos);
+            handleOpen(nowNanos, begun);
+            begun.limitToHoldTime(heldNanos);
         }
         return begun != null;
     }
 
-    /** This node is the hard side if it needs the peer's {@code stableEndpoint}. */
+    /** Begins a slow search, or returns null. This node is the hard side if {@code stableEndpoint} is given. */
     private @Nullable Search beginAgreed(long nowNanos, PublicKey peer, InetAddress outside,
             @Nullable InetSocketAddress stableEndpoint, Outbox out) {
         Search current = search;
@@ -300,7 +309,10 @@ public final class PortSearch {
         return search;
     }
 
-    /** Some routers defeat every search. Peers behind these must not keep the others waiting. */
+    /**
+     * Whether the current search is ended in favour of one for this peer. Every search fails at some routers, and peers
+     * behind those must not keep the others waiting.
+     */
     private boolean yieldsTo(long nowNanos, Search current, PublicKey peer, InetAddress outside) {
         return current.peer.equals(peer) || (current.hasProbablyFailed(nowNanos) && !current.outside.equals(outside)
                 && budget.count(peer) < budget.count(current.peer));
@@ -308,18 +320,19 @@ public final class PortSearch {
 
     // Conditions for a search.
 
-    /** A search without room in the NAT would fail, and still count on both sides. */
+    /** Without room in the NAT table, a search would fail and still count in the budgets of both sides. */
     private boolean hasRoom(long nowNanos, Search planned) {
-        return (wasTableWatched && planned.third() != null) || sockets.flows.hasRoomFor(nowNanos, planned.role);
+        return (wasTableMonitored && planned.third() != null) || sockets.flows.hasRoomFor(nowNanos, planned.role);
     }
 
     private boolean isInBudget(long nowNanos, PublicKey peer, InetAddress outside) {
         targets.put(peer, outside);
         PeerPaths peerPaths = paths.of(peer);
-        if (!isRelayed(peerPaths)) {
+        if (!isRelayEnough(peerPaths)) {
             return budget.allowsUrgent(nowNanos, peer, context.network(), outside);
         }
-        // Only a standby relay searches for an idle member of a crowd. It may repeat that soon, but leaves a reserve.
+        // Only a standby relay searches for an idle member of a crowd. It may retry soon, but must not use the reserved
+        // searches.
         return peerPaths.isSparing(nowNanos)
                 ? budget.allowsUrgent(nowNanos, peer, context.network(), outside) && !budget.isLow()
                 : budget.allows(nowNanos, peer, context.network(), outside);
@@ -333,8 +346,9 @@ public final class PortSearch {
     }
 
     /**
-     * The last searches are for peers without any path. A relayed peer gets one only if it will probably succeed, and so
-     * cost nothing, or if relaying for a third host needs it.
+     * Whether this peer is denied a search because only the reserved ones are left, which are for peers without any
+     * path. A peer on a fallback relay still gets one in two cases: a search has found it at this address before, so
+     * this one will probably succeed and be refunded; or a third host needs the direct path for relaying.
      */
     private boolean isReservedForOthers(PeerPaths peerPaths, InetAddress outside) {
         return budget.isLow() && peerPaths.chosen() instanceof Endpoint.Relayed by
@@ -344,14 +358,14 @@ public final class PortSearch {
     }
 
     /**
-     * Prepares a search with a peer. Returns null if it would be useless or is not allowed, or if it would be slow
-     * and a relay makes it needless.
+     * Prepares a search with a peer. Returns null if the search would be useless or is not allowed, or if it would be
+     * slow and a relay makes it unnecessary.
      */
     private @Nullable Search plan(long nowNanos, PublicKey peer, Search.Phase first) {
         PeerPaths peerPaths = paths.find(peer);
-        Heard last = heard.get(peer);
+        LastSignal last = lastSignals.get(peer);
         if (!allowed || peerPaths == null || peerPaths.hasDirectPath() || last == null
-                || nowNanos - last.atNanos > HEARD_NANOS) {
+                || nowNanos - last.atNanos > SIGNAL_VALID_NANOS) {
             return null;
         }
         SearchRole role = SearchRole.of(context.mapping(), last.signal.mapping());
@@ -369,14 +383,14 @@ public final class PortSearch {
             return null;
         }
         RouterLoadMonitor routerLoad = routerLoad(nowNanos, peer);
-        return routerLoad == null && (role == SearchRole.BOTH_HARD || isRelayed(peerPaths))
+        return routerLoad == null && (role == SearchRole.BOTH_HARD || isRelayEnough(peerPaths))
                 ? null
                 : new Search(nowNanos, peer, role, outside, stableEndpoint, self.compareTo(peer) < 0, routerLoad,
                         sockets, random, sender, first);
     }
 
     /**
-     * Returns the single public address at which others see a peer. Null if that is private, or if there are several,
+     * Returns the single public address at which others see a peer. Null if there is none, or if there are several,
      * because a whole pool of addresses would have to be searched.
      */
     public static @Nullable InetAddress outside(Frame.Signal signal) {
@@ -385,7 +399,7 @@ public final class PortSearch {
         return seen.size() == 1 ? seen.getFirst() : null;
     }
 
-    /** Returns the endpoint at which everybody sees a peer whose ports stay the same. */
+    /** Returns the public endpoint of a peer behind an easy NAT, which is the same for all destinations. */
     private static @Nullable InetSocketAddress stableEndpoint(Frame.Signal signal) {
         return Stream.of(SignalCandidate.Kind.REFLEXIVE, SignalCandidate.Kind.PORT_MAPPED, SignalCandidate.Kind.LOCAL)
                 .flatMap(kind -> publicV4(signal, kind)).findFirst().orElse(null);
@@ -401,36 +415,37 @@ public final class PortSearch {
         return address.getAddress() instanceof Inet4Address && AddressScope.of(address) == AddressScope.GLOBAL;
     }
 
-    /** Whether the address is this node's own. Then both are behind one NAT, and no packet of a search would arrive. */
+    /** Whether the address is this node's own. Then both hosts are behind one NAT, and no probe would arrive. */
     private boolean isOwn(InetAddress outside) {
         return context.ownCandidates().stream().anyMatch(own -> own.address().getAddress().equals(outside));
     }
 
     /**
-     * Whether this node needs a direct path to an idle peer, to be its relay if the marked one fails. No search is possible
-     * by then, because a host behind a hard NAT gets signals only through the relay.
+     * Whether this node, as a standby relay, needs a direct path to an idle peer. The search must come before the
+     * marked relay fails, because a host behind a hard NAT gets signals only through that relay.
      */
     private boolean isForStandby(long nowNanos, PeerPaths peerPaths) {
         return context.isStandbyRelay() && context.mapping() == MappingBehaviour.ENDPOINT_INDEPENDENT
-                && isRelayed(peerPaths) && peerPaths.isSparing(nowNanos) && !peerPaths.mayWait(nowNanos)
+                && isRelayEnough(peerPaths) && peerPaths.isSparing(nowNanos) && !peerPaths.mayWait(nowNanos)
                 && PathTimings.since(failedNanos, nowNanos) > STANDBY_PAUSE_NANOS;
     }
 
-    /** Whether a marked relay makes a direct path needless. */
-    private boolean isRelayed(PeerPaths peerPaths) {
+    /** Whether a marked relay carries the packets, and no third host needs a direct path to this peer for relaying. */
+    private boolean isRelayEnough(PeerPaths peerPaths) {
         return peerPaths.pathClass() == PathClass.RELAY && peerPaths.chosen() instanceof Endpoint.Relayed relayed
                 && !context.isFallbackRelay(relayed.relay())
                 && !context.isNeededForRelaying(peerPaths.peer());
     }
 
-    /** Returns a monitor that uses a third peer beyond the router, which also reports where it sees this node. */
+    /** Returns a monitor that probes a third peer beyond the router; null if there is no such peer. */
     private @Nullable RouterLoadMonitor routerLoad(long nowNanos, PublicKey peer) {
-        List<PublicKey> thirds = new ArrayList<>(context.messengers(peer));
+        List<PublicKey> thirdPeers = new ArrayList<>(context.messengers(peer));
         if (paths.of(peer).isSparing(nowNanos)) {
-            // Marked relays are the last messengers for such a peer, but they alone may answer new flows.
-            thirds.sort(Comparator.comparing(context::isFallbackRelay));
+            // For an idle peer, marked relays are last in the list. They are preferred here, because they may be the
+            // only peers that answer probes from new sockets.
+            thirdPeers.sort(Comparator.comparing(context::isFallbackRelay));
         }
-        for (PublicKey third : thirds) {
+        for (PublicKey third : thirdPeers) {
             PeerPaths peerPaths = paths.find(third);
             for (PathView path : peerPaths == null ? List.<PathView>of() : peerPaths.candidates(nowNanos)) {
                 Double rtt = path.rttMillis();
@@ -447,9 +462,9 @@ public final class PortSearch {
         search = planned;
         planned.hasSucceededBefore = budget.wasFound(planned.peer, planned.outside);
         PeerPaths peerPaths = paths.find(planned.peer);
-        isOnlyWay = peerPaths != null && !isRelayed(peerPaths);
+        needsDirectPath = peerPaths != null && !isRelayEnough(peerPaths);
         if (peerPaths != null) {
-            // If a path is found, it counts as found with the help of the third peer that carried the agreement.
+            // A path that the search finds is attributed to the relay or third peer that helped.
             peerPaths.searchSockets().begin(peerPaths.chosen() instanceof Endpoint.Relayed(PublicKey relay, PublicKey _)
                     ? relay
                     : planned.third());
@@ -458,8 +473,8 @@ public final class PortSearch {
 
     /** Counts the search in the budget when its first new flows begin, and logs the reason. */
     private void spend(long nowNanos, Search current, String why) {
-        if (!current.isSpent) {
-            current.isSpent = true;
+        if (!current.isCounted) {
+            current.isCounted = true;
             budget.spend(nowNanos, current.peer, context.network(), current.outside);
             paths.tally().searches++;
         }
@@ -470,9 +485,9 @@ public final class PortSearch {
         wanted.put(peer, nowNanos + BUSY_PAUSE_NANOS + random.nextLong(BUSY_PAUSE_NANOS));
     }
 
-    private void holdOff(long nowNanos, PublicKey peer) {
-        heldOff.put(peer, nowNanos + (isOnlyWay ? URGENT_PAUSE_NANOS : REFUSED_PAUSE_NANOS));
-        if (isOnlyWay) {
+    private void pause(long nowNanos, PublicKey peer) {
+        pausedUntilNanos.put(peer, nowNanos + (needsDirectPath ? URGENT_PAUSE_NANOS : REFUSED_PAUSE_NANOS));
+        if (needsDirectPath) {
             wanted.put(peer, nowNanos + URGENT_PAUSE_NANOS);
         }
     }
@@ -494,51 +509,51 @@ public final class PortSearch {
     private void tick(long nowNanos, Search current, Outbox out) {
         PeerPaths peerPaths = paths.find(current.peer);
         if (peerPaths == null || peerPaths.hasWorkingDirectPath()) {
-            paths.tally().searchesFound += current.isSpent ? 1 : 0;
-            // A laptop without a relay needs a search each time that it wakes.
-            if (current.isSpent && (isOnlyWay || context.isStandbyRelay()) && peerPaths != null
+            paths.tally().searchesFound += current.isCounted ? 1 : 0;
+            // A successful search is refunded, because a laptop without a relay needs one each time it wakes.
+            if (current.isCounted && (needsDirectPath || context.isStandbyRelay()) && peerPaths != null
                     && peerPaths.isAliveAt(at -> at.getAddress().equals(current.outside))) {
                 budget.refund(nowNanos, current.peer, current.outside);
             }
             end(nowNanos, current, "a direct path works", out);
             return;
         }
-        if (current.isSpent) {
-            // The peer may have lost its side of the session, and could then not read the probe that hits its port.
+        if (current.isCounted) {
+            // The peer may have lost its side of the session, and could then not decrypt the probe that hits its port.
             context.replaceSilentSession(current.peer, out);
         }
-        if (current.isSpent && !context.hasSession(current.peer)) {
+        if (current.isCounted && !context.hasSession(current.peer)) {
             // Without a session, the search sends copies of a pending handshake.
             out.connect(current.peer, null);
         }
         current.isUrgent = peerPaths.pathClass() != PathClass.RELAY;
         switch (current.tick(nowNanos, out)) {
-            case GOING -> {}
-            case NOTHING ->
+            case RUNNING -> {}
+            case NOT_FOUND ->
                 end(nowNanos, current, "nothing found", out);
             case NO_ORDER ->
                 stop(nowNanos, current, "this host's NAT uses ports in no order, so it cannot succeed", out);
-            case SILENCE -> {
+            case NO_ANSWER -> {
                 if (current.phase() == Search.Phase.READY) {
-                    budget.spendInVain(nowNanos, current.peer, context.network());
+                    budget.spendUnstarted(nowNanos, current.peer, context.network());
                 }
-                holdOff(nowNanos, current.peer);
+                pause(nowNanos, current.peer);
                 end(nowNanos, current, "no answer from the peer", out);
             }
-            case TROUBLE -> {
+            case ROUTER_OVERLOADED -> {
                 paths.tally().searchesStopped++;
-                boolean _ = triesAgain(nowNanos, current);
-                stop(nowNanos, current, "the router is overloaded (" + current.trouble() + ")", out);
+                boolean _ = retryIfCutShort(nowNanos, current);
+                stop(nowNanos, current, "the router is overloaded (" + current.overloadReason() + ")", out);
             }
         }
     }
 
     /**
-     * Whether the search ends when it had hardly begun. Then schedules another one for the time when the busy router or
-     * host has recovered.
+     * If the search is ending when it has hardly begun, schedules another one for when the busy router or host has
+     * recovered. Returns whether it did.
      */
-    private boolean triesAgain(long nowNanos, Search current) {
-        boolean isShort = current.isSpent && current.flows() < Search.FLOWS_A_SECOND;
+    private boolean retryIfCutShort(long nowNanos, Search current) {
+        boolean isShort = current.isCounted && current.flows() < Search.FLOWS_A_SECOND;
         if (isShort) {
             budget.cutShort(nowNanos, current.peer);
             wanted.put(current.peer, nowNanos + SearchBudget.PAUSE_NANOS);
@@ -572,7 +587,7 @@ public final class PortSearch {
     private void end(long nowNanos, Search current, @Nullable String why, Outbox out) {
         search = null;
         paths.tally().searchFlows += current.flows();
-        wasTableWatched = current.isSpent ? current.isTableWatched() : wasTableWatched;
+        wasTableMonitored = current.isCounted ? current.isTableMonitored() : wasTableMonitored;
         if (why != null) {
             note(nowNanos, current, why);
         }
@@ -580,7 +595,7 @@ public final class PortSearch {
         PeerPaths peerPaths = paths.find(current.peer);
         if (peerPaths != null) {
             peerPaths.searchSockets().end(nowNanos);
-            failedNanos = current.isSpent && !peerPaths.hasWorkingDirectPath() ? nowNanos : failedNanos;
+            failedNanos = current.isCounted && !peerPaths.hasWorkingDirectPath() ? nowNanos : failedNanos;
         }
     }
 

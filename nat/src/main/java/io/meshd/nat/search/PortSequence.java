@@ -10,9 +10,12 @@ import java.util.TreeMap;
  * at the next port.
  */
 public final class PortSequence {
-    /** More ports than any measurement gives. Older ones say nothing about the next. */
+    /** More ports than any measurement gives. Older ports do not help to predict the next one. */
     public static final int PORTS_MAX = 16;
-    /** Largest step that counts as an order. Between two mappings of this node, the NAT makes some for other hosts. */
+    /**
+     * The largest step that still counts as sequential. Between two mappings of this node, the NAT makes some for other
+     * hosts.
+     */
     static final int STEP_MAX = 64;
 
     private static final int PORTS = 1 << Short.SIZE;
@@ -20,7 +23,10 @@ public final class PortSequence {
 
     private final NavigableMap<Long, Integer> byQuestion = new TreeMap<>();
 
-    /** Records the port that an observer saw. A port that was seen before is no new mapping. */
+    /**
+     * Records the port that an observer saw. {@code question} orders the mappings. A port that was seen before is not a
+     * new mapping, and is ignored.
+     */
     public void seen(long question, int port) {
         if (!byQuestion.containsValue(port)) {
             byQuestion.put(question, port);
@@ -44,7 +50,7 @@ public final class PortSequence {
         List<Integer> ports = ports();
         List<Integer> steps = new ArrayList<>();
         for (int i = 1; i < ports.size(); i++) {
-            // As a signed 16-bit number, so that 65,535 to 1,024 is a long way and 65,535 to 0 is one step.
+            // As a signed 16-bit number, so that 65,535 to 0 is a step of 1, and 65,535 to 1,024 a step of 1,025.
             steps.add((int) (short) ((ports.get(i) - ports.get(i - 1)) % PORTS));
         }
         boolean up = steps.stream().allMatch(step -> step > 0 && step <= STEP_MAX);

@@ -6,7 +6,7 @@ import java.util.random.RandomGenerator;
 
 /** Chooses the ports that the easy side of a port search tries, each only once and the predicted ones first. */
 final class PortTries {
-    /** NATs assign ports from this one on (RFC 4787 section 4.2.2: ports below it stay below it). */
+    /** NATs map a local port of 1,024 or more to a port in the same range (RFC 4787 section 4.2.1). */
     static final int FIRST_PORT = 1_024;
     private static final int PORTS_END = 65_536;
 
@@ -16,8 +16,8 @@ final class PortTries {
      */
     static final int PREDICTED = 32;
     /**
-     * Random ports to try. Among 64,512 ports, 256 are right, and 1,400 different tries miss all of them four times in
-     * a thousand. Home routers easily remember half as many flows.
+     * Random ports to try. Of 64,512 ports, 256 are open, and 1,400 different tries miss all of them four times in a
+     * thousand. {@link RecentFlows} limits how many tries are in the NAT table at once.
      */
     static final int RANDOM = 1_400;
 
@@ -30,7 +30,7 @@ final class PortTries {
         return FIRST_PORT + Math.floorMod(last + step * count - FIRST_PORT, PORTS_END - FIRST_PORT);
     }
 
-    /** The NAT assigns ports in order, so its next ports are tried. */
+    /** Schedules the ports that a NAT which assigns ports in order will use after {@code last}. */
     void predict(int last, int step) {
         predicted.clear();
         for (int count = 1; count <= PREDICTED; count++) {
@@ -38,7 +38,7 @@ final class PortTries {
         }
     }
 
-    /** Nothing is known about the ports, so random ones are tried. */
+    /** Schedules {@code count} random ports, for a NAT whose ports cannot be predicted. */
 
     void searchAll(int count) {
         randomLeft = count;

@@ -12,46 +12,49 @@ import java.util.Queue;
 import java.util.SequencedMap;
 
 /**
- * Counts the flows that NAT traversal and the DHT have lately begun in this host's NAT, so that they leave room for the
- * other machines behind it. Carriers allow a household as few as 1,000 flows. A full table stays full until flows expire,
- * so it would be too late to stop only then.
+ * Counts the flows that NAT traversal and the DHT have recently used in this host's NAT, and limits them, to leave room
+ * for the other machines behind it. Carriers allow a household as few as 1,000 flows. A full table stays full until
+ * flows expire, so the limits must apply before it is full.
  *
- * <p>The limits are for all members behind the NAT together. The purpose with the higher limit gets the room that becomes
- * free.
+ * <p>The limits apply to the sum of all members behind the NAT. Each purpose has its own limit, so the purpose with the
+ * higher limit is the first to get room that becomes free.
  *
- * <p>A NAT may fill up nevertheless, because it keeps flows longer, is smaller, or is busy with other machines. Then flows
- * count for longer, and all limits shrink.
+ * <p>A NAT may still fill up, because it keeps flows longer, has a smaller table, or is busy with other machines. After
+ * that, flows are counted for longer, and all limits are lower.
  */
 public final class RecentFlows {
-    /** Linux forgets a UDP flow after 30 s, unless it has become a stream. */
-    private static final long LIFE_NANOS = 31_000_000_000L;
-    /** RFC 4787 section 4.3 demands two minutes. */
-    private static final long LONG_LIFE_NANOS = 121_000_000_000L;
+    /** Linux forgets a UDP flow after 30 s, unless traffic in both directions has continued on it. */
+    private static final long TIMEOUT_NANOS = 31_000_000_000L;
+    /** RFC 4787 section 4.3 requires a timeout of at least two minutes. */
+    private static final long LONG_TIMEOUT_NANOS = 121_000_000_000L;
     private static final int WITH_REPETITIONS_MAX = 400;
     private static final int WITH_LOOKUPS_MAX = 700;
-    /** A search alone then finds one of 256 open ports in 95 of 100 cases before it has to wait. */
+    /** With this many tries, a search finds one of 256 open ports in 95 of 100 cases before it has to wait. */
     private static final int TRIES_MAX = 780;
     private static final int WITH_URGENT_TRIES_MAX = 840;
     private static final int MAX = 880;
-    /** With less, no search could begin. */
+    /** With a lower capacity, no search could begin. */
     private static final int CAPACITY_MIN = 400;
-    /** The flows of one lookup, which a search must not hold up. */
-    private static final int OF_LOOKUP = 100;
-    /** So many tries find an open port in two of three cases. */
+    /**
+     * The flows of one DHT lookup. Up to this many queries have the highest limit, so that a search does not block
+     * them.
+     */
+    private static final int LOOKUP_FLOWS = 100;
+    /** This many tries find an open port in two of three cases. */
     private static final int TRIES_ENOUGH = 300;
-    /** Whatever others report, a host may use so many, which is enough for the polls of its inbox. */
+    /** A host may use this many flows whatever other members report. That is enough to poll its inbox. */
     private static final int OWN_MIN = 16;
 
     private record Report(int flows, long atNanos) {}
 
-    /** When each was last used, the oldest first. */
+    /** When each flow was last used, the oldest first. */
     private final SequencedMap<Endpoint.Direct, Long> probes = new LinkedHashMap<>();
     private final SequencedMap<Endpoint.Direct, Long> queries = new LinkedHashMap<>();
     private final Map<PublicKey, Report> reports = new HashMap<>();
-    /** When the flows were last used that only a NAT with a long timeout still has. */
+    /** The times of last use of the flows that have expired, unless the NAT has a long timeout. */
     private final Queue<Long> older = new ArrayDeque<>();
     private boolean hasFilled;
-    /** Takes the place of {@link #MAX}. The other limits keep their proportion to it. */
+    /** The highest limit, at most {@link #MAX}. The other limits are scaled in proportion. */
     private int capacity = MAX;
 
     void addProbe(long nowNanos, Endpoint.Direct to) {
@@ -69,24 +72,30 @@ public final class RecentFlows {
         }
     }
 
-    /** Takes the count of a member behind the same NAT. It holds until the next one, or until those flows have expired. */
+    /**
+     * Records the flow count of a member behind the same NAT. It is valid until the next report, or until those flows
+     * have expired.
+     */
     public void reported(long nowNanos, PublicKey member, int count) {
         reports.put(member, new Report(count, nowNanos));
     }
 
-    /** The flows of this host alone. */
+    /** Returns the number of flows of this host alone. */
     public int own(long nowNanos) {
         expire(nowNanos, probes);
         expire(nowNanos, queries);
         return probes.size() + queries.size() + (hasFilled ? older.size() : 0);
     }
 
-    /** The flows of all members that a NAT with a long timeout has now. */
+    /** Returns the number of flows of all members, assuming that the NAT has a long timeout. */
     public int atLongTimeout(long nowNanos) {
-        return ofOthers(nowNanos) + own(nowNanos) + (hasFilled ? 0 : older.size());
+        return reportedByOthers(nowNanos) + own(nowNanos) + (hasFilled ? 0 : older.size());
     }
 
-    /** The NAT refuses new flows. It still took some when {@link #atLongTimeout} was {@code accepted}. */
+    /**
+     * Lowers the limits, because the NAT refuses new flows. {@code accepted} is the value of {@link #atLongTimeout}
+     * when the NAT last accepted one.
+     */
     public void filled(int accepted) {
         capacity = Math.max(CAPACITY_MIN, Math.min(accepted, capacity) * 4 / 5);
         hasFilled = true;
@@ -103,7 +112,7 @@ public final class RecentFlows {
         hasFilled = false;
     }
 
-    /** Whether a search that begins now has a good chance. */
+    /** Whether there is enough room for a search that begins now to have a good chance. */
     boolean hasRoomFor(long nowNanos, SearchRole role) {
         return switch (role) {
             case EASY -> roomForTries(nowNanos, true) >= TRIES_ENOUGH;
@@ -112,23 +121,29 @@ public final class RecentFlows {
         };
     }
 
-    /** How many ports the easy side of a search may try now. It is urgent if the peer has no other path. */
+    /** How many ports the easy side of a search may try now. A search is urgent if the peer has no other path. */
     int roomForTries(long nowNanos, boolean isUrgent) {
         int room = room(nowNanos, isUrgent ? WITH_URGENT_TRIES_MAX : TRIES_MAX);
         return Math.clamp(TRIES_MAX - (long) probes.size(), 0, room);
     }
 
-    /** How many ports the hard side may open now. They are few, and the peer's tries are lost without them. */
+    /**
+     * How many ports the hard side may open now. It has the highest limit, because it needs few flows, and the peer's
+     * tries are wasted without them.
+     */
     int roomForHoles(long nowNanos) {
         return room(nowNanos, MAX);
     }
 
-    /** Whether the hard side may exchange a port for a new one. That leaves room for another member's first ports. */
+    /**
+     * Whether the hard side may replace a port by a new one. The limit leaves room for another member's search to open
+     * its ports.
+     */
     boolean allowsAnotherHole(long nowNanos) {
         return room(nowNanos, MAX - Search.HOLES) > 0;
     }
 
-    /** Whether there is room to repeat, from yet another port, what has failed. */
+    /** Whether there is room to repeat a failed try from yet another source port. */
     boolean allowsRepetition(long nowNanos) {
         return room(nowNanos, WITH_REPETITIONS_MAX) > 0;
     }
@@ -136,24 +151,24 @@ public final class RecentFlows {
     /** Whether a query to this node of the DHT may be sent now. */
     public boolean allowsQuery(long nowNanos, Endpoint.Direct to) {
         expire(nowNanos, queries);
-        return room(nowNanos, queries.size() < OF_LOOKUP ? MAX : WITH_LOOKUPS_MAX) > 0 || queries.containsKey(to)
+        return room(nowNanos, queries.size() < LOOKUP_FLOWS ? MAX : WITH_LOOKUPS_MAX) > 0 || queries.containsKey(to)
                 || to.address().getAddress() instanceof Inet6Address;
     }
 
     private int room(long nowNanos, int limit) {
-        return Math.max(0, Math.max(OWN_MIN, limit * capacity / MAX - ofOthers(nowNanos)) - own(nowNanos));
+        return Math.max(0, Math.max(OWN_MIN, limit * capacity / MAX - reportedByOthers(nowNanos)) - own(nowNanos));
     }
 
-    private int ofOthers(long nowNanos) {
-        reports.values().removeIf(report -> nowNanos - report.atNanos >= LIFE_NANOS);
+    private int reportedByOthers(long nowNanos) {
+        reports.values().removeIf(report -> nowNanos - report.atNanos >= TIMEOUT_NANOS);
         return reports.values().stream().mapToInt(Report::flows).sum();
     }
 
     private void expire(long nowNanos, SequencedMap<Endpoint.Direct, Long> flows) {
-        while (!flows.isEmpty() && nowNanos - flows.firstEntry().getValue() >= LIFE_NANOS) {
+        while (!flows.isEmpty() && nowNanos - flows.firstEntry().getValue() >= TIMEOUT_NANOS) {
             older.add(flows.pollFirstEntry().getValue());
         }
-        while (!older.isEmpty() && nowNanos - older.element() >= LONG_LIFE_NANOS) {
+        while (!older.isEmpty() && nowNanos - older.element() >= LONG_TIMEOUT_NANOS) {
             older.remove();
         }
     }

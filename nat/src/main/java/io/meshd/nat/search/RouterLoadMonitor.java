@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects whether a port search overloads the router, by probes to a third peer beyond it.
  *
- * <p>The router is overloaded if probes on a working path are lost or take several times as long as before. It has no
- * room for further flows if probes from new sockets are lost, provided that the third peer was ever reached from a new
- * socket. Time in which this host did not run does not count, because it says nothing about the router.
+ * <p>The router is overloaded if probes on a working path are lost or take several times as long as before. Its NAT
+ * table is full if probes from new sockets are lost, provided that such a probe has reached the third peer before. Time
+ * in which this host's own process was stalled does not count, because the router did not cause it.
  */
 final class RouterLoadMonitor {
     private static final long MILLIS = 1_000_000L;
@@ -27,8 +27,8 @@ final class RouterLoadMonitor {
      */
     static final int BAD_IN_A_ROW = 3;
     /**
-     * An answer is slow if it takes this many times as long as before the search, and {@link #SLOWER_LEAST_NANOS}
-     * longer. That indicates queues of a busy router, not the variation of Wi-Fi.
+     * An answer is slow if it takes this many times as long as before the search, and at least
+     * {@link #SLOWER_LEAST_NANOS} longer. Such a delay comes from a busy router's queues, not from Wi-Fi jitter.
      */
     static final int SLOWER = 4;
     private static final long SLOWER_LEAST_NANOS = 50 * MILLIS;
@@ -41,7 +41,7 @@ final class RouterLoadMonitor {
 
     private final PublicKey third;
     private final Endpoint.Direct via;
-    private final long usualNanos;
+    private final long usualRttNanos;
     private final SearchSocketPool sockets;
     private final Map<Long, Long> pending = new LinkedHashMap<>();
     private long nextNanos;
@@ -52,8 +52,10 @@ final class RouterLoadMonitor {
     private long nextFlowNanos;
     private int flowsLostInARow;
     private int flows;
-    /** Whether a probe from a new socket ever reached the third peer. If that peer is behind a NAT itself, none may. */
-    private boolean takesNewFlows;
+    /**
+     * Whether a probe from a new socket has ever reached the third peer. A NAT in front of that peer may drop them all.
+     */
+    private boolean hasAnsweredNewFlow;
 
     /** A pending probe from a new socket. */
     private record NewFlow(int socket, long token, long sentNanos) {}
@@ -61,13 +63,14 @@ final class RouterLoadMonitor {
     /**
      * Starts monitoring at once.
      *
-     * @param via        a working path to the third peer
-     * @param usualNanos its round-trip time before the search
+     * @param via           a working path to the third peer
+     * @param usualRttNanos its round-trip time before the search
      */
-    RouterLoadMonitor(long nowNanos, PublicKey third, Endpoint.Direct via, long usualNanos, SearchSocketPool sockets) {
+    RouterLoadMonitor(long nowNanos, PublicKey third, Endpoint.Direct via, long usualRttNanos,
+            SearchSocketPool sockets) {
         this.third = third;
         this.via = via;
-        this.usualNanos = usualNanos;
+        this.usualRttNanos = usualRttNanos;
         this.sockets = sockets;
         this.nextNanos = nowNanos;
         this.nextFlowNanos = nowNanos;
@@ -83,7 +86,7 @@ final class RouterLoadMonitor {
         return third;
     }
 
-    /** Takes the time by which this host is late for a deadline out of the age of each pending probe. */
+    /** Subtracts the time by which this host has missed a deadline from the age of each pending probe. */
     void discountStall(long dueNanos, long nowNanos) {
         long stallNanos = Math.min(nowNanos - dueNanos, nowNanos - stalledUntilNanos);
         if (stallNanos > 0) {
@@ -101,7 +104,7 @@ final class RouterLoadMonitor {
      * @param withNewFlows whether the search creates new flows, so that the router's room for them matters
      */
     void tick(long nowNanos, boolean withNewFlows, RandomGenerator random, Outbox out) {
-        long timeoutNanos = Math.clamp(SLOWER * usualNanos, TIMEOUT_MIN_NANOS, TIMEOUT_MAX_NANOS);
+        long timeoutNanos = Math.clamp(SLOWER * usualRttNanos, TIMEOUT_MIN_NANOS, TIMEOUT_MAX_NANOS);
         pending.values().removeIf(sentNanos -> {
             boolean isLost = nowNanos - sentNanos >= timeoutNanos;
             lostInARow += isLost ? 1 : 0;
@@ -119,13 +122,13 @@ final class RouterLoadMonitor {
     }
 
     private void tickNewFlow(long nowNanos, long timeoutNanos, RandomGenerator random, Outbox out) {
-        NewFlow underWay = newFlow;
-        if (underWay != null && nowNanos - underWay.sentNanos >= timeoutNanos) {
+        NewFlow pendingFlow = newFlow;
+        if (pendingFlow != null && nowNanos - pendingFlow.sentNanos >= timeoutNanos) {
             flowsLostInARow++;
             end();
         }
-        boolean isInVain = !takesNewFlows && flows >= BAD_IN_A_ROW;
-        if (newFlow == null && !isInVain && nowNanos - nextFlowNanos >= 0) {
+        boolean isUnreachable = !hasAnsweredNewFlow && flows >= BAD_IN_A_ROW;
+        if (newFlow == null && !isUnreachable && nowNanos - nextFlowNanos >= 0) {
             nextFlowNanos = nowNanos + NEW_FLOW_NANOS;
             newFlow = new NewFlow(sockets.open(), random.nextLong(), nowNanos);
             flows++;
@@ -138,9 +141,9 @@ final class RouterLoadMonitor {
         return flows;
     }
 
-    /** Whether it would notice that the router has no room for further flows. */
-    boolean watchesTable() {
-        return takesNewFlows;
+    /** Whether the monitor would detect a full NAT table. */
+    boolean detectsFullTable() {
+        return hasAnsweredNewFlow;
     }
 
     /** Stops monitoring. */
@@ -151,11 +154,11 @@ final class RouterLoadMonitor {
         }
     }
 
-    /** Processes an answer, and says whether it belongs to one of these probes. */
+    /** Processes an answer, and returns whether it belongs to one of these probes. */
     boolean answered(long nowNanos, long token) {
         if (newFlow != null && newFlow.token == token) {
             flowsLostInARow = 0;
-            takesNewFlows = true;
+            hasAnsweredNewFlow = true;
             end();
             return true;
         }
@@ -164,23 +167,23 @@ final class RouterLoadMonitor {
             return false;
         }
         lostInARow = 0;
-        boolean isSlow = nowNanos - sentNanos > Math.max(SLOWER * usualNanos, usualNanos + SLOWER_LEAST_NANOS);
+        boolean isSlow = nowNanos - sentNanos > Math.max(SLOWER * usualRttNanos, usualRttNanos + SLOWER_LEAST_NANOS);
         slowInARow = isSlow ? slowInARow + 1 : 0;
         return true;
     }
 
-    /** Returns how the router is overloaded; null if it is not. */
+    /** Describes the signs of overload; null if the router is not overloaded. */
     @Nullable
-    String trouble() {
+    String overloadReason() {
         if (lostInARow >= BAD_IN_A_ROW) {
             return lostInARow + " probes to " + via + " were lost";
         }
-        if (takesNewFlows && flowsLostInARow >= BAD_IN_A_ROW) {
+        if (hasAnsweredNewFlow && flowsLostInARow >= BAD_IN_A_ROW) {
             return flowsLostInARow + " new flows to " + via + " got no answer";
         }
         return slowInARow < BAD_IN_A_ROW
                 ? null
                 : String.format(Locale.ROOT, "answers from %s take more than %d times the usual %.1f ms", via, SLOWER,
-                        usualNanos / (double) MILLIS);
+                        usualRttNanos / (double) MILLIS);
     }
 }

@@ -14,43 +14,48 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One port search with one peer, from the question whether to make it to its end.
+ * One port search with one peer, from the request to the end.
  *
- * <p>Without a third peer that monitors the router, a search is slow: it predicts no ports, and sends at half the rate.
+ * <p>Without a third peer to monitor the router, a search is slow: it predicts no ports, and sends at about half the
+ * rate.
  */
 final class Search {
     private static final long MILLIS = 1_000_000L;
     private static final long SECONDS = 1_000 * MILLIS;
 
-    /** Most new flows of this node a second, for all that it does. A web page creates some hundreds. */
+    /** The most new flows per second, for everything that this node does. Loading a web page creates some hundreds. */
     static final int FLOWS_A_SECOND = 200;
     static final long TICK_NANOS = 50 * MILLIS;
-    /** 180 a second, which leaves some for {@link RouterLoadMonitor} and everything else that the node does. */
+    /** 180 a second, which leaves some flows for {@link RouterLoadMonitor} and everything else that the node does. */
     private static final int FLOWS_A_TICK = 9;
     /** Ports that the hard side opens. With half as many, the easy side would have to try twice as many. */
     static final int HOLES = 256;
     /**
-     * Interval at which the hard side sends again from each port. A NAT keeps a mapping without an answer for at least
-     * 20 s, or it is useless here. Repetition also replaces lost packets.
+     * Interval at which the hard side repeats the probe from each port. This keeps the mapping alive in a NAT with a
+     * timeout of 20 s or more, which a search needs anyway, and replaces lost packets.
      */
     static final long REPEAT_NANOS = 5 * SECONDS;
     /**
-     * Ports from which a side sends if its NAT assigns ports in order. As many mappings of other hosts may come before.
+     * Ports from which a side sends if its NAT assigns ports in order. The prediction tolerates about this many
+     * mappings of other hosts in between.
      */
     static final int AIMED_HOLES = 12;
     static final long REPEAT_AIMED_NANOS = 500 * MILLIS;
     /** How long predicted ports are tried. A prediction is right at once or never. */
     static final long AIMED_NANOS = 2 * SECONDS;
     /**
-     * How long random ports are tried. The other side needs eight seconds for its tries, it learns of the search later,
-     * and answers take time.
+     * How long random ports are tried. The easy side needs eight seconds for its tries; the rest allows for the delay
+     * of the signal and of the answers.
      */
     static final long OPEN_NANOS = 9 * SECONDS + 500 * MILLIS;
     private static final int SLOW_FLOWS_A_TICK = 5;
     private static final long SLOW_REPEAT_NANOS = 15 * SECONDS;
-    /** How long the hard side of a slow search holds its ports: time for a message through the DHT, and for the tries. */
+    /** How long the hard side of a slow search holds its ports: time for a call through the DHT, and for the tries. */
     static final long SLOW_HOLD_NANOS = 50 * SECONDS;
-    /** How long the easy side tries. It has to pause until its first tries have left the NAT; see {@link RecentFlows}. */
+    /**
+     * How long the easy side of a slow search tries. This includes a pause until its first flows have expired in the
+     * NAT; see {@link RecentFlows}.
+     */
     private static final long SLOW_TRY_NANOS = 42 * SECONDS;
     /** How long to wait for the other side between two steps. */
     static final long STEP_NANOS = 5 * SECONDS;
@@ -74,9 +79,9 @@ final class Search {
         OPEN
     }
 
-    /** The result of a search, or {@code GOING} before its end. */
+    /** The result of a search, or {@code RUNNING} before its end. */
     enum Outcome {
-        GOING, NOTHING, SILENCE, NO_ORDER, TROUBLE
+        RUNNING, NOT_FOUND, NO_ANSWER, NO_ORDER, ROUTER_OVERLOADED
     }
 
     final PublicKey peer;
@@ -86,7 +91,7 @@ final class Search {
     private final @Nullable InetSocketAddress stableEndpoint;
     private final boolean leads;
     /** Whether new flows began, so that the search counts in the budget. {@link PortSearch} sets it. */
-    boolean isSpent;
+    boolean isCounted;
     /** Whether the peer has no path at all now. {@link PortSearch} sets it. */
     boolean isUrgent;
 
@@ -97,15 +102,15 @@ final class Search {
     private final RandomGenerator random;
     private final SignalSender sender;
     private final PortTries tries = new PortTries();
-    private @Nullable HolePunchSockets punches;
+    private @Nullable HolePunchSockets holes;
     private @Nullable PortMeasurement measurement;
-    /** The {@code AIM} signal with this node's last port, once it knows that its NAT assigns ports in order. */
+    /** The {@code AIM} message with this node's last port; null until its NAT is known to assign ports in order. */
     private @Nullable PortSearchMessage ownAim;
     private int ownStep;
     /**
      * The predicted endpoint of the peer if its NAT assigns ports in order too; null until the peer sent its last port.
      */
-    private @Nullable InetSocketAddress aim;
+    private @Nullable InetSocketAddress predictedEndpoint;
     private Phase phase;
     private long phaseUntilNanos;
     private long nextMessageNanos;
@@ -116,10 +121,10 @@ final class Search {
     /**
      * Creates a search that this node asks for or has agreed to.
      *
-     * @param stableEndpoint for the hard side, the endpoint at which everybody sees the peer
-     * @param leads whether this node begins if both sides are hard
-     * @param routerLoad null for a slow search
-     * @param first {@link Phase#ASKING} or {@link Phase#READY}
+     * @param stableEndpoint for the hard side, the peer's outside endpoint, which is the same for all destinations
+     * @param leads          whether this node begins if both sides are hard
+     * @param routerLoad     null for a slow search
+     * @param first          {@link Phase#ASKING} or {@link Phase#READY}
      */
     Search(long nowNanos, PublicKey peer, SearchRole role, InetAddress outside,
             @Nullable InetSocketAddress stableEndpoint, boolean leads, @Nullable RouterLoadMonitor routerLoad,
@@ -153,18 +158,21 @@ final class Search {
         return routerLoad == null ? null : routerLoad.third();
     }
 
-    /** Whether the third peer would show that the router takes no further flows. */
-    boolean isTableWatched() {
-        return routerLoad != null && routerLoad.watchesTable();
+    /** Whether probes to the third peer would detect a full NAT table. */
+    boolean isTableMonitored() {
+        return routerLoad != null && routerLoad.detectsFullTable();
     }
 
     /** Null unless the router is overloaded. */
     @Nullable
-    String trouble() {
-        return routerLoad == null ? null : routerLoad.trouble();
+    String overloadReason() {
+        return routerLoad == null ? null : routerLoad.overloadReason();
     }
 
-    /** Whether this node has held its ports for half of a slow search. Most succeed with the peer's first tries. */
+    /**
+     * Whether this node has held its ports for half of a slow search. Most searches succeed with the peer's first
+     * tries.
+     */
     boolean hasProbablyFailed(long nowNanos) {
         return routerLoad == null && role == SearchRole.HARD && phase == Phase.OPEN
                 && phaseUntilNanos - nowNanos < SLOW_HOLD_NANOS / 2;
@@ -184,8 +192,8 @@ final class Search {
 
     // Messages of the peer.
 
-    /** Both sides agree. Says whether this node begins. */
-    boolean agreed(long nowNanos, Outbox out) {
+    /** Must be called when both sides have agreed. Returns whether this node begins. */
+    boolean handleAgreement(long nowNanos, Outbox out) {
         boolean begins = role == SearchRole.HARD || (role == SearchRole.BOTH_HARD && leads);
         if (begins) {
             measure(nowNanos, out);
@@ -195,7 +203,7 @@ final class Search {
         return begins;
     }
 
-    /** Signals of the peer arrive, so it can be told again that this node holds its ports open. */
+    /** Repeats {@code OPEN} in a slow search. Called when a signal of the peer shows that signals get through. */
     void announceAgain(long nowNanos) {
         if (routerLoad == null && role == SearchRole.HARD && phase == Phase.OPEN && messagesSent > 0) {
             messagesSent = 0;
@@ -203,41 +211,44 @@ final class Search {
         }
     }
 
-    /** The peer's NAT assigns ports in order. Says whether this is useful now. */
-    boolean aimed(long nowNanos, int last, int step, Outbox out) {
+    /** Handles {@code AIM}: the peer's NAT assigns ports in order. Returns whether the search uses the message. */
+    boolean handleAim(long nowNanos, int last, int step, Outbox out) {
         if (role == SearchRole.EASY && phase == Phase.READY) {
             tries.predict(last, step);
             enter(nowNanos, Phase.AIMED, AIMED_NANOS + STEP_NANOS);
             return true;
         }
-        if (role != SearchRole.BOTH_HARD || aim != null || step == 0) {
+        if (role != SearchRole.BOTH_HARD || predictedEndpoint != null || step == 0) {
             return false;
         }
-        aim = new InetSocketAddress(outside, PortTries.following(last, step, AIMED_HOLES));
+        predictedEndpoint = new InetSocketAddress(outside, PortTries.following(last, step, AIMED_HOLES));
         if (phase == Phase.READY) {
             measure(nowNanos, out);
         } else if (phase == Phase.AIMED) {
-            openAimed(nowNanos, aim);
+            openAimed(nowNanos, predictedEndpoint);
         }
         return true;
     }
 
-    /** The peer sends from many ports. Says whether this is useful now. */
-    boolean opened(long nowNanos) {
-        boolean isNews = role == SearchRole.EASY && (phase == Phase.READY || phase == Phase.AIMED);
-        if (isNews) {
+    /** Handles {@code OPEN}: the peer sends from many ports. Returns whether this node begins its random tries. */
+    boolean handleOpen(long nowNanos) {
+        boolean begins = role == SearchRole.EASY && (phase == Phase.READY || phase == Phase.AIMED);
+        if (begins) {
             tries.searchAll(PortTries.RANDOM);
             enter(nowNanos, Phase.OPEN, routerLoad == null ? SLOW_TRY_NANOS : OPEN_NANOS);
         }
-        return isNews;
+        return begins;
     }
 
-    /** Ends the tries when the peer closes the ports that it holds since this time. Later ones would only fill the NAT. */
-    void heldSince(long heldNanos) {
+    /**
+     * Ends the tries no later than the peer closes its ports, which it has held since {@code heldNanos}. Later tries
+     * would only fill the NAT table.
+     */
+    void limitToHoldTime(long heldNanos) {
         phaseUntilNanos = Deadlines.earlier(phaseUntilNanos, heldNanos + SLOW_HOLD_NANOS);
     }
 
-    /** Processes a third peer's answer to a probe, and says whether it belongs to this search. */
+    /** Processes a third peer's answer to a probe, and returns whether it belongs to this search. */
     boolean answered(long nowNanos, Frame.PathProbeReply reply) {
         PortMeasurement measuring = measurement;
         discountStall(nowNanos);
@@ -255,7 +266,7 @@ final class Search {
 
     private void measure(long nowNanos, Outbox out) {
         if (routerLoad == null) {
-            Outcome _ = afterGuess(nowNanos);
+            Outcome _ = fallBackToRandom(nowNanos);
             return;
         }
         List<Integer> opened = new ArrayList<>();
@@ -267,7 +278,7 @@ final class Search {
         enter(nowNanos, Phase.MEASURING, PortMeasurement.ANSWER_TIMEOUT_NANOS);
     }
 
-    /** Handles all deadlines that have passed, and returns whether the search is over. */
+    /** Handles all deadlines that have passed. Returns {@link Outcome#RUNNING} unless the search is over. */
     Outcome tick(long nowNanos, Outbox out) {
         discountStall(nowNanos);
         nextNanos = nowNanos + TICK_NANOS;
@@ -275,30 +286,30 @@ final class Search {
             // The search creates no new flows through the router before both sides agree.
             routerLoad.tick(nowNanos, phase.compareTo(Phase.MEASURING) >= 0, random, out);
         }
-        if (trouble() != null) {
-            return Outcome.TROUBLE;
+        if (overloadReason() != null) {
+            return Outcome.ROUTER_OVERLOADED;
         }
         boolean isLate = nowNanos - phaseUntilNanos >= 0;
         return switch (phase) {
             case ASKING -> {
                 repeat(nowNanos, PortSearchMessage.of(PortSearchMessage.Step.ASK), 0, ASK_AGAIN_NANOS, out);
-                yield isLate ? Outcome.SILENCE : Outcome.GOING;
+                yield isLate ? Outcome.NO_ANSWER : Outcome.RUNNING;
             }
-            case READY -> isLate ? Outcome.SILENCE : Outcome.GOING;
-            case MEASURING -> measuring(nowNanos, out);
+            case READY -> isLate ? Outcome.NO_ANSWER : Outcome.RUNNING;
+            case MEASURING -> tickMeasuring(nowNanos, out);
             case AIMED -> {
                 if (ownAim != null) {
                     repeat(nowNanos, ownAim, ownStep, AIM_AGAIN_NANOS, out);
                 }
                 send(nowNanos, out);
-                yield isLate ? afterGuess(nowNanos) : Outcome.GOING;
+                yield isLate ? fallBackToRandom(nowNanos) : Outcome.RUNNING;
             }
             case OPEN -> {
                 if (role == SearchRole.HARD) {
                     repeat(nowNanos, PortSearchMessage.of(PortSearchMessage.Step.OPEN), 0, ASK_AGAIN_NANOS, out);
                 }
                 send(nowNanos, out);
-                yield isLate ? Outcome.NOTHING : Outcome.GOING;
+                yield isLate ? Outcome.NOT_FOUND : Outcome.RUNNING;
             }
         };
     }
@@ -311,48 +322,48 @@ final class Search {
         }
     }
 
-    private Outcome measuring(long nowNanos, Outbox out) {
+    private Outcome tickMeasuring(long nowNanos, Outbox out) {
         PortMeasurement measuring = measurement;
         if (measuring == null || !measuring.isOver(nowNanos)) {
-            return Outcome.GOING;
+            return Outcome.RUNNING;
         }
-        closeMeasured();
+        closeMeasurement();
         int step = measuring.step();
         if (step == 0) {
-            return afterGuess(nowNanos);
+            return fallBackToRandom(nowNanos);
         }
         enter(nowNanos, Phase.AIMED, role == SearchRole.HARD ? AIMED_NANOS : STEP_NANOS);
         ownAim = new PortSearchMessage(PortSearchMessage.Step.AIM, measuring.last());
         ownStep = step;
         repeat(nowNanos, ownAim, step, AIM_AGAIN_NANOS, out);
-        InetSocketAddress target = role == SearchRole.HARD ? stableEndpoint : aim;
+        InetSocketAddress target = role == SearchRole.HARD ? stableEndpoint : predictedEndpoint;
         if (target != null) {
             openAimed(nowNanos, target);
             send(nowNanos, out);
         }
-        return Outcome.GOING;
+        return Outcome.RUNNING;
     }
 
     private void openAimed(long nowNanos, InetSocketAddress target) {
-        if (punches == null) {
-            punches = new HolePunchSockets(peer, target, sockets);
-            punches.setCount(nowNanos, AIMED_HOLES, REPEAT_AIMED_NANOS);
+        if (holes == null) {
+            holes = new HolePunchSockets(peer, target, sockets);
+            holes.setCount(nowNanos, AIMED_HOLES, REPEAT_AIMED_NANOS);
             phaseUntilNanos = nowNanos + AIMED_NANOS;
         }
     }
 
-    /** No predicted port was right, or no prediction was possible. */
-    private Outcome afterGuess(long nowNanos) {
+    /** Called when prediction has failed or is impossible. The hard side opens many ports; other roles give up. */
+    private Outcome fallBackToRandom(long nowNanos) {
         InetSocketAddress target = stableEndpoint;
         if (role != SearchRole.HARD || target == null) {
-            return phase == Phase.MEASURING ? Outcome.NO_ORDER : Outcome.NOTHING;
+            return phase == Phase.MEASURING ? Outcome.NO_ORDER : Outcome.NOT_FOUND;
         }
-        punches = punches == null ? new HolePunchSockets(peer, target, sockets) : punches;
-        punches.setCount(nowNanos, HOLES, routerLoad == null ? SLOW_REPEAT_NANOS : REPEAT_NANOS);
+        holes = holes == null ? new HolePunchSockets(peer, target, sockets) : holes;
+        holes.setCount(nowNanos, HOLES, routerLoad == null ? SLOW_REPEAT_NANOS : REPEAT_NANOS);
         enter(nowNanos, Phase.OPEN, routerLoad == null ? SLOW_HOLD_NANOS : OPEN_NANOS);
-        // The other side may be quick, and would waste its first tries.
+        // OPEN is sent only when all ports are open. Otherwise a fast peer would waste its first tries.
         nextMessageNanos += routerLoad == null ? slowNanos(HOLES) : 0;
-        return Outcome.GOING;
+        return Outcome.RUNNING;
     }
 
     private static long slowNanos(int flows) {
@@ -362,16 +373,17 @@ final class Search {
     private void send(long nowNanos, Outbox out) {
         int before = flows;
         int most = routerLoad == null ? SLOW_FLOWS_A_TICK : FLOWS_A_TICK;
-        if (punches != null) {
-            flows += punches.send(nowNanos, most, isTableWatched() ? most : sockets.flows.roomForHoles(nowNanos),
+        if (holes != null) {
+            flows += holes.send(nowNanos, most, isTableMonitored() ? most : sockets.flows.roomForHoles(nowNanos),
                     routerLoad == null && hasSucceededBefore,
                     random, out);
         }
         if (role == SearchRole.EASY) {
-            tryPorts(nowNanos, isTableWatched() ? most : Math.min(most, sockets.flows.roomForTries(nowNanos, isUrgent)),
+            tryPorts(nowNanos,
+                    isTableMonitored() ? most : Math.min(most, sockets.flows.roomForTries(nowNanos, isUrgent)),
                     out);
         }
-        sockets.addUnwatchedFlows(isTableWatched() ? 0 : flows - before);
+        sockets.addUnwatchedFlows(isTableMonitored() ? 0 : flows - before);
     }
 
     private void tryPorts(long nowNanos, int most, Outbox out) {
@@ -386,7 +398,7 @@ final class Search {
         }
     }
 
-    private void closeMeasured() {
+    private void closeMeasurement() {
         if (measurement != null) {
             measurement.sockets().forEach(sockets::close);
             measurement = null;
@@ -399,7 +411,7 @@ final class Search {
         if (routerLoad != null) {
             routerLoad.end();
         }
-        closeMeasured();
-        sockets.closeUnused(nowNanos, peer, punches == null ? List.of() : punches.open(), out);
+        closeMeasurement();
+        sockets.closeUnused(nowNanos, peer, holes == null ? List.of() : holes.open(), out);
     }
 }

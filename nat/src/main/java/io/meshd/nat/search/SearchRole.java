@@ -11,8 +11,7 @@ enum SearchRole {
     EASY,
     /**
      * Both NATs assign another port for each destination. Both sides must predict ports, which works only if both NATs
-     * assign them in order. If one assigns random ports, there is no search, because each try at one port changes the
-     * other.
+     * assign them in order. Random tries cannot work, because each try also gets a new source port.
      */
     BOTH_HARD;
 

@@ -20,20 +20,26 @@ import java.util.random.RandomGenerator;
 
 /** Numbers the extra sockets of port searches, and keeps those that a path uses open. */
 public final class SearchSocketPool {
-    /** Most paths from port searches that are kept at a time. Further peers behind such NATs are reached by relays. */
+    /** The most sockets that stay open after their searches. Further peers behind such NATs are reached by relays. */
     static final int KEPT_MAX = 8;
     /** After this time without use, the NAT has forgotten the path, so its socket is closed. */
     static final long SILENT_NANOS = 120_000_000_000L;
-    /** If several ports were hit at once, both sides have agreed on one of them within this time. */
+    /**
+     * The interval between checks for unused sockets. If a search hit several ports, both sides have settled on one of
+     * them within this time.
+     */
     private static final long CHECK_NANOS = 10_000_000_000L;
 
     public final RecentFlows flows = new RecentFlows();
     private final LocalSockets sockets;
     private final Paths paths;
     private final Map<Integer, Kept> kept = new LinkedHashMap<>();
-    /** The open sockets of {@link AgreedPorts}. Two pairs of them often work, and each host may choose another one. */
+    /**
+     * The open sockets of {@link AgreedPorts}. Often two pairs of ports work, and the two hosts may choose different
+     * pairs.
+     */
     private final Set<Integer> agreed = new HashSet<>();
-    private int last;
+    private int lastNumber;
     private long unwatchedFlows;
     private long nextCheckNanos = Deadlines.NEVER;
 
@@ -45,7 +51,7 @@ public final class SearchSocketPool {
             this.peer = peer;
         }
 
-        boolean isGone(long nowNanos) {
+        boolean isExpired(long nowNanos) {
             return PathTimings.since(usedNanos, nowNanos) > SILENT_NANOS;
         }
     }
@@ -55,11 +61,11 @@ public final class SearchSocketPool {
         this.paths = paths;
     }
 
-    /** Opens a socket that belongs to no peer. Packets that arrive there create no path. */
+    /** Opens a socket that belongs to no peer. Packets that arrive there create no path until it is assigned to one. */
     public int open() {
-        last++;
-        sockets.open(last);
-        return last;
+        lastNumber++;
+        sockets.open(lastNumber);
+        return lastNumber;
     }
 
     /** Opens a socket through which the peer may become reachable. */
@@ -69,10 +75,10 @@ public final class SearchSocketPool {
 
     /** Opens a socket at this port, through which the peer may become reachable. */
     int open(PublicKey peer, int port) {
-        last++;
-        sockets.open(last, port);
-        agreed.add(last);
-        return assign(peer, last);
+        lastNumber++;
+        sockets.open(lastNumber, port);
+        agreed.add(lastNumber);
+        return assign(peer, lastNumber);
     }
 
     private int assign(PublicKey peer, int socket) {
@@ -83,7 +89,7 @@ public final class SearchSocketPool {
         return socket;
     }
 
-    /** Makes the NAT let in what the other host sends from there to this socket. */
+    /** Makes the NAT accept packets from {@code towards} for this socket; see {@link LocalSockets#openNat}. */
     void openNat(long nowNanos, int socket, InetSocketAddress towards, int routers) {
         flows.addProbe(nowNanos, new Endpoint.Direct(towards, socket));
         sockets.openNat(socket, towards, routers);
@@ -99,7 +105,7 @@ public final class SearchSocketPool {
         unwatchedFlows += count;
     }
 
-    /** How many flows those searches have begun whose third peer would not show a full NAT. */
+    /** Returns how many flows were begun by searches that could not detect a full NAT table. */
     public long unwatchedFlows() {
         return unwatchedFlows;
     }
@@ -119,13 +125,13 @@ public final class SearchSocketPool {
                 close(nowNanos, peer, socket, out);
             }
         }
-        // The sort is stable, so of equal sockets the oldest is closed.
+        // The sort is stable, so among sockets of equal rank the oldest is closed.
         kept.keySet().stream().sorted(Comparator.comparingInt(socket -> usageRank(nowNanos, socket)))
                 .limit(Math.max(0, kept.size() - KEPT_MAX)).toList().forEach(socket -> drop(nowNanos, socket, out));
         nextCheckNanos = kept.isEmpty() ? Deadlines.NEVER : nowNanos + CHECK_NANOS;
     }
 
-    /** Ranks a socket: 0 if it was only hit by chance, 1 if it was used once, 2 if it is in use. */
+    /** Ranks a socket: 0 if it was never used, 1 if it was used earlier, 2 if it is in use. */
     private int usageRank(long nowNanos, int socket) {
         Kept one = kept.get(socket);
         PeerPaths peerPaths = one == null ? null : paths.find(one.peer);
@@ -168,7 +174,7 @@ public final class SearchSocketPool {
             PeerPaths peerPaths = paths.find(entry.getValue().peer);
             if (peerPaths != null && peerPaths.isInUse(nowNanos, entry.getKey())) {
                 entry.getValue().usedNanos = nowNanos;
-            } else if (peerPaths == null || (entry.getValue().isGone(nowNanos)
+            } else if (peerPaths == null || (entry.getValue().isExpired(nowNanos)
                     && !(agreed.contains(entry.getKey()) && peerPaths.mayBePeersChoice(nowNanos, entry.getKey())))) {
                 drop(nowNanos, entry.getKey(), out);
             }

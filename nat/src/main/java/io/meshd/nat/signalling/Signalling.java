@@ -51,26 +51,27 @@ public final class Signalling {
 
     /** Delay before the first signal. Known addresses are tried first, which is enough in most cases. */
     static final long GRACE_NANOS = 100 * MILLIS;
-    /** Time from the first round to the second, then doubled. A round is one exchange and the copies that follow it. */
+    /** The interval between the first two rounds. It doubles with each further round. */
     static final long ROUND_FIRST_NANOS = 2 * SECONDS;
-    /** The same in a crowd, while no packets of the host need the peer. */
+    /** Replaces {@link #ROUND_FIRST_NANOS} for an idle peer in a crowd. */
     static final long ROUND_SPARING_NANOS = 8 * SECONDS;
 
     /** Longest time between rounds while the peer is wanted. */
     static final long ROUND_WANTED_NANOS = 60 * SECONDS;
     /** Longest time between rounds while a relay is used and no packets flow. */
     static final long ROUND_IDLE_NANOS = 300 * SECONDS;
-    /** Least time between two rounds, whatever happens. */
+    /** The shortest time between two rounds. */
     static final long ROUND_LEAST_NANOS = SECONDS;
-    /** Rounds before a port search. A third round rarely finds what two did not. */
+    /** A port search is requested with the round that follows this many failed ones. Further rounds rarely succeed. */
     static final int ROUNDS_BEFORE_SEARCH = 2;
-    /** Time in which the last of these rounds may still succeed, before a port search is requested. */
+    /** The delay of the port search, in which that round may still succeed. */
     static final long SEARCH_GRACE_NANOS = 500 * MILLIS;
     /** Third peers that get a signal in each round, because one may have no session with the receiver. */
     static final int MESSENGERS = 2;
     /**
-     * Most signals accepted from one peer's session: at once, and for each second after that. This is enough for rounds
-     * with some peers. The limit is for the peer that delivers them, so that nobody can use up another's.
+     * The rate limit for signals in one peer's session: the burst, and the signals per second. It is enough for rounds
+     * with several peers. A signal counts for the peer that delivers it, so that nobody can use up another peer's
+     * limit.
      */
     static final int SIGNAL_BURST = 32;
     static final int SIGNAL_RATE = 8;
@@ -111,7 +112,7 @@ public final class Signalling {
         this.agreedPorts = new AgreedPorts(self, paths, context, search.sockets(), random);
     }
 
-    /** Returns the port searches, for callers that concern only these. */
+    /** Returns the port search, for callers that use it directly. */
     public PortSearch search() {
         return search;
     }
@@ -156,15 +157,18 @@ public final class Signalling {
         } else if (state.calledNanos != Deadlines.NEVER
                 && (state.nextNanos - state.calledNanos > ROUND_WANTED_NANOS
                         || (state.isSparing && !paths.of(peer).isSparing(nowNanos)))) {
-            // The peer was idle, so rounds start again at short intervals. While packets flow, this method is called
-            // more often than once in the delay, and must not postpone the round.
+            // The peer was idle, so the backoff starts again. While packets flow, this method is called at intervals
+            // shorter than GRACE_NANOS, so it must never postpone the round.
             state.rounds = 0;
             state.nextNanos = Deadlines.earlier(state.nextNanos, earliestRoundNanos(state, nowNanos + GRACE_NANOS));
         }
         rounds.set(peer, state.nextNanos);
     }
 
-    /** This node's addresses or its NAT have changed, so rounds that are under way start again at once. */
+    /**
+     * Restarts the rounds at once, because this node's addresses or its NAT have changed. Idle peers in a crowd keep
+     * their schedule.
+     */
     public void ownEndpointsChanged(long nowNanos) {
         states.forEach((peer, state) -> {
             if (state.isUnderWay() && !state.isSparing) {
@@ -181,7 +185,10 @@ public final class Signalling {
                 : atNanos - state.calledNanos < ROUND_LEAST_NANOS ? state.calledNanos + ROUND_LEAST_NANOS : atNanos;
     }
 
-    /** A peer that was lost tries to connect now. Both hosts know {@code agreement}, which is new for each such try. */
+    /**
+     * Tries the agreed ports, because an absent peer is trying to connect now. Both hosts know {@code agreement}, which
+     * is new for each such attempt.
+     */
     public void agree(long nowNanos, PublicKey peer, long agreement, Outbox out) {
         agreedPorts.agree(nowNanos, peer, agreement, out);
     }
@@ -227,8 +234,8 @@ public final class Signalling {
     }
 
     /**
-     * Passes on a signal to its receiver, or else to a peer that is nearer to it. No signal can loop, because the
-     * distance falls with each step.
+     * Passes a signal on to its receiver, or else to a peer whose key is nearer to the receiver's. No signal can loop,
+     * because the distance falls with each hop.
      */
     private void pass(Frame.Signal signal, PublicKey sender, Outbox out) {
         PublicKey next = nextHop(signal);
@@ -282,7 +289,7 @@ public final class Signalling {
                 signaler);
         for (SignalCandidate candidate : withForwardedPort(signal)) {
             Endpoint endpoint = new Endpoint.Direct(candidate.address());
-            // A signal that comes by a punched path does not show that the path needed no third peer.
+            // A signal that arrives on a punched path has no third peer. The path keeps the one that helped to open it.
             PublicKey helper = signaler == null ? peerPaths.signalerOf(endpoint) : signaler;
             peerPaths.candidate(nowNanos, new Candidate(endpoint, kind(candidate.kind()), helper), out);
         }
@@ -292,8 +299,9 @@ public final class Signalling {
     }
 
     /**
-     * A port that the owner forwards by hand is usually the listen port. A symmetric NAT shows it to no observer, and
-     * one observer alone cannot tell such a NAT.
+     * Adds the peer's outside address with its local port, if its NAT is symmetric or unknown. A port that is forwarded
+     * by hand is usually the listen port, but a symmetric NAT shows that port to no observer. An unknown NAT may be
+     * symmetric, because one observer alone cannot detect that.
      */
     private static List<SignalCandidate> withForwardedPort(Frame.Signal signal) {
         InetAddress outside = signal.mapping().isDependent() || signal.mapping() == MappingBehaviour.UNKNOWN

@@ -71,12 +71,12 @@ class RouterLoadMonitorTest {
         probe(USUAL_NANOS);
         areNewFlowsAnswered = false;
         int probes = 0;
-        for (; routerLoad.trouble() == null && probes < 100; probes++) {
+        for (; routerLoad.overloadReason() == null && probes < 100; probes++) {
             probe(USUAL_NANOS);
         }
 
         assertThat(probes * RouterLoadMonitor.PACE_NANOS).isLessThan(4_000 * MILLIS);
-        assertThat(routerLoad.trouble()).contains("3 new flows to 198.51.100.9:51821 got no answer");
+        assertThat(routerLoad.overloadReason()).contains("3 new flows to 198.51.100.9:51821 got no answer");
         routerLoad.end();
         assertThat(open).isEmpty();
     }
@@ -85,7 +85,7 @@ class RouterLoadMonitorTest {
     void usualAnswersAreNoTrouble() {
         for (int i = 0; i < 100; i++) {
             probe(i % 10 == 0 ? -1 : USUAL_NANOS * 2);
-            assertThat(routerLoad.trouble()).isNull();
+            assertThat(routerLoad.overloadReason()).isNull();
         }
     }
 
@@ -93,24 +93,24 @@ class RouterLoadMonitorTest {
     void someLostInARowAreTrouble() {
         probe(USUAL_NANOS);
         for (int i = 0; i < RouterLoadMonitor.BAD_IN_A_ROW; i++) {
-            assertThat(routerLoad.trouble()).isNull();
+            assertThat(routerLoad.overloadReason()).isNull();
             probe(-1);
         }
         now += 1_000 * MILLIS;
         routerLoad.tick(now, true, random, out);
 
-        assertThat(routerLoad.trouble()).contains("3 probes to 198.51.100.9:51821 were lost");
+        assertThat(routerLoad.overloadReason()).contains("3 probes to 198.51.100.9:51821 were lost");
     }
 
     @Test
     void answersThatTakeSeveralTimesAsLongAreTrouble() {
         probe(USUAL_NANOS);
         for (int i = 0; i < RouterLoadMonitor.BAD_IN_A_ROW; i++) {
-            assertThat(routerLoad.trouble()).isNull();
+            assertThat(routerLoad.overloadReason()).isNull();
             probe(5 * USUAL_NANOS);
         }
 
-        assertThat(routerLoad.trouble()).contains("usual 30.0 ms");
+        assertThat(routerLoad.overloadReason()).contains("usual 30.0 ms");
     }
 
     @Test
@@ -124,13 +124,13 @@ class RouterLoadMonitorTest {
             var sent = out.frames().stream().map(one -> (Frame.PathProbe) one.frame()).toList();
 
             sent.forEach(probe -> assertThat(routerLoad.answered(now, probe.token())).isTrue());
-            assertThat(routerLoad.trouble()).isNull();
+            assertThat(routerLoad.overloadReason()).isNull();
         }
     }
 
     @Test
     void aBusyHostStillNoticesLostProbes() {
-        for (int tick = 0; tick < 20 && routerLoad.trouble() == null; tick++) {
+        for (int tick = 0; tick < 20 && routerLoad.overloadReason() == null; tick++) {
             routerLoad.tick(now, true, random, out);
             long dueNanos = now + Search.TICK_NANOS;
             now += 300 * MILLIS;
@@ -138,7 +138,7 @@ class RouterLoadMonitorTest {
             routerLoad.discountStall(dueNanos, now);
         }
 
-        assertThat(routerLoad.trouble()).contains("were lost");
+        assertThat(routerLoad.overloadReason()).contains("were lost");
     }
 
     @Test

@@ -81,7 +81,7 @@ class SearchBudgetTest {
     void whoDoesNotBeginUsesUpItsOwnTurnsOnly() {
         for (int i = 0; i < SearchBudget.PER_PEER_MAX; i++) {
             assertThat(budget.allows(now, ALPHA, HOME, place(50))).isTrue();
-            budget.spendInVain(now, ALPHA, HOME);
+            budget.spendUnstarted(now, ALPHA, HOME);
         }
         assertThat(budget.allows(now, ALPHA, HOME, place(50))).isFalse();
         assertThat(spend(BETA, HOME, 50)).as("whose address it named").isTrue();
