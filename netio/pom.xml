@@ -95,6 +95,9 @@
             <configuration>
               <includes>
                 <include>io/meshd/netio/dns/NameServer*</include>
+                <include>io/meshd/netio/exit/RoutingModel.class</include>
+                <include>io/meshd/netio/exit/RoutingModel$*</include>
+                <include>io/meshd/netio/host/ModelNftables*</include>
                 <include>io/meshd/netio/firewall/Firewalls*</include>
                 <include>io/meshd/netio/firewall/*.v?</include>
               </includes>

@@ -1,4 +1,7 @@
-/** The control socket: server, client, and the reports of a running daemon in their JSON form. */
+/**
+ * What the daemon and the commands share: the control socket with its server and client, the reports of a running daemon
+ * in their JSON form, and the texts and checks that both use.
+ */
 @NullMarked
 package io.meshd.control;
 

@@ -85,6 +85,22 @@ final class ArchitectureTest {
     }
 
     @Test
+    void whatChangesTheHostStartsNoThreadAndReadsNoClock() {
+        String[] host = {"io.meshd.daemon.host..", "io.meshd.daemon.userspace"};
+        checkNoThreads(host);
+        checkNoClock(host);
+        check(noClasses().that().resideInAnyPackage(host).should().callMethodWhere(named("clocks and waits",
+                call -> isOwner(call.getTarget(), "io.meshd.netio.BootClock") || call.getName().equals("sleep"))));
+    }
+
+    @Test
+    void onlyTheStartOfTheProgramUsesTheCommands() {
+        check(noClasses().that().resideInAPackage("io.meshd.daemon..").and()
+                .haveNameNotMatching(".*\\.(Main|Training\\w+|DaemonRunner|EmbeddedDaemon)(\\$.*)?").should()
+                .dependOnClassesThat().resideInAPackage("io.meshd.operator.."));
+    }
+
+    @Test
     void onlyTheDaemonAndItsTablesSeeAllParts() {
         check(classes().that().haveNameMatching(".*\\.runtime\\.(Parts|RunningDaemon)").should()
                 .onlyHaveDependentClassesThat()
@@ -110,18 +126,26 @@ final class ArchitectureTest {
 
     @Test
     void pureCodeHasNoThreads() {
-        check(noClasses().that().resideInAnyPackage(PURE).should().dependOnClassesThat(
+        checkNoThreads(PURE);
+    }
+
+    private void checkNoThreads(String[] packages) {
+        check(noClasses().that().resideInAnyPackage(packages).should().dependOnClassesThat(
                 named("java.util.Timer", "java.util.concurrent.Executor", "java.util.concurrent.ExecutorService",
                         "java.util.concurrent.Executors", "java.util.concurrent.ScheduledExecutorService",
                         "java.util.concurrent.ThreadPoolExecutor", "java.util.concurrent.ForkJoinPool")));
-        check(noClasses().that().resideInAnyPackage(PURE).should().callMethodWhere(named("starts of threads",
+        check(noClasses().that().resideInAnyPackage(packages).should().callMethodWhere(named("starts of threads",
                 call -> isOwner(call.getTarget(), "java.lang.Thread")
                         && !call.getTarget().getName().equals("currentThread"))));
     }
 
     @Test
     void pureCodeHasNoClockOfItsOwn() {
-        check(noClasses().that().resideInAnyPackage(PURE).should().callMethod(System.class, "nanoTime")
+        checkNoClock(PURE);
+    }
+
+    private void checkNoClock(String[] packages) {
+        check(noClasses().that().resideInAnyPackage(packages).should().callMethod(System.class, "nanoTime")
                 .orShould().callMethod(System.class, "currentTimeMillis")
                 .orShould().callMethod(Instant.class, "now")
                 .orShould().callMethod(InstantSource.class, "system")

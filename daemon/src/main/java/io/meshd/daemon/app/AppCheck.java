@@ -1,9 +1,10 @@
 package io.meshd.daemon.app;
 
 import io.meshd.config.files.OperatingSystem;
+import io.meshd.control.plan.AppCommands;
+import io.meshd.daemon.core.HostNetworks;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
-import io.meshd.operator.plan.AppCommands;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;

@@ -1,12 +1,12 @@
 package io.meshd.daemon.app;
 
+import io.meshd.control.plan.Devices;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.node.PeerGrant;
-import io.meshd.operator.plan.Devices;
 import io.meshd.trust.GrantLimits;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;

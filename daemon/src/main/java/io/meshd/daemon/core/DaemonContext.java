@@ -27,6 +27,10 @@ public record DaemonContext(Home home, InstantSource clock, BootClock bootClock,
                 new CleanupStack(), new CountDownLatch(1));
     }
 
+    public MachineRunner.Factory runners() {
+        return MachineRunner.factory(log, faults);
+    }
+
     /** Whether the process belongs to another program, whose log, heap and scheduling the daemon must leave alone. */
     public boolean isEmbedded() {
         return logging.isEmbedded();

@@ -1,10 +1,10 @@
 package io.meshd.daemon.core;
 
 import io.meshd.config.Config;
+import io.meshd.control.plan.DeviceProfile;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.NameService;
 import io.meshd.identity.TrustedPeer;
-import io.meshd.operator.plan.DeviceProfile;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.core;
 
+import io.meshd.control.plan.Devices;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
@@ -8,7 +9,6 @@ import io.meshd.identity.TrustEntry;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
 import io.meshd.node.PeerGrant;
-import io.meshd.operator.plan.Devices;
 import io.meshd.trust.TrustMap;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package io.meshd.daemon.core;
 
 import io.meshd.config.Config;
 import io.meshd.config.InterfaceAddress;
+import io.meshd.control.plan.Devices;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
@@ -11,7 +12,6 @@ import io.meshd.identity.TrustedPeer;
 import io.meshd.identity.TunnelKey;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.node.PeerGrant;
-import io.meshd.operator.plan.Devices;
 import io.meshd.trust.policy.AccessPlan;
 import io.meshd.trust.policy.MeshPolicy;
 import io.meshd.trust.policy.Parties;

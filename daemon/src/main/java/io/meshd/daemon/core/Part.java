@@ -5,7 +5,6 @@ import io.meshd.nat.mapping.Gateway;
 import io.meshd.netio.netlink.HostAddress;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.core.MeshNode;
-import io.meshd.operator.cli.common.CommandException;
 import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.Collection;
@@ -33,7 +32,7 @@ public interface Part {
     /** Waits until what a reload has begun is done, so that its command finds the result. The caller holds no lock. */
     default void awaitReload() throws ControlException, InterruptedException {}
 
-    default void start() throws CommandException, IOException {}
+    default void start() throws StartException, IOException {}
 
     /** All parts have started, and the operator has been told. */
     default void ready() {}

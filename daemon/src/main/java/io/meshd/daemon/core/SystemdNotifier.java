@@ -1,7 +1,7 @@
 package io.meshd.daemon.core;
 
+import io.meshd.control.StartProgress;
 import io.meshd.netio.NotifySocket;
-import io.meshd.operator.cli.daemon.StartProgress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;

@@ -7,12 +7,14 @@ import io.meshd.daemon.host.dns.DevicePort;
 import io.meshd.daemon.host.dns.NamePort;
 import io.meshd.daemon.host.gateway.GatewayChanges;
 import io.meshd.daemon.host.kernel.KernelFilter;
-import io.meshd.daemon.host.kernel.KernelPath;
+import io.meshd.daemon.host.kernel.KernelInterface;
 import io.meshd.daemon.host.routes.RouteKeeper;
 import io.meshd.daemon.host.routes.UnderlayRoutes;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.NativeAccess;
 import io.meshd.netio.host.Firewall;
+import io.meshd.netio.host.HostNftables;
+import io.meshd.netio.host.Nftables;
 import io.meshd.netio.netlink.KernelWireGuard;
 import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Netlink;
@@ -51,7 +53,7 @@ public final class KernelRemains {
 
     /**
      * Removes the routes and the rules for names, as a daemon does when it stops. Not for a start: until then, these
-     * routes keep packets for the mesh from leaving by another way.
+     * routes keep packets for the mesh from taking another route.
      *
      * @param home the first network
      * @return whether there were any
@@ -64,7 +66,13 @@ public final class KernelRemains {
         for (String network : home.networks()) {
             prefixes.addAll(StateFiles.routesOf(home.network(network)));
         }
-        Set<String> tables = new HashSet<>(Firewall.tables());
+        try (HostNftables nftables = new HostNftables()) {
+            return removeRoutesAndNames(prefixes, nftables);
+        }
+    }
+
+    private static boolean removeRoutesAndNames(Set<Prefix> prefixes, Nftables nftables) throws IOException {
+        Set<String> tables = new HashSet<>(nftables.tables());
         tables.removeIf(table -> !table.startsWith(NamePort.table("")) && !table.startsWith(DevicePort.table("")));
         if (prefixes.isEmpty() && tables.isEmpty()) {
             return false;
@@ -79,7 +87,9 @@ public final class KernelRemains {
             for (Link link : netlink.links()) {
                 tables.removeAll(Set.of(NamePort.table(link.name()), DevicePort.table(link.name())));
             }
-            tables.forEach(table -> new Firewall().remove("netdev " + table, "inet " + table));
+            for (String table : tables) {
+                boolean _ = new Firewall(nftables).remove("netdev " + table, "inet " + table);
+            }
             return new UnderlayRoutes(netlink).removeLeft(0) || !routes.isEmpty() || !tables.isEmpty();
         }
     }
@@ -88,9 +98,9 @@ public final class KernelRemains {
         if (GatewayChanges.undoLeft(home)) {
             names.add("the forwarding to claimed networks");
         }
-        try {
-            List<String> removed = KernelWireGuard.removeOwned(KernelPath.alias(home));
-            removed.forEach(KernelFilter::remove);
+        try (HostNftables nftables = new HostNftables()) {
+            List<String> removed = KernelWireGuard.removeOwned(KernelInterface.alias(home));
+            removed.forEach(name -> KernelFilter.remove(name, nftables::load));
             names.addAll(removed);
         } catch (NoSuchFileException _) {
             // No daemon has run here.

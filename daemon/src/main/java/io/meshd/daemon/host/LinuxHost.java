@@ -2,98 +2,98 @@ package io.meshd.daemon.host;
 
 import io.meshd.config.Config;
 import io.meshd.config.ExitGrants;
-import io.meshd.config.files.Owner;
 import io.meshd.daemon.core.DaemonContext;
-import io.meshd.daemon.core.EventLog;
+import io.meshd.daemon.core.MachineRunner;
 import io.meshd.daemon.core.Overlay;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
-import io.meshd.daemon.host.dns.MeshNames;
-import io.meshd.daemon.host.dns.MeshZones;
-import io.meshd.daemon.host.dns.PeerQueries;
-import io.meshd.daemon.host.gateway.GatewayKeeper;
+import io.meshd.daemon.core.StartException;
+import io.meshd.daemon.host.dns.DnsListeners;
+import io.meshd.daemon.host.dns.DnsService;
+import io.meshd.daemon.host.dns.DnsSettings;
+import io.meshd.daemon.host.dns.HostsEntries;
+import io.meshd.daemon.host.dns.ResolverRegistration;
+import io.meshd.daemon.host.exit.ExitService;
+import io.meshd.daemon.host.exit.ExitSettings;
+import io.meshd.daemon.host.gateway.GatewayService;
 import io.meshd.daemon.host.routes.RouteKeeper;
+import io.meshd.daemon.host.routes.RouteService;
+import io.meshd.daemon.host.routes.RouteStatus;
 import io.meshd.daemon.packets.InterfaceWriter;
 import io.meshd.daemon.packets.MeshInterface;
-import io.meshd.daemon.packets.SharedPort;
 import io.meshd.daemon.proxy.ConfiguredPorts;
 import io.meshd.daemon.proxy.MeshListener;
-import io.meshd.identity.IpAddress;
-import io.meshd.identity.Prefix;
-import io.meshd.netio.Capabilities;
-import io.meshd.netio.EventLoops;
-import io.meshd.netio.NativeAccess;
+import io.meshd.netio.dns.NameServerCheck;
+import io.meshd.netio.dns.ResolverProgram;
 import io.meshd.netio.exit.InternetAccess;
-import io.meshd.netio.host.Container;
-import io.meshd.netio.host.Firewall;
+import io.meshd.netio.firewall.HostFirewall;
+import io.meshd.netio.host.HostNftables;
+import io.meshd.netio.host.HostProgram;
+import io.meshd.netio.host.Nftables;
 import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.NetworkTables;
+import io.meshd.netio.system.HostSystem;
+import io.meshd.netio.system.LinuxSystem;
 import io.meshd.netio.tun.PacketBatch;
 import io.meshd.netio.tun.TunDevice;
 import io.meshd.netio.tun.TunException;
 import io.meshd.netio.tun.TunSettings;
 import io.meshd.node.RouteView;
-import io.meshd.operator.cli.common.CommandException;
-import io.meshd.protocol.status.RouteProblem;
 import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** Gives a Linux host the interface of the mesh, with its routes, rules and names, and takes them back at the end. */
 public final class LinuxHost implements HostSetup {
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
-    /** Set by the launcher of a package. */
-    private static final String PACKAGED = "meshd.packaged";
-    private static final String LACKING = "CAP_NET_ADMIN is missing, which the interface needs: ";
-
-    private static final String USERSPACE = ". Or run without an interface: "
-            + (Container.isPresent()
-                    ? "give the container the command `up --userspace`"
-                    : "`meshd up --userspace --detach`");
+    /** A host with routes for the whole internet needs seconds. */
+    private static final long REPAIR_PATIENCE_MILLIS = 30_000;
 
     private final DaemonContext context;
+    private final Surroundings daemon;
     private final MeshInterface device;
-    private final RouteKeeper keeper;
-    private final Netlink netlink;
-    private @Nullable Surroundings around;
-    private @Nullable ConfiguredPorts ports;
-    private @Nullable MeshNames names;
-    private @Nullable GatewayKeeper gateway;
+    private final Nftables nftables;
+    private final RouteService routes;
+    private final DnsService dns;
+    private final GatewayService gateway;
+    private final ConfiguredPorts ports;
 
-    private LinuxHost(DaemonContext context, MeshInterface device, RouteKeeper keeper, Netlink netlink) {
-        this.netlink = netlink;
-        this.context = context;
-        this.device = device;
-        this.keeper = keeper;
-    }
+    /** What exists before the daemon has its UDP port. */
+    private record OpenInterface(MeshInterface device, Netlink netlink, Nftables nftables, RouteService routes) {}
 
-    public static HostSetup open(DaemonContext context, Snapshot snapshot, NetworkTables tables)
-            throws CommandException, IOException {
+    /**
+     * Creates the interface and brings it up. With an exit node, that turns on the kill switch, which stays if the start
+     * fails later.
+     */
+    public static Factory open(DaemonContext context, Snapshot snapshot, NetworkTables tables)
+            throws StartException, IOException {
         Config config = snapshot.config();
         if (!(tables instanceof Netlink netlink)) {
-            throw CommandException
-                    .failed("an interface needs netlink, which this process may not use: run `meshd up --userspace`");
+            throw new StartException(
+                    "an interface needs netlink, which this process may not use: run `meshd up --userspace`");
         }
-        RouteKeeper keeper = new RouteKeeper(netlink, context.log(), context.state());
         MeshInterface device;
         try {
             device = MeshInterface.open(new TunSettings(config.tun().name(), config.tun().mtu(), true));
         } catch (TunException e) {
-            throw CommandException.failed(e.getMessage() + MeshInterface.whatToDo(e.reason())
+            throw new StartException(e.getMessage() + MeshInterface.whatToDo(e.reason())
                     + (e.reason() == TunException.Reason.NO_DEVICE_NODE
-                            || e.reason() == TunException.Reason.NOT_PERMITTED ? USERSPACE : ""));
+                            || e.reason() == TunException.Reason.NOT_PERMITTED ? InterfacePrivileges.USERSPACE : ""));
         }
         context.cleanup().add(device::close);
-        context.cleanup().add(keeper::tearDown);
-        keeper.follow(snapshot);
-        keeper.bringUp(device, snapshot.overlays());
-        return new LinuxHost(context, device, keeper, netlink);
+        HostNftables nftables = new HostNftables();
+        context.cleanup().add(nftables::close);
+        HostSystem system = new LinuxSystem(netlink);
+        RouteService routes = RouteService.open(context.runners(), system, device, context.state(),
+                saved -> new ExitService(context.runners(), system, nftables, NameServerCheck::of, context.state(),
+                        saved),
+                snapshot.overlays(), ExitSettings.of(snapshot), context.cleanup());
+        OpenInterface open = new OpenInterface(device, netlink, nftables, routes);
+        return (daemon, parts) -> new LinuxHost(context, open, daemon, parts);
     }
 
     /** Without an interface, this host can have no exit node any more. */
@@ -109,77 +109,124 @@ public final class LinuxHost implements HostSetup {
         }
     }
 
-    /** Fails without the one right that the interface needs, and says how to get it. */
-    public static void checkPrivileges(Config config) throws CommandException, IOException {
-        if (config.tun().mode().hasInterface() && !EventLoops.isEpoll()) {
-            throw CommandException.failed("an interface " + NativeAccess.NEEDED + ": run `meshd up --userspace`");
-        }
-        if (!config.tun().mode().hasInterface() || Capabilities.hasNetAdmin()) {
-            return;
-        }
-        // See systemd.exec(5). Other programs may inherit the variable.
-        boolean isService = Long.toString(ProcessHandle.current().pid()).equals(System.getenv("SYSTEMD_EXEC_PID"));
-        if (Owner.ofThisProcess().isRoot() || isService) {
-            throw CommandException.failed(LACKING + "start this container with it" + USERSPACE);
-        }
-        throw CommandException.failed(LACKING + (Boolean.getBoolean(PACKAGED)
-                ? "start the service (sudo systemctl start meshd), or run as root"
-                : "run as root, or grant it: sudo setpriv --reuid $USER --regid $(id -g) --init-groups --inh-caps "
-                        + "+net_admin --ambient-caps +net_admin ./meshd up")
-                + USERSPACE);
-    }
-
-    @Override
-    public void addParts(Surroundings daemon, Consumer<Part> parts) {
-        around = daemon;
-        SharedPort port = daemon.sockets().port();
-        EventLog log = context.log();
-        keeper.tunnelsUse(daemon.offload()::ports);
-        parts.accept(new Part() {
-            @Override
-            public void follow(Snapshot now) {
-                daemon.watch().later(() -> keeper.follow(now));
-            }
-        });
-        names = MeshNames.of(context, port.group(), keeper::accepted, device);
-        names.answer(MeshZones.of(daemon.snapshot().get(), addresses()));
-        parts.accept(names);
-        parts.accept(new PeerQueries(log, context.faults(), port.group(), keeper::accepted, names.forwarder));
-        parts.accept(new InterfaceSettings(device, keeper, daemon.offload(), daemon.watch(), log));
-        gateway = new GatewayKeeper(device.name(), this::interfaces, port::interfaces, log, context.state(),
-                context.faults());
+    private LinuxHost(DaemonContext context, OpenInterface open, Surroundings daemon, Consumer<Part> parts)
+            throws IOException {
+        this.context = context;
+        this.daemon = daemon;
+        this.device = open.device;
+        this.nftables = open.nftables;
+        this.routes = open.routes;
+        this.dns = new DnsService(context.runners(), new DnsService.Host(new LinuxSystem(open.netlink), nftables,
+                DnsListeners.Sockets.on(daemon.sockets().port().group()),
+                new ResolverRegistration(ResolverProgram::ofThisHost, HostProgram::run,
+                        HostsEntries.of(context.home())),
+                NameServerCheck::isForwarded), device);
+        // The gateway reads all routes of the host, for which those of the mesh must not wait.
+        Netlink ofGateway = Netlink.open();
+        context.cleanup().add(ofGateway::close);
+        this.gateway = new GatewayService(context.runners(), device.name(), new LinuxSystem(ofGateway), nftables,
+                HostFirewall.OF_THIS_HOST, context.state());
+        this.ports = new ConfiguredPorts(new MeshListener.OfInterface(this::addresses, this::interfaces, open.netlink),
+                context.log(), context.faults());
+        parts.accept(new RoutesAndNames());
         parts.accept(gateway);
-        ports = new ConfiguredPorts(new MeshListener.OfInterface(this::addresses, this::interfaces, netlink), log,
-                context.faults());
         parts.accept(new HostPorts(ports));
     }
 
-    private Surroundings around() {
-        return Objects.requireNonNull(around);
+    /** Starts before the node, unlike {@link LinuxHost} itself. */
+    private final class RoutesAndNames implements Part, RouteService.Listener {
+        @Override
+        public void configure(Snapshot now) {
+            routes.configure(new RouteKeeper.InterfaceSettings(now.overlays(), now.config().tun().mtu()));
+            dns.reset();
+        }
+
+        @Override
+        public void follow(Snapshot now) {
+            routes.wantExit(ExitSettings.of(now));
+            routes.follow(now.trust());
+            dns.want(DnsSettings.of(now, routes.status().accepted(now.overlays())));
+        }
+
+        @Override
+        public void start() {
+            routes.start(daemon.offload().ports(), this);
+            dns.start();
+            checkGateway();
+        }
+
+        @Override
+        public void routesChanged() {
+            daemon.checkNetwork().run();
+        }
+
+        @Override
+        public void configured(RouteKeeper.InterfaceSettings settings) {
+            daemon.offload().change(settings);
+        }
+
+        @Override
+        public void close() throws InterruptedException {
+            dns.stop();
+        }
     }
 
     private List<Overlay> addresses() {
-        return accepted(around().snapshot().get().overlays());
+        return routes.status().accepted(daemon.snapshot().get().overlays());
+    }
+
+    private Set<Integer> interfaces() {
+        return IntStream.of(interfaceIndex(), daemon.offload().interfaceIndex()).filter(index -> index != 0).boxed()
+                .collect(Collectors.toSet());
     }
 
     @Override
     public void start() throws IOException {
-        if (around().offload().begin(around().snapshot().get(), addresses(), device)) {
+        if (daemon.offload().begin(daemon.snapshot().get(), addresses(), device, nftables)) {
             // Reports the host's routers, which have to map the kernel's port.
-            around().watch().lookAgain();
+            daemon.checkNetwork().run();
         }
     }
 
-    /** The gateway acts on what the watch has seen, so this must come after the wait for that. */
+    @Override
+    public HostStatus status() {
+        RouteStatus ofRoutes = routes.status();
+        return new HostStatus(interfaces(), ofRoutes, ofRoutes.refused(), Set.of(), dns.status(), null);
+    }
+
+    @Override
+    public void wantRoutes(List<RouteView> plan) {
+        routes.wantRoutes(plan);
+    }
+
+    @Override
+    public void repair() throws InterruptedException {
+        routes.check(daemon.offload().ports());
+        boolean _ = MachineRunner.settle(REPAIR_PATIENCE_MILLIS, routes.runner());
+        checkGateway();
+        dns.check();
+        daemon.offload().check();
+    }
+
+    private void checkGateway() {
+        gateway.check(interfaces(), daemon.sockets().port().interfaces());
+    }
+
+    @Override
+    public boolean settle(long patienceMillis) throws InterruptedException {
+        return MachineRunner.settle(patienceMillis, routes.runner(), routes.exitRunner(), dns.runner());
+    }
+
+    /** The firewalls act on what the network check has seen, so this must come after the wait for that. */
     @Override
     public void awaitReload() throws InterruptedException {
-        if (!Objects.requireNonNull(gateway).settle(RELOAD_PATIENCE_MILLIS)) {
+        if (!MachineRunner.settle(RELOAD_PATIENCE_MILLIS, routes.runner(), routes.exitRunner(), gateway.runner())) {
             LOG.log(System.Logger.Level.INFO, "the host's firewall takes long to change");
         }
     }
 
     @Override
-    public @Nullable ConfiguredPorts ports() {
+    public ConfiguredPorts ports() {
         return ports;
     }
 
@@ -199,74 +246,8 @@ public final class LinuxHost implements HostSetup {
     }
 
     @Override
-    public Set<Integer> interfaces() {
-        return IntStream.of(interfaceIndex(), around().offload().interfaceIndex()).filter(index -> index != 0).boxed()
-                .collect(Collectors.toSet());
-    }
-
-    @Override
-    public String interfaceName() {
-        return device.nameNow();
-    }
-
-    @Override
     public void closeDevice() {
         device.close();
-    }
-
-    @Override
-    public boolean apply(List<RouteView> routes) {
-        return keeper.apply(routes);
-    }
-
-    @Override
-    public boolean restore() throws IOException {
-        int index = interfaceIndex();
-        return index != 0 && keeper.restore(index);
-    }
-
-    @Override
-    public boolean hasExitNode() {
-        return keeper.hasExitNode();
-    }
-
-    @Override
-    public void lookAgain() {
-        // Saved rules may have brought back the table of something that is off.
-        Set<String> tables = Firewall.tables();
-        InternetAccess.removeUnused(tables);
-        Objects.requireNonNull(gateway).lookAgain(tables);
-        Objects.requireNonNull(names).lookAgain(tables);
-    }
-
-    @Override
-    public List<Overlay> accepted(List<Overlay> own) {
-        return keeper.accepted(own);
-    }
-
-    @Override
-    public Set<IpAddress> refused() {
-        return keeper.refused();
-    }
-
-    @Override
-    public @Nullable RouteProblem problem(Prefix prefix) {
-        return keeper.problem(prefix);
-    }
-
-    @Override
-    public @Nullable String domain() {
-        return Objects.requireNonNull(names).domain();
-    }
-
-    @Override
-    public boolean areNamesUnregistered() {
-        return Objects.requireNonNull(names).areUnregistered();
-    }
-
-    @Override
-    public boolean hasAnnouncedNames() {
-        return Objects.requireNonNull(names).isAnnounced();
     }
 
     /** Reads the interface, and replaces its device if that is removed. */
@@ -297,7 +278,7 @@ public final class LinuxHost implements HostSetup {
                 }
                 if (isGone && device.reopen(current)) {
                     context.log().interfaceRemoved(device.name());
-                    Objects.requireNonNull(names).begin();
+                    dns.reset();
                 }
             }
             return false;

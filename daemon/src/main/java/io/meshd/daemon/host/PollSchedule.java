@@ -11,12 +11,12 @@ final class PollSchedule {
     /** Changes come in bursts: one check covers all that arrive within this time. */
     private static final long SETTLE_NANOS = 50_000_000L;
     /** The kernel does not report some changes, for example IPv4 routes that vanish with their next hop. */
-    private static final long REST_NANOS = 10_000_000_000L;
+    private static final long INTERVAL_NANOS = 10_000_000_000L;
     /** What the kernel does not report, such as new name servers, usually follows soon after something that it does. */
     private static final long ALERT_NANOS = 60_000_000_000L;
-    private static final long QUIET_REST_NANOS = 30_000_000_000L;
-    private static final long RESTS_AFTER_CHANGE = 9;
-    private static final long RESTS_OTHERWISE = 99;
+    private static final long QUIET_INTERVAL_NANOS = 30_000_000_000L;
+    private static final long PAUSE_FACTOR_AFTER_CHANGE = 9;
+    private static final long PAUSE_FACTOR = 99;
     /** A check that takes longer than this is costly: an ordinary host answers within a few milliseconds. */
     private static final long COSTLY_NANOS = 50_000_000L;
 
@@ -25,12 +25,12 @@ final class PollSchedule {
     private long alertedNanos;
     private long begunNanos;
     private long endedNanos;
-    private long before;
+    private long previousNanos;
     /**
      * Duration of the shorter one of the last two checks, because the first one of a process, or one that had to wait,
      * tells nothing.
      */
-    private long cost;
+    private long costNanos;
 
     PollSchedule(long nowNanos) {
         alertedNanos = nowNanos;
@@ -67,20 +67,22 @@ final class PollSchedule {
 
     synchronized void ended(long nowNanos) {
         long last = nowNanos - begunNanos;
-        cost = Math.min(before, last);
-        before = last;
+        costNanos = Math.min(previousNanos, last);
+        previousNanos = last;
         endedNanos = nowNanos;
     }
 
     /** Time until the next check; 0 or less means now. */
     synchronized long untilNextNanos(long nowNanos) {
         return changed
-                ? Math.max(changedNanos + SETTLE_NANOS - nowNanos, endedNanos + RESTS_AFTER_CHANGE * cost - nowNanos)
-                : endedNanos + Math.max(isQuiet() ? QUIET_REST_NANOS : REST_NANOS, RESTS_OTHERWISE * cost) - nowNanos;
+                ? Math.max(changedNanos + SETTLE_NANOS - nowNanos,
+                        endedNanos + PAUSE_FACTOR_AFTER_CHANGE * costNanos - nowNanos)
+                : endedNanos + Math.max(isQuiet() ? QUIET_INTERVAL_NANOS : INTERVAL_NANOS, PAUSE_FACTOR * costNanos)
+                        - nowNanos;
     }
 
     /** Whether checks take so long that a change that hardly concerns the mesh is not worth one. */
     synchronized boolean isCostly() {
-        return cost > COSTLY_NANOS;
+        return costNanos > COSTLY_NANOS;
     }
 }

@@ -1,6 +1,7 @@
 /**
- * Watches and changes a Linux host. {@code LinuxHost} combines the packages below this one, each of which has one
- * subject. {@code HostSetup} is what the rest of the daemon sees of them, and {@code NetworkWatch} notices changes.
+ * Watches and changes a Linux host. Each package below this one has one subject, with machines that take the time as an
+ * argument (see {@code HostMachine}). {@code LinuxHost} connects them, and {@code HostSetup} is what the rest of the
+ * daemon sees. {@code NetworkCheck} reads the host's network in every mode.
  */
 @NullMarked
 package io.meshd.daemon.host;

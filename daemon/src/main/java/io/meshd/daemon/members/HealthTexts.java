@@ -1,7 +1,7 @@
 package io.meshd.daemon.members;
 
+import io.meshd.control.Texts;
 import io.meshd.control.members.MembersReport;
-import io.meshd.operator.cli.common.Texts;
 import io.meshd.protocol.Health;
 import io.meshd.protocol.status.WarningCode;
 import java.util.ArrayList;

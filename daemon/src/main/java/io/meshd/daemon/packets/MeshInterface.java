@@ -7,8 +7,6 @@ import io.meshd.netio.tun.TunException;
 import io.meshd.netio.tun.TunSettings;
 import io.meshd.netio.tun.TunWriter;
 import java.io.IOException;
-import java.net.NetworkInterface;
-import java.net.SocketException;
 import java.nio.channels.ClosedChannelException;
 
 /**
@@ -17,7 +15,7 @@ import java.nio.channels.ClosedChannelException;
  * <p>When the device is gone, {@link #reopen} replaces it, and readers and writers continue with the new one.
  * Thread-safe.
  */
-public final class MeshInterface implements AutoCloseable {
+public final class MeshInterface implements MeshLink, AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.meshd.netio");
 
     private volatile TunSettings settings;
@@ -45,24 +43,17 @@ public final class MeshInterface implements AutoCloseable {
         };
     }
 
+    @Override
     public String name() {
         return settings.name();
     }
 
-    /** The present name: somebody may have renamed the interface. */
-    public String nameNow() {
-        try {
-            NetworkInterface device = isClosed() ? null : NetworkInterface.getByIndex(index());
-            return device == null ? name() : device.getName();
-        } catch (SocketException _) {
-            return name();
-        }
-    }
-
+    @Override
     public int index() {
         return device.interfaceIndex();
     }
 
+    @Override
     public boolean isClosed() {
         return closed;
     }
@@ -71,7 +62,7 @@ public final class MeshInterface implements AutoCloseable {
         return device;
     }
 
-    /** Changes the MTU of the interface, also for a device that replaces this one. */
+    @Override
     public synchronized void mtu(int bytes) throws IOException {
         settings = new TunSettings(settings.name(), bytes, settings.offload());
         if (!closed) {
@@ -94,10 +85,7 @@ public final class MeshInterface implements AutoCloseable {
         return true;
     }
 
-    /**
-     * Sets whether the interface remains, with its addresses and routes, when this program ends, also if it is killed.
-     * Packets for the mesh then take no other route.
-     */
+    @Override
     public synchronized void setPersistent(boolean persistent) throws IOException {
         if (!closed) {
             device.stay(persistent);

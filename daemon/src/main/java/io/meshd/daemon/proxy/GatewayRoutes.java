@@ -1,11 +1,11 @@
 package io.meshd.daemon.proxy;
 
+import io.meshd.control.plan.Devices;
 import io.meshd.daemon.core.DeviceQueries;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.NameService;
 import io.meshd.identity.Prefix;
-import io.meshd.operator.plan.Devices;
 import io.meshd.stack.FourTuple;
 import io.meshd.stack.Transit;
 import io.meshd.trust.policy.Parties;

@@ -22,7 +22,11 @@ public final class StartPeriod {
     private volatile long routesEndNanos = Deadlines.NEVER;
     private volatile long peersEndNanos = Deadlines.NEVER;
 
-    public StartPeriod(LongSupplier clockNanos) {
+    public StartPeriod() {
+        this(System::nanoTime);
+    }
+
+    StartPeriod(LongSupplier clockNanos) {
         this.clockNanos = clockNanos;
     }
 

@@ -1,6 +1,8 @@
 package io.meshd.daemon.report;
 
+import io.meshd.control.Texts;
 import io.meshd.control.WhyReport;
+import io.meshd.control.plan.DeviceProfile;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
@@ -9,8 +11,6 @@ import io.meshd.nat.AddressScope;
 import io.meshd.nat.observed.OwnEndpoint;
 import io.meshd.nat.observed.OwnEndpoints;
 import io.meshd.node.NeighbourView;
-import io.meshd.operator.cli.common.Texts;
-import io.meshd.operator.plan.DeviceProfile;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

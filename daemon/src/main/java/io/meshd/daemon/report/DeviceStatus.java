@@ -1,7 +1,10 @@
 package io.meshd.daemon.report;
 
 import io.meshd.control.DevicesReport;
+import io.meshd.control.Texts;
 import io.meshd.control.WhyReport;
+import io.meshd.control.plan.DeviceProfile;
+import io.meshd.control.plan.Devices;
 import io.meshd.daemon.core.MemberDevices;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.identity.IpAddress;
@@ -9,9 +12,6 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
-import io.meshd.operator.cli.common.Texts;
-import io.meshd.operator.plan.DeviceProfile;
-import io.meshd.operator.plan.Devices;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Statement;
 import java.util.ArrayList;

@@ -2,6 +2,8 @@ package io.meshd.daemon.report;
 
 import io.meshd.control.HistoryReport.LineState;
 import io.meshd.control.HistoryReport.PeerState;
+import io.meshd.control.history.Figures;
+import io.meshd.control.history.SeriesId;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
@@ -10,8 +12,6 @@ import io.meshd.nat.AddressScope;
 import io.meshd.nat.PathView;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.PingView;
-import io.meshd.operator.history.Figures;
-import io.meshd.operator.history.SeriesId;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;

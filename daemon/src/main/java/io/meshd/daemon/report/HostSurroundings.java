@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the history what {@code NetworkWatch} and the kernel know of this host's own network. Any thread. */
+/** Tells the history what {@code NetworkCheck} and the kernel know of this host's own network. Any thread. */
 public final class HostSurroundings implements HistorySampler.Surroundings {
     private static final Path ARP = Path.of("/proc/net/arp");
     private static final int FLAGS_COLUMN = 2;

@@ -1,11 +1,11 @@
 package io.meshd.daemon.report;
 
 import io.meshd.control.Overview;
+import io.meshd.control.Texts;
 import io.meshd.daemon.core.RemovedPeers;
 import io.meshd.identity.NodeName;
 import io.meshd.identity.PublicKey;
 import io.meshd.node.NeighbourView;
-import io.meshd.operator.cli.common.Texts;
 import io.meshd.protocol.MemberState;
 import java.time.Duration;
 import java.time.Instant;

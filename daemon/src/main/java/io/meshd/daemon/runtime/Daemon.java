@@ -14,8 +14,10 @@ import io.meshd.daemon.core.CleanupStack;
 import io.meshd.daemon.core.DaemonContext;
 import io.meshd.daemon.core.Inbox;
 import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.core.StartException;
 import io.meshd.daemon.core.SystemdNotifier;
 import io.meshd.daemon.host.HostSetup;
+import io.meshd.daemon.host.InterfacePrivileges;
 import io.meshd.daemon.host.LinuxHost;
 import io.meshd.daemon.log.LogFile;
 import io.meshd.daemon.log.LogOutput;
@@ -27,7 +29,6 @@ import io.meshd.daemon.userspace.UserspaceHost;
 import io.meshd.netio.BootClock;
 import io.meshd.netio.EventLoops;
 import io.meshd.netio.netlink.NetworkTables;
-import io.meshd.operator.cli.common.CommandException;
 import io.meshd.protocol.status.HostMode;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
@@ -89,7 +90,7 @@ final class Daemon {
     }
 
     /** Runs until {@link #stop()}; see {@code NodeRunner}. */
-    void run(Consumer<String> ready) throws CommandException, ConfigException, IOException, InterruptedException {
+    void run(Consumer<String> ready) throws StartException, ConfigException, IOException, InterruptedException {
         try {
             long configured = context.sources().configTime();
             RunningDaemon made = start();
@@ -118,7 +119,7 @@ final class Daemon {
         }
     }
 
-    private RunningDaemon start() throws CommandException, ConfigException, IOException {
+    private RunningDaemon start() throws StartException, ConfigException, IOException {
         context.home().requireNoRestore();
         Snapshot snapshot = context.sources().load();
         Config config = snapshot.config();
@@ -136,14 +137,14 @@ final class Daemon {
         // A restore that has begun meanwhile has found no daemon to stop.
         context.home().requireNoRestore();
         context.state().begin();
-        LinuxHost.checkPrivileges(config);
+        InterfacePrivileges.check(config);
         NetworkTables netlink = NetworkTables.open();
         cleanup.add(netlink::close);
-        // With an exit node, even a start that fails must not leave the way beside it open.
+        // With an exit node, even a start that fails must block the traffic that would bypass it.
         boolean isExitFirst = !snapshot.exits().equals(ExitGrants.NONE);
-        HostSetup host = isExitFirst ? openHost(snapshot, netlink) : HostSetup.NONE;
+        HostSetup.Factory host = isExitFirst ? openHost(snapshot, netlink) : null;
         SharedPort port = shared == null ? openPort(config) : shared;
-        if (!isExitFirst) {
+        if (host == null) {
             host = openHost(snapshot, netlink);
         }
         RunningDaemon made = new RunningDaemon(context, snapshot, port, netlink, host);
@@ -151,19 +152,19 @@ final class Daemon {
         return made;
     }
 
-    private HostSetup openHost(Snapshot first, NetworkTables tables) throws CommandException, IOException {
+    private HostSetup.Factory openHost(Snapshot first, NetworkTables tables) throws StartException, IOException {
         HostMode mode = first.config().tun().mode();
         if (!mode.hasInterface()) {
             LinuxHost.endExit(context);
         }
         return switch (mode) {
             case TUN -> LinuxHost.open(context, first, tables);
-            case USERSPACE -> new UserspaceHost(context);
-            case NONE -> HostSetup.NONE;
+            case USERSPACE -> (daemon, parts) -> new UserspaceHost(context, daemon, parts);
+            case NONE -> (_, _) -> HostSetup.NONE;
         };
     }
 
-    private SharedPort openPort(Config config) throws CommandException, IOException {
+    private SharedPort openPort(Config config) throws StartException, IOException {
         EventLoopGroup group = portGroup();
         SharedPort port = new SharedPort(group, openPort(config, config.node().listenPort(), group),
                 context.state().mappingSecret(),
@@ -179,7 +180,7 @@ final class Daemon {
     }
 
     private MovableUdpPort openPort(Config config, int number, EventLoopGroup group)
-            throws CommandException, IOException {
+            throws StartException, IOException {
         MovableUdpPort port;
         try {
             port = MovableUdpPort.open(number, NodeSockets.mark(config), group);
@@ -189,7 +190,7 @@ final class Daemon {
                 LOG.log(System.Logger.Level.WARNING, "UDP port " + number + " is taken, so this run uses a free one");
                 return openPort(config, 0, group);
             }
-            throw CommandException.failed("UDP port " + number + " is used by another process: stop it, or change "
+            throw new StartException("UDP port " + number + " is used by another process: stop it, or change "
                     + "node.listen_port");
         }
         cleanup.add(port::close);

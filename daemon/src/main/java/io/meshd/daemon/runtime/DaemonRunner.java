@@ -4,8 +4,12 @@ import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.files.Home;
 import io.meshd.control.ControlException;
+import io.meshd.control.StartProgress;
+import io.meshd.control.trust.JoinAnswer;
+import io.meshd.control.trust.JoinSettings;
 import io.meshd.daemon.core.HostNetworks;
 import io.meshd.daemon.core.Inbox;
+import io.meshd.daemon.core.StartException;
 import io.meshd.daemon.core.SystemdNotifier;
 import io.meshd.daemon.host.KernelRemains;
 import io.meshd.daemon.log.LogOutput;
@@ -16,9 +20,7 @@ import io.meshd.operator.backup.PendingRestore;
 import io.meshd.operator.cli.DaemonSignal;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.ExitStatus;
-import io.meshd.operator.cli.common.JoinAnswer;
 import io.meshd.operator.cli.common.NodeRunner;
-import io.meshd.operator.cli.daemon.StartProgress;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.invitation.InvitationToken;
 import java.io.IOException;
@@ -91,6 +93,8 @@ public final class DaemonRunner implements NodeRunner {
                             "SIGHUP is ignored, probably because of nohup: use `meshd reload`");
                 }
             });
+        } catch (StartException e) {
+            throw CommandException.failed(String.valueOf(e.getMessage()));
         } finally {
             done.countDown();
         }

@@ -1,15 +1,16 @@
 package io.meshd.daemon.runtime;
 
 import io.meshd.control.StatusReport;
+import io.meshd.control.Version;
 import io.meshd.daemon.core.DaemonContext;
 import io.meshd.daemon.core.Overlay;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.host.HostSetup;
+import io.meshd.daemon.host.HostStatus;
 import io.meshd.daemon.packets.NodeCiphers;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.daemon.trust.TrustService;
-import io.meshd.operator.cli.common.Version;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -48,10 +49,12 @@ final class DaemonStatus implements Part {
     /** This host in the mesh. */
     StatusReport.Node node() {
         Snapshot now = snapshot.get();
+        HostStatus status = host.status();
         return new StatusReport.Node(now.config().node().name(), now.config().node().networkId(),
-                now.identity().publicKey().peerId(), host.interfaceName(),
-                host.accepted(now.overlays()).stream().map(Overlay::toString).toList(), host.domain(),
-                host.areNamesUnregistered(), port.number(), host.proxyStatus(), trust.isEphemeral());
+                now.identity().publicKey().peerId(), status.routes().interfaceName(),
+                status.routes().accepted(now.overlays()).stream().map(Overlay::toString).toList(),
+                status.names().domain(),
+                status.names().isUnregistered(), port.number(), status.proxy(), trust.isEphemeral());
     }
 
     NodeCiphers ciphers() {

@@ -7,7 +7,10 @@ import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.control.ControlException;
 import io.meshd.control.Readiness;
+import io.meshd.control.trust.JoinAnswer;
+import io.meshd.control.trust.JoinSettings;
 import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.core.StartException;
 import io.meshd.daemon.proxy.ProgramPorts;
 import io.meshd.daemon.sockets.MeshSockets;
 import io.meshd.daemon.trust.JoinCalls;
@@ -18,7 +21,6 @@ import io.meshd.operator.cli.Cli;
 import io.meshd.operator.cli.common.CommandEnvironment;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.ExitStatus;
-import io.meshd.operator.cli.common.JoinAnswer;
 import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.invitation.InvitationToken;
@@ -211,7 +213,11 @@ public final class EmbeddedDaemon implements AutoCloseable {
                     .forEach(line -> LOG.log(System.Logger.Level.INFO, "{0}", line));
             messages.reset();
             Daemon daemon = Daemon.embedded(home, config);
-            daemon.run(_ -> started.complete(daemon));
+            try {
+                daemon.run(_ -> started.complete(daemon));
+            } catch (StartException e) {
+                throw CommandException.failed(String.valueOf(e.getMessage()));
+            }
         }
 
         @Override

@@ -8,10 +8,10 @@ import io.meshd.config.files.Home;
 import io.meshd.control.ControlException;
 import io.meshd.control.StatusReport;
 import io.meshd.daemon.core.DaemonContext;
+import io.meshd.daemon.core.StartException;
 import io.meshd.daemon.log.Logging;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.identity.NodeName;
-import io.meshd.operator.cli.common.CommandException;
 import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -137,7 +137,7 @@ final class FurtherNetworks {
             });
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
-        } catch (CommandException | ConfigException | IOException | RuntimeException e) {
+        } catch (StartException | ConfigException | IOException | RuntimeException e) {
             failure = e;
             setWarning(name, "the network " + name + " does not run: " + refusal(e).getMessage()
                     + ". `meshd --network " + name + " up` tries again and prints all errors");

@@ -1,8 +1,8 @@
 package io.meshd.daemon.runtime;
 
+import io.meshd.control.KeyStorage;
 import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.core.Part;
-import io.meshd.operator.cli.common.KeyStorage;
 import io.meshd.protocol.Warning;
 import java.nio.file.Path;
 import java.util.Objects;

@@ -2,7 +2,7 @@ package io.meshd.daemon.runtime;
 
 import io.meshd.daemon.core.DaemonContext;
 import io.meshd.daemon.host.HostSetup;
-import io.meshd.daemon.host.NetworkWatch;
+import io.meshd.daemon.host.NetworkCheck;
 import io.meshd.daemon.host.kernel.KernelOffload;
 import io.meshd.daemon.lan.LanSockets;
 import io.meshd.daemon.packets.NodeSockets;
@@ -22,14 +22,14 @@ import java.util.List;
 import java.util.Set;
 
 /** The table that passes changes of the host's network and of the UDP port to the node and the parts. */
-final class NetworkEvents implements NetworkWatch.Listener, SharedPort.User {
+final class NetworkEvents implements NetworkCheck.Listener, SharedPort.User {
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
 
     private final DaemonContext context;
     private final Parts parts;
     private final NodeSockets sockets;
     private final HostSetup host;
-    /** The claimed networks that this host cannot reach now. Used only by the thread of the watch. */
+    /** The claimed networks that this host cannot reach now. Used only by the thread of {@link NetworkCheck}. */
     private Set<Prefix> lostNetworks = Set.of();
 
     NetworkEvents(DaemonContext context, Parts parts, NodeSockets sockets, HostSetup host) {
@@ -51,7 +51,6 @@ final class NetworkEvents implements NetworkWatch.Listener, SharedPort.User {
 
     @Override
     public void hostRoutes(HostRoutes routes) {
-        host.lookAgain();
         context.node().host(state -> state.withRoutes(routes));
     }
 
@@ -103,11 +102,6 @@ final class NetworkEvents implements NetworkWatch.Listener, SharedPort.User {
     @Override
     public int interfaceIndex() {
         return host.interfaceIndex();
-    }
-
-    @Override
-    public Set<Integer> interfaces() {
-        return host.interfaces();
     }
 
     @Override

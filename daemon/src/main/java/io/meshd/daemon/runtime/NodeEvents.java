@@ -3,7 +3,7 @@ package io.meshd.daemon.runtime;
 import io.meshd.daemon.core.DaemonContext;
 import io.meshd.daemon.core.StateFiles;
 import io.meshd.daemon.core.StateWriter;
-import io.meshd.daemon.host.NetworkWatch;
+import io.meshd.daemon.host.HostSetup;
 import io.meshd.daemon.host.kernel.KernelOffload;
 import io.meshd.daemon.https.HttpsService;
 import io.meshd.daemon.lan.LanSockets;
@@ -12,7 +12,6 @@ import io.meshd.daemon.members.HealthService;
 import io.meshd.daemon.packets.HostIo;
 import io.meshd.daemon.packets.NodeCiphers;
 import io.meshd.daemon.packets.NodeSockets;
-import io.meshd.daemon.packets.PacketDevice;
 import io.meshd.daemon.trust.KeyRenewalHandler;
 import io.meshd.daemon.trust.TrustService;
 import io.meshd.daemon.wake.WakeService;
@@ -37,13 +36,15 @@ import org.jspecify.annotations.Nullable;
 final class NodeEvents extends HostIo {
     private final DaemonContext context;
     private final Parts parts;
+    private final HostSetup host;
     private final PortMapper mapper;
     private final StateWriter state;
     private StateFiles.Timestamp reserved = StateFiles.Timestamp.NONE;
     private long recordsLearned;
 
-    NodeEvents(DaemonContext context, Parts parts, NodeSockets sockets, PacketDevice device) {
-        super(context, sockets, device);
+    NodeEvents(DaemonContext context, Parts parts, NodeSockets sockets, HostSetup host) {
+        super(context, sockets, host);
+        this.host = host;
         this.context = context;
         this.parts = parts;
         this.mapper = sockets.port().mapper();
@@ -84,7 +85,7 @@ final class NodeEvents extends HostIo {
 
     @Override
     public void routesChanged(List<RouteView> routes) {
-        parts.get(NetworkWatch.class).routes(routes);
+        host.wantRoutes(routes);
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.meshd.control.SnapshotReport;
 import io.meshd.control.StatusReport;
 import io.meshd.control.WatchReport;
 import io.meshd.control.WhyReport;
+import io.meshd.control.plan.Devices;
 import io.meshd.control.policy.AccessReport;
 import io.meshd.daemon.core.DaemonContext;
 import io.meshd.daemon.core.EventLog;
@@ -42,7 +43,6 @@ import io.meshd.node.NeighbourView;
 import io.meshd.node.RouteView;
 import io.meshd.node.core.MeshNode;
 import io.meshd.node.diagnosis.RouterView;
-import io.meshd.operator.plan.Devices;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
@@ -207,7 +207,7 @@ final class NodeReports implements Part {
                 .filter(this::isOfDevices)
                 .map(Prefix::toString).collect(Collectors.toSet());
         return new RoutesReport(reportBuilder.routes(node.routes(), node.neighbours(reportBuilder.nowNanos()),
-                host::problem).routes().stream()
+                host.status().routes()::problem).routes().stream()
                 .map(route -> blocks.contains(route.prefix()) ? route.toDevices() : route).toList());
     }
 
@@ -299,7 +299,7 @@ final class NodeReports implements Part {
     }
 
     private @Nullable String unrouted(String target) {
-        return UserspaceLimits.ofApp(host.proxyStatus(), snapshot.get().config().userspace().app().routesLans(),
+        return UserspaceLimits.ofApp(host.status().proxy(), snapshot.get().config().userspace().app().routesLans(),
                 target);
     }
 

@@ -7,7 +7,6 @@ import io.meshd.daemon.core.NodeLink;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.host.HostSetup;
-import io.meshd.daemon.host.NetworkWatch;
 import io.meshd.daemon.lan.PortMapper;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.daemon.report.MeetingEndpoints;

@@ -7,7 +7,6 @@ import io.meshd.daemon.core.NodeLink;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.Snapshot;
 import io.meshd.daemon.host.HostSetup;
-import io.meshd.daemon.host.NetworkWatch;
 import io.meshd.daemon.trust.TrustService;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustedPeer;
@@ -60,7 +59,8 @@ record ReadinessCheck(DaemonContext context, Supplier<Snapshot> present, TrustSe
         Readiness found = context.node().ask((node, nanos) -> ofNode(snapshot, node, nanos, needed, isMember));
         boolean isCurrent = snapshot.map().equals(trust.map());
         return new Readiness(found.answered(), found.decisions() && isCurrent, isMember, found.missing(),
-                watch.settle(NodeLink.PATIENCE_MILLIS) && host.hasAnnouncedNames());
+                host.settle(NodeLink.PATIENCE_MILLIS) && watch.settle(NodeLink.PATIENCE_MILLIS)
+                        && host.status().names().isAnnounced());
     }
 
     /** The hosts that have or lead to something that this one may reach. */

@@ -9,9 +9,9 @@ import io.meshd.daemon.core.NodeLink;
 import io.meshd.daemon.core.Part;
 import io.meshd.daemon.core.PeerLookup;
 import io.meshd.daemon.core.Snapshot;
+import io.meshd.daemon.core.StartException;
 import io.meshd.daemon.core.StateWriter;
 import io.meshd.daemon.host.HostSetup;
-import io.meshd.daemon.host.NetworkWatch;
 import io.meshd.daemon.host.kernel.KernelOffload;
 import io.meshd.daemon.https.HttpsService;
 import io.meshd.daemon.lan.LanSockets;
@@ -32,7 +32,6 @@ import io.meshd.daemon.wake.WakeService;
 import io.meshd.netio.BootClock;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.netlink.NetworkTables;
-import io.meshd.operator.cli.common.CommandException;
 import java.io.IOException;
 import java.util.function.Supplier;
 
@@ -47,18 +46,25 @@ final class RunningDaemon {
     private final NetworkEvents networkEvents;
 
     /** No part calls back before {@link #start}. */
-    RunningDaemon(DaemonContext context, Snapshot first, SharedPort port, NetworkTables tables, HostSetup host)
+    RunningDaemon(DaemonContext context, Snapshot first, SharedPort port, NetworkTables tables, HostSetup.Factory mode)
             throws IOException {
         this.context = context;
         this.port = port;
-        this.host = host;
         this.parts = new Parts(first, context.cleanup());
         HostResolver resolver = new HostResolver();
         NodeSockets sockets = NodeSockets.open(context, first, port, resolver);
-        this.networkEvents = new NetworkEvents(context, parts, sockets, host);
-
         addTrust();
-        addNetwork(sockets, resolver, tables);
+        addNetwork(resolver);
+        try {
+            this.host = mode.create(surroundings(sockets), parts::add);
+            this.networkEvents = new NetworkEvents(context, parts, sockets, host);
+            // It checks the host after those parts have changed it.
+            parts.add(new NetworkWatch(tables, host, port.number(), first.overlayRanges(), networkEvents, context.log(),
+                    context.faults()));
+        } finally {
+            // It reads certificates at a reload, for which the firewall must not wait.
+            parts.add(sockets.streams());
+        }
         addFeatures();
         parts.add(new RunningNode(context, parts, sockets, host));
         // These two need a running node.
@@ -84,7 +90,7 @@ final class RunningDaemon {
         parts.add(offload);
     }
 
-    private void addNetwork(NodeSockets sockets, HostResolver resolver, NetworkTables tables) throws IOException {
+    private void addNetwork(HostResolver resolver) throws IOException {
         if (context.isFirst()) {
             parts.add(new ProcessSettings(context.logging(), port.mapper()));
             parts.add(new PortReturn(port));
@@ -94,19 +100,12 @@ final class RunningDaemon {
         parts.add(new SeedLookup(resolver, context.inbox()));
         parts.add(
                 new LanSockets(port.group().next(), context.inbox(), context.node(), port.number(), context.faults()));
-        NetworkWatch watch = new NetworkWatch(tables, host, port.number(), parts.snapshot().overlayRanges(),
-                networkEvents, context.log(), context.faults());
-        ReadinessCheck readiness = parts
-                .add(new ReadinessCheck(context, parts::snapshot, parts.get(TrustService.class), watch, host));
-        try {
-            host.addParts(new HostSetup.Surroundings(parts::snapshot, sockets, watch, parts.get(KernelOffload.class),
-                    parts.get(NodeCiphers.class).ciphers(), readiness::hasDecisions), parts::add);
-        } finally {
-            // It looks at the host when those parts have changed it.
-            parts.add(watch);
-            // It reads certificates at a reload, for which the firewall must not wait.
-            parts.add(sockets.streams());
-        }
+    }
+
+    private HostSetup.Surroundings surroundings(NodeSockets sockets) {
+        return new HostSetup.Surroundings(parts::snapshot, sockets, parts.get(KernelOffload.class),
+                parts.get(NodeCiphers.class).ciphers(), () -> parts.get(NetworkWatch.class).checkSoon(),
+                () -> parts.get(ReadinessCheck.class).hasDecisions());
     }
 
     private void addFeatures() {
@@ -116,6 +115,7 @@ final class RunningDaemon {
         BootClock clock = context.bootClock();
         TrustService trust = parts.get(TrustService.class);
         TrustUpdates updates = parts.get(TrustUpdates.class);
+        parts.add(new ReadinessCheck(context, snapshot, trust, parts.get(NetworkWatch.class), host));
         PeerLookup lookup = new PeerLookup(snapshot, node);
 
         DaemonStatus status = parts
@@ -150,12 +150,12 @@ final class RunningDaemon {
     }
 
     /** The node gets its decisions and the host its routes before the first packet. */
-    void start() throws CommandException, IOException {
+    void start() throws StartException, IOException {
         port.add(networkEvents);
         context.cleanup().add(() -> port.remove(networkEvents));
         parts.get(TrustService.class).begin(context.state().knownPeers());
         parts.get(TrustUpdates.class).begin(context.state().knownPeers());
-        parts.get(NetworkWatch.class).later(() -> host.apply(parts.get(RunningNode.class).firstRoutes()));
+        host.wantRoutes(parts.get(RunningNode.class).firstRoutes());
         for (Part part : parts.all()) {
             part.start();
         }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.trust;
 
+import io.meshd.control.trust.JoinAnswer;
 import io.meshd.identity.HostPort;
 import io.meshd.nat.dht.DhtClient;
 import io.meshd.nat.dht.Krpc;
@@ -7,7 +8,6 @@ import io.meshd.nat.rendezvous.InvitationCaller;
 import io.meshd.nat.search.RecentFlows;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.host.OwnMark;
-import io.meshd.operator.cli.common.JoinAnswer;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.invitation.DhtHint;
 import io.meshd.protocol.invitation.InvitationToken;

@@ -1,8 +1,8 @@
 package io.meshd.daemon.trust;
 
 import io.meshd.config.ProxySetting;
-import io.meshd.operator.cli.common.JoinAnswer;
-import io.meshd.operator.cli.common.NodeRunner;
+import io.meshd.control.trust.JoinAnswer;
+import io.meshd.control.trust.JoinSettings;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.invitation.DhtHint;
@@ -27,7 +27,7 @@ public final class JoinCalls {
     private JoinCalls() {}
 
     /** Returns the first answer, or else the silence of the DHT if that was asked, or that of the inviter. */
-    public static JoinAnswer call(InvitationToken token, Frame.Join question, NodeRunner.JoinSettings settings)
+    public static JoinAnswer call(InvitationToken token, Frame.Join question, JoinSettings settings)
             throws IOException, InterruptedException {
         ProxySetting proxy = settings.proxy();
         Duration patience = settings.patience();

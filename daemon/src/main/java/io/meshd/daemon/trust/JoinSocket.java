@@ -1,6 +1,7 @@
 package io.meshd.daemon.trust;
 
 import io.meshd.config.ProxySetting;
+import io.meshd.control.trust.JoinAnswer;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
@@ -9,7 +10,6 @@ import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.dns.Nat64Prefix;
 import io.meshd.netio.host.OwnMark;
 import io.meshd.node.guests.JoinClient;
-import io.meshd.operator.cli.common.JoinAnswer;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.trust;
 
+import io.meshd.control.Texts;
 import io.meshd.control.policy.AccessReport;
 import io.meshd.control.policy.PolicyReport;
 import io.meshd.control.policy.ReachReport;
@@ -10,7 +11,6 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustedPeer;
-import io.meshd.operator.cli.common.Texts;
 import io.meshd.trust.FleetCommands;
 import io.meshd.trust.LocalTrust;
 import io.meshd.trust.PolicyCommands;

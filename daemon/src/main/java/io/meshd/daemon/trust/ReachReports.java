@@ -1,9 +1,9 @@
 package io.meshd.daemon.trust;
 
+import io.meshd.control.Texts;
 import io.meshd.control.policy.ReachReport;
 import io.meshd.identity.NaturalOrder;
 import io.meshd.identity.PublicKey;
-import io.meshd.operator.cli.common.Texts;
 import io.meshd.trust.policy.Parties;
 import io.meshd.trust.policy.Party;
 import io.meshd.trust.policy.Policy;

@@ -2,8 +2,8 @@ package io.meshd.daemon.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.control.StartProgress;
 import io.meshd.daemon.lab.FakeServiceManager;
-import io.meshd.operator.cli.daemon.StartProgress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

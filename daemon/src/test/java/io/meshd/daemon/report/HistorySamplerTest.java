@@ -3,13 +3,13 @@ package io.meshd.daemon.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.control.HistoryReport.LineState;
+import io.meshd.control.history.Figures;
+import io.meshd.control.history.SeriesId;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.node.NeighbourView;
 import io.meshd.node.PeerGrant;
 import io.meshd.node.PingView;
-import io.meshd.operator.history.Figures;
-import io.meshd.operator.history.SeriesId;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;

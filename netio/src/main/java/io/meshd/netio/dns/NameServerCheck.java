@@ -1,6 +1,5 @@
 package io.meshd.netio.dns;
 
-import io.meshd.identity.IpAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
@@ -41,12 +40,6 @@ public final class NameServerCheck {
     /** Whether this is a container whose queries Docker sends from the network of its host. */
     public static boolean isAskedFromHost() {
         return !NameServers.ofThisHost().ofDocker(true).isEmpty();
-    }
-
-    /** Whether programs of this host ask the name server at this address. */
-    public static boolean isConfigured(IpAddress address) {
-        return NameServers.ofThisHost().all().stream().anyMatch(server -> server.getAddress().equals(
-                address.toInetAddress()));
     }
 
     /** Whether queries of programs for a forwarded domain go to one of its servers, or to a daemon that asks those. */

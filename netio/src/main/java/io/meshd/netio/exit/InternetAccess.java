@@ -2,6 +2,8 @@ package io.meshd.netio.exit;
 
 import io.meshd.netio.host.Container;
 import io.meshd.netio.host.Firewall;
+import io.meshd.netio.host.HostNftables;
+import io.meshd.netio.host.Nftables;
 import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.NetlinkException;
@@ -66,10 +68,10 @@ public final class InternetAccess {
      * @return whether the internet is open; false if another daemon still uses an exit node
      */
     public static boolean open() throws IOException {
-        try (Netlink netlink = Netlink.open()) {
+        try (Netlink netlink = Netlink.open(); HostNftables nftables = new HostNftables()) {
             boolean isOpen = open(netlink);
             if (isOpen) {
-                removeTables();
+                boolean _ = removeTables(new Firewall(nftables));
             }
             return isOpen;
         } catch (NetlinkException e) {
@@ -77,23 +79,17 @@ public final class InternetAccess {
         }
     }
 
-    private static void removeTables() {
-        new Firewall().remove("inet " + FORWARDING_TABLE, "inet " + COUNTING_TABLE, "ip " + QUERIES_TABLE,
+    /** Removes all nftables tables for an exit node, and returns whether they are gone. */
+    public static boolean removeTables(Firewall firewall) {
+        return firewall.remove("inet " + FORWARDING_TABLE, "inet " + COUNTING_TABLE, "ip " + QUERIES_TABLE,
                 "ip6 " + QUERIES_TABLE);
     }
 
-    /** Removes the tables for an exit node, which a saved firewall brings back, unless some daemon of the host uses one. */
-    public static void removeUnused(Set<String> tables) {
-        if (Stream.of(FORWARDING_TABLE, COUNTING_TABLE, QUERIES_TABLE).anyMatch(tables::contains)) {
-            try (Netlink netlink = Netlink.open()) {
-                if (netlink.rules().stream().noneMatch(DefaultRoutes::isIntoMesh)
-                        && DefaultRoutes.ownRoutes(netlink).isEmpty()) {
-                    removeTables();
-                }
-            } catch (IOException _) {
-                // The next look tries again.
-            }
-        }
+    /** Whether there are tables for an exit node although no daemon uses one. A saved firewall brings them back. */
+    public static boolean hasUnusedTables(Nftables nftables, RoutingConfiguration routing) throws IOException {
+        return Stream.of(FORWARDING_TABLE, COUNTING_TABLE, QUERIES_TABLE).anyMatch(nftables.tables()::contains)
+                && routing.rules().stream().noneMatch(DefaultRoutes::isIntoMesh)
+                && DefaultRoutes.ownRoutes(routing).isEmpty();
     }
 
     static boolean open(RoutingConfiguration netlink) throws IOException {

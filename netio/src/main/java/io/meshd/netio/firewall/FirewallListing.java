@@ -16,7 +16,7 @@ import java.util.Set;
  * @param tables  the output of {@code iptables-save}
  * @param tables6 the output of {@code ip6tables-save}
  */
-record FirewallListing(String nft, String tables, String tables6) {
+public record FirewallListing(String nft, String tables, String tables6) {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     Ruleset rules() {

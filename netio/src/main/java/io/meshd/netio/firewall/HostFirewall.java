@@ -1,7 +1,5 @@
 package io.meshd.netio.firewall;
 
-import io.meshd.netio.host.HostProgram;
-import io.meshd.netio.host.ProgramOutput;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -9,53 +7,72 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and changes the firewalls of this host with their own programs. That needs {@code CAP_NET_ADMIN}. */
+/** Reads and changes the firewalls of a host with their own programs. */
 public final class HostFirewall {
+    public static final HostFirewall OF_THIS_HOST = new HostFirewall(new InstalledPrograms());
+
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
-
     private static final int BOOT_FILE_BYTES_MAX = 1 << 20;
-    private static final String NFT = "nft";
-    private static final String IPTABLES = "iptables-save";
 
-    private HostFirewall() {}
+    private final Programs programs;
+
+    /** The programs nft and iptables. Each call may take seconds. Tests have a model of them. */
+    public interface Programs {
+        FirewallListing listing() throws IOException;
+
+        /** Returns the error message; empty if the command has succeeded. */
+        String run(List<String> command);
+
+        /** Whether iptables is the legacy program, whose list of tables only root may read. */
+        boolean hidesLegacyTables();
+    }
+
+    public HostFirewall(Programs programs) {
+        this.programs = programs;
+    }
 
     /**
      * Returns the rules of the packet filter.
      *
      * @throws IOException if the rules cannot be read; the message says why
      */
-    public static Ruleset rules() throws IOException {
-        return listing().rules();
+    public Ruleset rules() throws IOException {
+        return programs.listing().rules();
     }
 
     /** Replaces all exceptions of an owner. One that cannot be added or removed shows in the rules afterwards. */
-    public static void replace(String owner, Forwarded wanted) throws IOException {
-        FirewallListing before = listing();
+    public void replace(String owner, Forwarded wanted) throws IOException {
+        FirewallListing before = programs.listing();
         List<List<String>> removals = before.ownedBy(owner);
-        removals.forEach(HostFirewall::run);
-        new Placement(removals.isEmpty() ? before.rules() : rules(), owner, wanted).additions()
-                .forEach(HostFirewall::run);
+        String _ = run(removals);
+        String _ = run(new Placement(removals.isEmpty() ? before.rules() : rules(), owner, wanted).additions());
     }
 
-    /** Removes all exceptions of an owner. */
-    public static void remove(String owner) throws IOException {
-        listing().ownedBy(owner).forEach(HostFirewall::run);
-    }
-
-    private static void run(List<String> command) {
-        String fault = HostProgram.run(command, "");
-        if (!fault.isEmpty()) {
-            LOG.log(System.Logger.Level.DEBUG, "{0}: {1}", String.join(" ", command), fault);
+    /** Removes all exceptions of an owner, or throws an exception. */
+    public void remove(String owner) throws IOException {
+        String fault = run(programs.listing().ownedBy(owner));
+        // A command also fails if its rule has just gone with a reload of the firewall.
+        if (!fault.isEmpty() && !programs.listing().ownedBy(owner).isEmpty()) {
+            throw new IOException(fault);
         }
     }
 
-    private static FirewallListing listing() throws IOException {
-        if (!ProgramOutput.isInstalled(NFT) && !ProgramOutput.isInstalled(IPTABLES) && hasFilter()) {
-            // A container may share the network of a host that has these programs.
-            throw new IOException("neither nft nor iptables is installed");
+    /** Runs all commands, and returns the last error message; empty if there was none. */
+    private String run(List<List<String>> commands) {
+        String last = "";
+        for (List<String> command : commands) {
+            String fault = programs.run(command);
+            if (!fault.isEmpty()) {
+                LOG.log(System.Logger.Level.DEBUG, "{0}: {1}", String.join(" ", command), fault);
+                last = fault;
+            }
         }
-        return new FirewallListing(ProgramOutput.of(NFT, "-j", "list", "ruleset"), tables(IPTABLES),
-                tables("ip6tables-save"));
+        return last;
+    }
+
+    /** See {@link Programs#hidesLegacyTables}. */
+    public boolean hidesLegacyTables() {
+        return programs.hidesLegacyTables();
     }
 
     /** The text of a file with rules for the boot. Null if there is none, empty if it cannot be read whole. */
@@ -64,39 +81,6 @@ public final class HostFirewall {
             return Files.isRegularFile(file) && Files.size(file) <= BOOT_FILE_BYTES_MAX
                     ? Files.readString(file, StandardCharsets.ISO_8859_1)
                     : Files.exists(file) ? "" : null;
-        } catch (IOException _) {
-            return "";
-        }
-    }
-
-    /** Whether iptables is the legacy program, whose list of tables only root may read. */
-    public static boolean hidesLegacyTables() {
-        Path names = Path.of("/proc/net/ip_tables_names");
-        try {
-            return Files.exists(names) && !Files.isReadable(names)
-                    && ProgramOutput.of("iptables", "--version").contains("legacy");
-        } catch (IOException _) {
-            return false;
-        }
-    }
-
-    /** Whether the kernel has loaded a packet filter. False for one that is built in, because it may be unused. */
-    private static boolean hasFilter() {
-        try {
-            return Files.readAllLines(Path.of("/proc/modules")).stream()
-                    .anyMatch(line -> line.startsWith("nf_tables ") || line.startsWith("ip_tables "));
-        } catch (IOException _) {
-            return false;
-        }
-    }
-
-    /**
-     * Returns the output of iptables-save or ip6tables-save. Empty if the kernel lacks the family or a module that the
-     * program needs.
-     */
-    private static String tables(String program) {
-        try {
-            return ProgramOutput.of(program);
         } catch (IOException _) {
             return "";
         }

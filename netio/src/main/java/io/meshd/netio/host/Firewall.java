@@ -1,30 +1,29 @@
 package io.meshd.netio.host;
 
-import io.meshd.netio.netlink.NftSets;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
  * Owns what meshd puts into the host's packet filter. Other code states the tables that it wants, and this class loads
- * them when they have changed or another program has removed them. Thread-safe.
+ * them when they have changed or another program has removed them. One thread at a time.
  */
 public final class Firewall {
+    /** Callers state their tables each second, and nft need not fail as often. */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(9);
     /** The kernel allows quotation marks in names, nft does not. */
     private static final Pattern PLAIN_NAME = Pattern.compile("[A-Za-z0-9_.@-]+");
 
-    private final Function<String, String> nft;
-    private final Predicate<Table> isLoaded;
+    private final Nftables nftables;
     /** The last failure of each table, by its family and name. */
     private final Map<String, Failure> failures = new HashMap<>();
 
@@ -47,20 +46,8 @@ public final class Firewall {
         }
     }
 
-    /** Creates the owner of this host's tables. */
-    public Firewall() {
-        this(Firewall::load, Firewall::isInKernel);
-    }
-
-    /**
-     * Creates one for tests.
-     *
-     * @param nft      loads rules and returns the problem; empty if there is none
-     * @param isLoaded whether the kernel has a table
-     */
-    public Firewall(Function<String, String> nft, Predicate<Table> isLoaded) {
-        this.nft = nft;
-        this.isLoaded = isLoaded;
+    public Firewall(Nftables nftables) {
+        this.nftables = nftables;
     }
 
     /** Whether rules can name this interface. */
@@ -89,17 +76,16 @@ public final class Firewall {
      *
      * @return the problem; empty if there is none
      */
-    public synchronized String keep(Table table) {
+    public String keep(long nowNanos, Table table) {
         Failure last = failures.get(table.path());
-        long now = System.nanoTime();
-        if (last != null && last.table.equals(table) && now - last.atNanos < RETRY_NANOS) {
+        if (last != null && last.table.equals(table) && nowNanos - last.atNanos < RETRY_NANOS) {
             return last.problem;
         }
-        String problem = isLoaded.test(table) ? "" : replace(table);
+        String problem = isLoaded(table) ? "" : replace(table);
         if (problem.isEmpty()) {
             failures.remove(table.path());
         } else {
-            failures.put(table.path(), new Failure(table, now, problem));
+            failures.put(table.path(), new Failure(table, nowNanos, problem));
         }
         return problem;
     }
@@ -114,26 +100,28 @@ public final class Firewall {
     }
 
     private String replace(Table table, String type) {
-        return nft.apply(removal(table.path()) + "table " + table.path() + " {\nset " + table.version() + " { " + type
-                + "; elements = { 0x0 }; }\n" + table.body + "}\n");
+        return nftables
+                .load(removal(table.path()) + "table " + table.path() + " {\nset " + table.version() + " { " + type
+                        + "; elements = { 0x0 }; }\n" + table.body + "}\n");
     }
 
-    /** Removes tables, given as "FAMILY NAME", if they are there. A host without nft has none. */
-    public synchronized void remove(String... tables) {
+    /**
+     * Removes tables, given as "FAMILY NAME". Cheap if the kernel has no table of that name.
+     *
+     * @return whether they are gone
+     */
+    public boolean remove(String... tables) {
+        Set<String> present = nftables.tables();
+        List<String> failed = new ArrayList<>();
         for (String table : tables) {
-            // One by one, because the kernel may lack a family.
             failures.remove(table);
-            String _ = nft.apply(removal(table));
+            String name = table.substring(table.indexOf(' ') + 1);
+            // One by one, because the kernel may lack a family.
+            if (present.contains(name) && !nftables.load(removal(table)).isEmpty()) {
+                failed.add(name);
+            }
         }
-    }
-
-    /** The names of the tables in the kernel; none if it does not tell them. */
-    public static Set<String> tables() {
-        try (NftSets sets = NftSets.open()) {
-            return sets.tables();
-        } catch (IOException _) {
-            return Set.of();
-        }
+        return failed.isEmpty() || Collections.disjoint(failed, nftables.tables());
     }
 
     /** A table that is not there cannot be deleted, so it is created first. */
@@ -141,14 +129,9 @@ public final class Firewall {
         return "table %1$s\ndelete table %1$s\n".formatted(table);
     }
 
-    /** Loads rules that watch over themselves, in one step. Returns the problem; empty if there is none. */
-    public static String load(String rules) {
-        return HostProgram.run(List.of("nft", "-f", "-"), rules);
-    }
-
-    private static boolean isInKernel(Table table) {
-        try (NftSets sets = NftSets.open()) {
-            return sets.hasElements(table.family, table.name, table.version());
+    private boolean isLoaded(Table table) {
+        try {
+            return nftables.hasElements(table.family, table.name, table.version());
         } catch (IOException _) {
             // nft then says what is wrong.
             return false;

@@ -176,8 +176,26 @@ public final class KernelForwarding {
         for (String device : next.devices6) {
             restore(forced(device), ON);
         }
-        if (next.v6 && settings.read(v6(ALL)) == 0) {
+        if (switchesV6(next)) {
             switchV6(ON);
+        }
+    }
+
+    /**
+     * Whether {@link #turnOn} changes the IPv6 setting for all interfaces. That takes several steps, between which the
+     * settings look as if another program had turned it on. If they are interrupted, {@link #finishSwitch} must follow.
+     */
+    public boolean switchesV6(Changed next) {
+        return next.v6 && settings.read(v6(ALL)) == 0;
+    }
+
+    /** Takes back what the kernel has turned on together with the IPv6 setting for all interfaces. */
+    public void finishSwitch(Changed next) throws IOException {
+        if (next.v6 && !next.wasDefaultOn && isOn(v6(ALL)) && isOn(v6(DEFAULT))) {
+            for (String device : settings.devices()) {
+                restore(v6(device), 0);
+            }
+            restore(v6(DEFAULT), 0);
         }
     }
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Creates and configures an interface of the kernel's WireGuard by generic netlink (linux/wireguard.h,
  * linux/genetlink.h). The interface remains after the process ends, until it is removed.
  */
-public final class KernelWireGuard implements AutoCloseable {
+public final class KernelWireGuard implements WireGuardDevice {
     private static final String KIND = "wireguard";
     /** NETLINK_GENERIC. */
     private static final int PROTOCOL = 16;
@@ -180,10 +180,12 @@ public final class KernelWireGuard implements AutoCloseable {
     }
 
     /** The name that it was created with. */
+    @Override
     public String name() {
         return name;
     }
 
+    @Override
     public int index() {
         return index;
     }
@@ -194,6 +196,7 @@ public final class KernelWireGuard implements AutoCloseable {
     }
 
     /** Sets the private key, the port, and the firewall mark of everything that the interface sends. */
+    @Override
     public void configure(TunnelPrivateKey key, int port, int mark) throws IOException {
         byte[] secret = key.copyOfSecret();
         try {
@@ -206,6 +209,7 @@ public final class KernelWireGuard implements AutoCloseable {
     }
 
     /** Adds or changes a peer. If the peer has a keepalive interval, the kernel also sends it a keepalive at once. */
+    @Override
     public void set(KernelPeer peer) throws IOException {
         change(peers -> {
             describe(peers, peer);
@@ -214,11 +218,13 @@ public final class KernelWireGuard implements AutoCloseable {
     }
 
     /** Sends a keepalive to a peer that the kernel already has. */
+    @Override
     public void sendKeepalive(KernelPeer peer) throws IOException {
         change(peers -> keepalive(peers, peer));
     }
 
     /** Removes a peer and its keys. */
+    @Override
     public void remove(TunnelKey peer) throws IOException {
         change(peers -> entry(peers, peer, request -> request.attributeU32(PEER_FLAGS, REMOVE)));
     }
@@ -291,6 +297,7 @@ public final class KernelWireGuard implements AutoCloseable {
     }
 
     /** The counters of each peer. */
+    @Override
     public List<KernelPeer.Traffic> traffic() throws IOException {
         return generic.dump("read " + name, family, request -> begin(request, GET_DEVICE), family,
                 KernelWireGuard::traffic).stream().flatMap(List::stream).toList();

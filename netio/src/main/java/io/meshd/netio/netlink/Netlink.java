@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Every change waits for the kernel's answer. If the kernel refuses, a {@link NetlinkException} says what was
  * attempted. Thread-safe; one request at a time.
  */
-public final class Netlink implements RoutingConfiguration, NetworkTables {
+public final class Netlink implements RoutingConfiguration {
     private static final int REPLY_MILLIS = 5_000;
     /** A dump is repeated if the table changes meanwhile. The result of the last attempt is used anyway. */
     private static final int DUMP_ATTEMPTS = 5;
@@ -74,7 +74,7 @@ public final class Netlink implements RoutingConfiguration, NetworkTables {
                 request -> NetlinkBodies.link(request, interfaceIndex, 0, 0).attribute(Rtnetlink.IFLA_IFALIAS, alias));
     }
 
-    /** The interface with this number; null if there is none. */
+    @Override
     public synchronized @Nullable Link link(int interfaceIndex) throws IOException {
         String attempted = "look up interface " + interfaceIndex;
         send(attempted, Rtnetlink.GET_LINK, 0, request -> {
@@ -85,13 +85,13 @@ public final class Netlink implements RoutingConfiguration, NetworkTables {
         return message.type() == Rtnetlink.NEW_LINK ? NetlinkParser.link(message) : null;
     }
 
-    /** Switches an interface on or off. */
+    @Override
     public void setUp(int interfaceIndex, boolean up) throws IOException {
         change("switch interface " + interfaceIndex + (up ? " on" : " off"), Rtnetlink.NEW_LINK, 0,
                 request -> NetlinkBodies.link(request, interfaceIndex, up ? 1 : 0, 1));
     }
 
-    /** Sets the MTU of an interface, in bytes. */
+    @Override
     public void setMtu(int interfaceIndex, int mtu) throws IOException {
         change("set the MTU of interface " + interfaceIndex + " to " + mtu, Rtnetlink.NEW_LINK, 0,
                 request -> NetlinkBodies.link(request, interfaceIndex, 0, 0).attributeU32(Rtnetlink.IFLA_MTU, mtu));
@@ -138,12 +138,7 @@ public final class Netlink implements RoutingConfiguration, NetworkTables {
                 NetlinkParser::address);
     }
 
-    /**
-     * Adds an address to an interface.
-     *
-     * @param length          length of the prefix on the link
-     * @param withPrefixRoute whether the kernel also adds the route for the prefix
-     */
+    @Override
     public void addAddress(int interfaceIndex, InetAddress address, int length, boolean withPrefixRoute)
             throws IOException {
         // No other host has an address that is derived from this host's key. Without duplicate address detection it is
@@ -156,7 +151,7 @@ public final class Netlink implements RoutingConfiguration, NetworkTables {
                         .attributeU32(Rtnetlink.IFA_FLAGS, flags));
     }
 
-    /** Removes an address from an interface, if it has it. */
+    @Override
     public void deleteAddress(int interfaceIndex, InetAddress address, int length) throws IOException {
         remove("remove address " + address.getHostAddress() + "/" + length + " from interface " + interfaceIndex,
                 Rtnetlink.DELETE_ADDRESS,

@@ -28,6 +28,7 @@ public interface NetworkTables extends AutoCloseable {
 
     List<LocalAddress> addresses() throws IOException;
 
+    /** The routes that pass a filter, except cached ones; none for a table or an interface that does not exist. */
     List<Route> routes(RouteFilter filter) throws IOException;
 
     List<RoutingRule> rules() throws IOException;

@@ -127,7 +127,7 @@ final class BootScript {
                 host.setPersistent(device, true);
                 host.closeTun(device);
             }
-            case "link set" -> host.setUp(index(host, words.next()), true);
+            case "link set" -> host.switchLink(index(host, words.next()), true);
             case "address replace" -> {
                 Prefix address = Prefix.parse(words.next()).orThrow();
                 String _ = words.next();

@@ -65,7 +65,7 @@ final class DefaultRoutesTest {
         older.end();
         int mesh = host.openTun("mesh1");
         host.addAddress(mesh, InetAddress.ofLiteral("10.99.1.2"), 16);
-        host.setUp(mesh, true);
+        host.switchLink(mesh, true);
 
         watch.host = host;
         assertThat(new DefaultRoutes(host).install(false, mesh)).isTrue();

@@ -95,7 +95,7 @@ final class ExitSimulation implements RoutingModel.Observer {
                 host.addAddress(index, address, isV6(address) ? 64 : 16);
                 check();
             }
-            host.setUp(index, true);
+            host.switchLink(index, true);
             install();
         }
 
@@ -373,7 +373,7 @@ final class ExitSimulation implements RoutingModel.Observer {
             host.unplug(daemon.index);
         } else if (kind == 2) {
             events.add(daemon.device + " is switched off");
-            host.setUp(daemon.index, false);
+            host.switchLink(daemon.index, false);
         } else {
             events.add(daemon.device + " is renamed");
             host.rename(daemon.index, "other" + events.size());

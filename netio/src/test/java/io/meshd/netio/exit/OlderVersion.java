@@ -29,7 +29,7 @@ final class OlderVersion {
     void start() throws IOException {
         index = host.openTun("mesh0");
         addresses("10.99.1.1", "fd99::1").forEach(own -> host.addAddress(index, own, RoutingModel.isV6(own) ? 64 : 16));
-        host.setUp(index, true);
+        host.switchLink(index, true);
         for (InetAddress any : addresses("0.0.0.0", "::")) {
             host.addRoute(Route.via(index, any, 0, 1).inTable(DefaultRoutes.OLDER_TABLE));
             if (!isFirst) {

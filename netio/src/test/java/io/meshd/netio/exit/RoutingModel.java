@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * {@code ip_route_connect} and {@code ip6_dst_lookup_tail} for new connections. {@code RoutingModelIT} compares it with
  * the kernel.
  */
-final class RoutingModel implements RoutingConfiguration {
+public final class RoutingModel implements RoutingConfiguration {
     static final int LOOPBACK = 1;
     private static final int LOCAL_TABLE = 255;
     private static final int DEFAULT_TABLE = 253;
@@ -41,13 +41,19 @@ final class RoutingModel implements RoutingConfiguration {
     /** The metric that IPv6 gives to a route without one. */
     private static final int METRIC6 = 1024;
     private static final int ENODEV = 19;
+    private static final int ENOMEM = 12;
     private static final int EEXIST = 17;
     private static final int ENETDOWN = 100;
 
     /** Sees each request of a program to the kernel. */
-    interface Observer {
+    public interface Observer {
         /** May throw an exception, as if the program was killed. */
         void before();
+
+        /** Whether the kernel refuses a change, as for lack of memory. */
+        default boolean refuses() {
+            return false;
+        }
 
         /** The request has changed something. */
         void changed();
@@ -60,8 +66,8 @@ final class RoutingModel implements RoutingConfiguration {
      * @param mark        its firewall mark
      * @param isForwarded whether it came from another host
      */
-    record Packet(InetAddress destination, @Nullable InetAddress source, int mark, boolean isForwarded) {
-        static Packet to(InetAddress destination) {
+    public record Packet(InetAddress destination, @Nullable InetAddress source, int mark, boolean isForwarded) {
+        public static Packet to(InetAddress destination) {
             return new Packet(destination, null, 0, false);
         }
 
@@ -73,6 +79,8 @@ final class RoutingModel implements RoutingConfiguration {
     private final Map<Integer, Link> links = new TreeMap<>();
     private final Set<Integer> persistent = new HashSet<>();
     private final List<LocalAddress> addresses = new ArrayList<>();
+    /** The addresses for whose networks the kernel makes no route. */
+    private final Set<LocalAddress> withoutRoute = new HashSet<>();
     /** The best first. */
     private final List<Route> routes = new ArrayList<>();
     /** By whether they are IPv6. */
@@ -83,7 +91,7 @@ final class RoutingModel implements RoutingConfiguration {
     private int lastIndex;
     private final Observer observer;
 
-    RoutingModel(Observer observer) {
+    public RoutingModel(Observer observer) {
         this.observer = observer;
         for (boolean isV6 : List.of(false, true)) {
             insert(toTable(isV6, 0, LOCAL_TABLE));
@@ -102,19 +110,19 @@ final class RoutingModel implements RoutingConfiguration {
     }
 
     /** Sets whether packets are looked up as if all programs that have a TUN device open were killed. */
-    void setWithoutDaemons(boolean without) {
+    public void setWithoutDaemons(boolean without) {
         isWithoutDaemons = without;
     }
 
     /** Adds an interface that is on; returns its number. */
-    int plug(String name, String kind) {
+    public int plug(String name, String kind) {
         lastIndex++;
         links.put(lastIndex, new Link(lastIndex, name, IFF_UP | IFF_LOWER_UP, 1500, kind, 1));
         return lastIndex;
     }
 
     /** Opens a TUN device as a program does; returns its number. */
-    int openTun(String name) {
+    public int openTun(String name) {
         Link present = link(name);
         if (present == null) {
             lastIndex++;
@@ -126,16 +134,16 @@ final class RoutingModel implements RoutingConfiguration {
     }
 
     /** Sets whether a TUN device remains after {@link #closeTun}. */
-    void setPersistent(int index, boolean isPersistent) {
+    public void setPersistent(int index, boolean isPersistent) {
         boolean _ = isPersistent ? persistent.add(index) : persistent.remove(index);
     }
 
-    boolean has(int index) {
+    public boolean has(int index) {
         return links.containsKey(index);
     }
 
     /** The program that had the device open has ended. */
-    void closeTun(int index) {
+    public void closeTun(int index) {
         if (links.containsKey(index)) {
             if (persistent.contains(index)) {
                 setFlag(index, IFF_LOWER_UP, false);
@@ -145,7 +153,7 @@ final class RoutingModel implements RoutingConfiguration {
         }
     }
 
-    void rename(int index, String name) {
+    public void rename(int index, String name) {
         Link old = at(index);
         links.put(index, new Link(index, name, old.flags(), old.mtu(), old.kind(), old.type()));
     }
@@ -161,7 +169,7 @@ final class RoutingModel implements RoutingConfiguration {
     }
 
     /** Switches an interface on or off. Off, it loses its routes and its IPv6 addresses. */
-    void setUp(int index, boolean up) {
+    public void switchLink(int index, boolean up) {
         if (at(index).isUp() == up) {
             return;
         }
@@ -175,14 +183,14 @@ final class RoutingModel implements RoutingConfiguration {
     }
 
     /** Removes an interface with its addresses and routes. */
-    void unplug(int index) {
+    public void unplug(int index) {
         links.remove(index);
         persistent.remove(index);
         addresses.removeIf(local -> local.interfaceIndex() == index);
         routes.removeIf(route -> route.interfaceIndex() == index);
     }
 
-    void addAddress(int index, InetAddress address, int length) {
+    public void addAddress(int index, InetAddress address, int length) {
         LocalAddress local = new LocalAddress(address, length, index, 0);
         if (!addresses.contains(local)) {
             addresses.add(local);
@@ -193,7 +201,7 @@ final class RoutingModel implements RoutingConfiguration {
     /** Adds the route to the network of an address. */
     private void connect(LocalAddress local) {
         Route route = network(local);
-        if (at(local.interfaceIndex()).isUp() && !routes.contains(route)) {
+        if (at(local.interfaceIndex()).isUp() && !routes.contains(route) && !withoutRoute.contains(local)) {
             insert(route);
         }
     }
@@ -204,8 +212,9 @@ final class RoutingModel implements RoutingConfiguration {
                 address.isV6() ? 256 : 0, Route.MAIN_TABLE, RouteType.UNICAST, Route.KERNEL_PROTOCOL, null);
     }
 
-    void removeAddress(LocalAddress local) {
+    public void removeAddress(LocalAddress local) {
         addresses.remove(local);
+        withoutRoute.remove(local);
         if (addresses.stream().noneMatch(other -> network(other).equals(network(local)))) {
             routes.remove(network(local));
         }
@@ -224,7 +233,7 @@ final class RoutingModel implements RoutingConfiguration {
     }
 
     /** Sets a route as the host's own programs do. */
-    void restoreRoute(Route route) {
+    public void restoreRoute(Route route) {
         routes.removeIf(isInPlaceOf(stored(route)));
         insert(stored(route));
     }
@@ -252,6 +261,84 @@ final class RoutingModel implements RoutingConfiguration {
     }
 
     @Override
+    public @Nullable Link link(int interfaceIndex) {
+        observer.before();
+        return has(interfaceIndex) ? shown(at(interfaceIndex)) : null;
+    }
+
+    private void beginChange() throws NetlinkException {
+        observer.before();
+        if (observer.refuses()) {
+            throw new NetlinkException("change the network", ENOMEM, "");
+        }
+    }
+
+    /** Begins a request about an interface. */
+    private void request(String attempted, int interfaceIndex) throws NetlinkException {
+        beginChange();
+        if (!has(interfaceIndex)) {
+            throw new NetlinkException(attempted + " of interface " + interfaceIndex, ENODEV, "");
+        }
+    }
+
+    @Override
+    public void setUp(int interfaceIndex, boolean up) throws NetlinkException {
+        request("set the state", interfaceIndex);
+        switchLink(interfaceIndex, up);
+        observer.changed();
+    }
+
+    @Override
+    public void setMtu(int interfaceIndex, int mtu) throws NetlinkException {
+        request("set the MTU", interfaceIndex);
+        Link old = at(interfaceIndex);
+        links.put(interfaceIndex, new Link(interfaceIndex, old.name(), old.flags(), mtu, old.kind(), old.type()));
+    }
+
+    @Override
+    public void addAddress(int interfaceIndex, InetAddress address, int length, boolean withPrefixRoute)
+            throws NetlinkException {
+        request("add an address", interfaceIndex);
+        LocalAddress local = new LocalAddress(address, length, interfaceIndex, 0);
+        if (withPrefixRoute) {
+            addAddress(interfaceIndex, address, length);
+        } else if (!addresses.contains(local)) {
+            addresses.add(local);
+            withoutRoute.add(local);
+        }
+        observer.changed();
+    }
+
+    /** With its last IPv4 address, an interface loses its IPv4 routes. */
+    @Override
+    public void deleteAddress(int interfaceIndex, InetAddress address, int length) throws NetlinkException {
+        beginChange();
+        removeAddress(new LocalAddress(address, length, interfaceIndex, 0));
+        if (!isV6(address) && addresses.stream()
+                .noneMatch(local -> local.interfaceIndex() == interfaceIndex && !isV6(local.address()))) {
+            routes.removeIf(route -> route.interfaceIndex() == interfaceIndex && !isV6(route.destination()));
+        }
+        observer.changed();
+    }
+
+    @Override
+    public @Nullable Route routeTo(InetAddress destination) {
+        observer.before();
+        Route route = lookUp(Packet.to(destination));
+        return route == null || route.type() != RouteType.UNICAST ? null : route;
+    }
+
+    @Override
+    public Monitor monitor() {
+        throw new UnsupportedOperationException("the model sends no notifications");
+    }
+
+    @Override
+    public void close() {
+        // The model outlives each program.
+    }
+
+    @Override
     public void deleteLink(int interfaceIndex) throws NetlinkException {
         observer.before();
         if (!links.containsKey(interfaceIndex)) {
@@ -275,7 +362,7 @@ final class RoutingModel implements RoutingConfiguration {
 
     @Override
     public void addRoute(Route route) throws NetlinkException {
-        observer.before();
+        beginChange();
         check(route);
         if (routes.stream().anyMatch(isInPlaceOf(stored(route)))) {
             throw new NetlinkException("add route " + route, EEXIST, "");
@@ -286,7 +373,7 @@ final class RoutingModel implements RoutingConfiguration {
 
     @Override
     public void replaceRoute(Route route) throws NetlinkException {
-        observer.before();
+        beginChange();
         check(route);
         routes.removeIf(isInPlaceOf(stored(route)));
         insert(stored(route));
@@ -321,8 +408,8 @@ final class RoutingModel implements RoutingConfiguration {
     }
 
     @Override
-    public void deleteRoute(Route route) {
-        observer.before();
+    public void deleteRoute(Route route) throws NetlinkException {
+        beginChange();
         if (routes.remove(route)) {
             observer.changed();
         }
@@ -336,7 +423,7 @@ final class RoutingModel implements RoutingConfiguration {
 
     @Override
     public void addRule(RoutingRule rule) throws NetlinkException {
-        observer.before();
+        beginChange();
         if (ofFamily(rule.isV6()).stream().anyMatch(other -> withoutTarget(other).equals(withoutTarget(rule)))) {
             throw new NetlinkException("add rule " + rule, EEXIST, "");
         }
@@ -371,7 +458,7 @@ final class RoutingModel implements RoutingConfiguration {
 
     /** The route of a packet, which may also reject it; null if there is none. */
     @Nullable
-    Route lookUp(Packet packet) {
+    public Route lookUp(Packet packet) {
         IpAddress destination = IpAddress.of(packet.destination());
         List<RoutingRule> family = ofFamily(destination.isV6());
         int next = 0;
@@ -406,7 +493,9 @@ final class RoutingModel implements RoutingConfiguration {
     }
 
     private static boolean matches(RoutingRule rule, Packet packet) {
-        boolean fits = !(rule.isLocal() && packet.isForwarded()) && ((rule.mark() ^ packet.mark()) & rule.mask()) == 0
+        // No packet of these tests comes from a port that a rule names.
+        boolean fits = rule.port() == 0 && !(rule.isLocal() && packet.isForwarded())
+                && ((rule.mark() ^ packet.mark()) & rule.mask()) == 0
                 && isFrom(rule, packet.source());
         return fits != rule.inverted();
     }
@@ -445,7 +534,7 @@ final class RoutingModel implements RoutingConfiguration {
      * All routes that packets of a program without an address of its own may take: that of the first packet, and those
      * of its connections, for which the kernel looks again after each change of a route.
      */
-    List<Route> ways(Packet packet) {
+    public List<Route> ways(Packet packet) {
         return Stream.concat(Stream.ofNullable(lookUp(packet)), connections(packet).stream()
                 .map(source -> lookUp(packet.from(source))).filter(Objects::nonNull))
                 .filter(route -> route.type() == RouteType.UNICAST).toList();

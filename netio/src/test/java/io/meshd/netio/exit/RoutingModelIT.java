@@ -97,7 +97,7 @@ class RoutingModelIT {
         int tun = host.openTun("tun0");
         host.setPersistent(tun, true);
         host.closeTun(tun);
-        host.setUp(tun, true);
+        host.switchLink(tun, true);
         List<InetAddress> own = isV6
                 ? ExitSimulation.addresses("2001:db8::5", "fd09::1")
                 : ExitSimulation.addresses("192.0.2.5", "10.9.0.1");

@@ -108,12 +108,13 @@ class PlacementIT {
                     result.isEqualTo(Result.DROPPED);
                 }
             });
-            assertThat(new Placement(router.call(HostFirewall::rules), OWNER, wanted).isInPlace()).as(title + opened)
+            assertThat(new Placement(router.call(HostFirewall.OF_THIS_HOST::rules), OWNER, wanted).isInPlace())
+                    .as(title + opened)
                     .isTrue();
             claim();
             assertThat(router.shell(LIST)).as(title).isEqualTo(opened);
             router.call(() -> {
-                HostFirewall.remove(OWNER);
+                HostFirewall.OF_THIS_HOST.remove(OWNER);
                 return OWNER;
             });
             assertThat(router.shell(LIST)).as(title).isEqualTo(untouched);
@@ -123,7 +124,7 @@ class PlacementIT {
 
         private void claim() throws Exception {
             router.call(() -> {
-                HostFirewall.replace(OWNER, wanted);
+                HostFirewall.OF_THIS_HOST.replace(OWNER, wanted);
                 return OWNER;
             });
         }
@@ -140,7 +141,7 @@ class PlacementIT {
                 Map<Probe, Result> results = router.scan(quiet);
                 List<Probe> failed = results.keySet().stream()
                         .filter(probe -> isWanted(probe) && results.get(probe) != Result.ANSWERED).toList();
-                Obstacles obstacles = new Obstacles(router.call(HostFirewall::rules), wanted);
+                Obstacles obstacles = new Obstacles(router.call(HostFirewall.OF_THIS_HOST::rules), wanted);
                 String state = told + "fail: " + failed + "\n" + router.shell(LIST);
                 if (failed.isEmpty()) {
                     assertThat(firewall.hasUnreadableRule() || obstacles.closing(wanted.passages()).isEmpty())

@@ -3,8 +3,8 @@ package io.meshd.operator.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.meshd.config.files.Home;
+import io.meshd.control.history.HistoryFile;
 import io.meshd.identity.NodeName;
-import io.meshd.operator.history.HistoryFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;

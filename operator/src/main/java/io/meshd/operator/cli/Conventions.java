@@ -1,8 +1,8 @@
 package io.meshd.operator.cli;
 
 import io.meshd.config.files.Home;
+import io.meshd.control.history.HistoryFile;
 import io.meshd.operator.cli.common.ExitStatus;
-import io.meshd.operator.history.HistoryFile;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

@@ -2,9 +2,9 @@ package io.meshd.operator.cli;
 
 import io.meshd.config.KeySpec;
 import io.meshd.config.KeySpecs;
+import io.meshd.control.Version;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.GlobalOptions;
-import io.meshd.operator.cli.common.Version;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

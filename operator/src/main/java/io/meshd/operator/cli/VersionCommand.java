@@ -1,11 +1,11 @@
 package io.meshd.operator.cli;
 
+import io.meshd.control.Version;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
-import io.meshd.operator.cli.common.Version;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

@@ -1,10 +1,10 @@
 package io.meshd.operator.doctor;
 
 import io.meshd.config.files.OperatingSystem;
+import io.meshd.control.plan.AppCommands;
 import io.meshd.control.services.AppReport;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.NameServerCheck;
-import io.meshd.operator.plan.AppCommands;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import io.meshd.control.StatusReport;
 import io.meshd.netio.NativeAccess;
 import io.meshd.netio.netlink.KernelWireGuard;
 import io.meshd.netio.netlink.Link;
+import io.meshd.netio.system.SysctlCommands;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -243,7 +244,7 @@ final class DeviceChecks {
             findings.warn(Topic.SOCKET_BUFFERS, Phrases.list(small.stream()
                     .map(path -> path.replace('/', '.') + " allows " + host.number(path) + " bytes").toList())
                     + ", so larger bursts are lost",
-                    KernelSettings.lasting(small, BUFFER_BYTES) + KernelSettings.where(host)
+                    SysctlCommands.lasting(small, BUFFER_BYTES) + KernelSettings.where(host)
                             + ", and restart the daemon");
         }
         findings.passUnlessFound(Topic.SOCKET_BUFFERS, "8 MiB are allowed");

@@ -1,6 +1,8 @@
 package io.meshd.operator.doctor;
 
 import io.meshd.control.StatusReport;
+import io.meshd.control.plan.DeviceProfile;
+import io.meshd.control.plan.ForwardedTraffic;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
@@ -17,8 +19,6 @@ import io.meshd.netio.firewall.Ruleset.Stop;
 import io.meshd.netio.netlink.KernelWireGuard;
 import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Route;
-import io.meshd.operator.plan.DeviceProfile;
-import io.meshd.operator.plan.ForwardedTraffic;
 import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -323,7 +323,7 @@ public class HostView {
         if (!isRoot() && !hasNetAdmin()) {
             throw new IOException("the rules of the firewall");
         }
-        return HostFirewall.rules();
+        return HostFirewall.OF_THIS_HOST.rules();
     }
 
     /**

@@ -9,6 +9,7 @@ import io.meshd.identity.TrustedPeer;
 import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteType;
+import io.meshd.netio.system.SysctlCommands;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -253,7 +254,7 @@ final class NetworkChecks {
         if (room > 0 && used * 10 >= room * 9) {
             findings.warn(Topic.CONNECTION_TABLE,
                     used + " of " + room + " entries are used: when the table is full, new connections are dropped",
-                    KernelSettings.lasting(List.of(TABLE_MAX), room * 2)
+                    SysctlCommands.lasting(List.of(TABLE_MAX), room * 2)
                             + " && echo nf_conntrack | tee -a /etc/modules-load.d/meshd.conf"
                             + KernelSettings.where(host));
         } else {

@@ -10,6 +10,7 @@ import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteType;
 import io.meshd.netio.netlink.RoutingRule;
+import io.meshd.netio.system.SysctlCommands;
 import io.meshd.trust.GrantLimits;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -106,7 +107,7 @@ final class RoutingChecks {
     }
 
     private static String loosen(Link uplink) {
-        return KernelSettings.lasting(List.of("net/ipv4/conf/" + uplink.name() + "/rp_filter"), LOOSE);
+        return SysctlCommands.lasting(List.of("net/ipv4/conf/" + uplink.name() + "/rp_filter"), LOOSE);
     }
 
     /** The larger of the two settings applies (ip-sysctl). */

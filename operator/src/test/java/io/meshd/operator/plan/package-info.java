@@ -1,4 +1,4 @@
-/** Tests of {@code io.meshd.operator.plan}. */
+/** Tests of {@code io.meshd.control.plan} that need the schemas of the commands. */
 @NullMarked
 package io.meshd.operator.plan;
 

@@ -173,7 +173,7 @@ final class PageServerTest {
     @Test
     void onlyTheFilesOfThePageAreServed() throws IOException {
         assertThat(send("GET /uplot.js", "", "").body).contains("uPlot");
-        for (String path : List.of("/../version.properties", "/%2e%2e/version.properties", "/PageKeys.class",
+        for (String path : List.of("/../cli/Cli.class", "/%2e%2e/cli/Cli.class", "/PageKeys.class",
                 "//app.js")) {
             assertThat(send("GET " + path, "", "").status).as(path).isEqualTo(404);
         }

@@ -4,36 +4,35 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.NameService;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.host.Firewall;
-import io.meshd.netio.netlink.NftSets;
+import io.meshd.netio.host.Nftables;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leads the queries of WireGuard devices from port 53 to the mesh's DNS server. Other peers still reach the program that
+ * Redirects the queries of WireGuard devices from port 53 to the mesh's DNS server. Other peers still reach the program that
  * has port 53. The translation comes after {@code KernelPolicy}, and before that of Docker, which would take the queries
- * to a container. One thread at a time.
+ * to a container. A part of {@link MeshNames}.
  */
 public final class DevicePort {
-    static final String LOST = "devices of this host find no names, because ";
-    /** More than can be on their way between the two counters. */
+    static final String NO_NAMES = "devices of this host find no names, because ";
+    /** More queries than can be between the two counters at one moment. */
     private static final int DROPPED_MIN = 3;
 
     private final String device;
     private final String table;
+    private final Nftables nftables;
     private final Firewall firewall;
-    /** A daemon that was killed leaves its rules. */
-    private boolean mayBeLoaded = true;
     /** The counters when a query had last passed the host's firewall. */
     private long arrived;
     private long passed;
 
-    DevicePort(String device, Firewall firewall) {
+    DevicePort(String device, Nftables nftables, Firewall firewall) {
         this.device = device;
         this.table = table(device);
+        this.nftables = nftables;
         this.firewall = firewall;
     }
 
@@ -41,24 +40,15 @@ public final class DevicePort {
         return "meshd_devices_" + device.replaceAll("[^A-Za-z0-9]", "_");
     }
 
-    /**
-     * Must be called regularly. Returns the warning; null if there is none.
-     *
-     * @param hasPort whether the server has port 53 itself, and so needs no rules
-     */
+    /** Must be called regularly. Returns the warning; null if there is none. */
     @Nullable
-    String keep(NameService service, boolean hasPort) {
-        if (service.devices().isEmpty() || hasPort) {
-            end();
-            return null;
-        }
-        mayBeLoaded = true;
-        String problem = firewall.keep(rules(service));
+    String redirect(long nowNanos, NameService service) {
+        String problem = firewall.keep(nowNanos, rules(service));
         if (!problem.isEmpty()) {
-            return LOST + "their queries cannot be redirected (" + problem + "): install nftables";
+            return NO_NAMES + "their queries cannot be redirected (" + problem + "): install nftables";
         }
         return areDropped()
-                ? LOST + "its firewall drops their queries: let it accept UDP and TCP port " + DnsServer.OWN_PORT
+                ? NO_NAMES + "its firewall drops their queries: let it accept UDP and TCP port " + DnsServer.OWN_PORT
                         + " from the mesh, as with `ufw allow in on " + device + " to any port " + DnsServer.OWN_PORT
                         + "`"
                 : null;
@@ -85,8 +75,8 @@ public final class DevicePort {
     }
 
     private boolean areDropped() {
-        try (NftSets sets = NftSets.open()) {
-            Map<String, Long> counters = sets.counters(table);
+        try {
+            Map<String, Long> counters = nftables.counters(table);
             long arrivedNow = counters.getOrDefault("arrived", 0L);
             long passedNow = counters.getOrDefault("passed", 0L);
             if (passedNow != passed) {
@@ -99,16 +89,8 @@ public final class DevicePort {
         }
     }
 
-    /** Notes which tables the kernel has. */
-    void found(Set<String> tables) {
-        mayBeLoaded |= tables.contains(table);
-    }
-
-    /** Removes the rules. */
-    void end() {
-        if (mayBeLoaded) {
-            mayBeLoaded = false;
-            firewall.remove("inet " + table);
-        }
+    /** Removes the rules, whoever has loaded them, and returns whether they are gone. */
+    boolean remove() {
+        return firewall.remove("inet " + table);
     }
 }

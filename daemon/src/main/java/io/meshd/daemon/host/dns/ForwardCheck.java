@@ -1,73 +1,83 @@
 package io.meshd.daemon.host.dns;
 
-import io.meshd.daemon.core.EventLog;
+import io.meshd.daemon.core.HostMachine;
 import io.meshd.identity.IpAddress;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.MeshZone;
 import io.meshd.netio.dns.NameServerCheck;
+import io.meshd.protocol.Warning;
 import io.meshd.protocol.status.WarningCode;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Warns of forwarded domains whose queries this host's resolver sends elsewhere. A hosts file cannot forward a domain,
- * so the operator must tell the resolver. Thread-safe; callers never wait for a name server.
+ * so the operator must configure the resolver. A step waits for name servers, which can take seconds.
  */
-final class ForwardCheck {
-    private static final long AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
-    /** So many domains fit a warning. */
+final class ForwardCheck implements HostMachine {
+    /** So many domains fit into a warning. */
     static final int NAMED_MAX = 8;
 
-    private final EventLog log;
-    private Map<String, List<InetSocketAddress>> checked = Map.of();
-    private long checkedNanos;
-    /** Number of the newest check. Results of others are out of date. */
-    private int round;
-    private @Nullable String warning;
+    private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    ForwardCheck(EventLog log) {
-        this.log = log;
-    }
+    private final BiPredicate<String, List<InetSocketAddress>> isForwarded;
+    private @Nullable Wanted wanted;
+    private @Nullable String problem;
 
-    /** Checks the domains of a zone, unless that was done a short time ago; null for none. Must be called regularly. */
-    synchronized void look(@Nullable MeshZone zone) {
-        if (zone == null || zone.forwarded().servers().isEmpty() || zone.self().addresses().isEmpty()) {
-            forget();
-            report(++round, null);
-            return;
-        }
-        Map<String, List<InetSocketAddress>> domains = zone.forwarded().servers();
-        if (domains.equals(checked) && System.nanoTime() - checkedNanos < AGAIN_NANOS) {
-            return;
-        }
-        checked = domains;
-        checkedNanos = System.nanoTime();
-        int mine = ++round;
-        IpAddress daemon = DnsServer.loopback(zone.self().addresses().getFirst());
-        Thread.ofVirtual().name("forward-check").start(() -> {
-            List<String> lost = domains.entrySet().stream()
-                    .filter(one -> !NameServerCheck.isForwarded(one.getKey(), one.getValue())).map(Map.Entry::getKey)
-                    .limit(NAMED_MAX).toList();
-            report(mine, lost.isEmpty()
+    /**
+     * What the resolver should do.
+     *
+     * @param domains with their name servers
+     * @param daemon  the loopback address at which the daemon answers for them
+     */
+    record Wanted(Map<String, List<InetSocketAddress>> domains, IpAddress daemon) {
+        /** Null if there is nothing to check. */
+        static @Nullable Wanted of(@Nullable MeshZone zone) {
+            return zone == null || zone.forwarded().servers().isEmpty() || zone.self().addresses().isEmpty()
                     ? null
-                    : "programs of this host may not find names in " + String.join(", ", lost)
-                            + ", because /etc/hosts cannot forward a domain: use systemd-resolved, or a dnsmasq or "
-                            + "Pi-hole on this host with the line server=/" + String.join("/", lost) + "/" + daemon);
-        });
-    }
-
-    /** Makes the next {@link #look} check again. */
-    synchronized void forget() {
-        checked = Map.of();
-    }
-
-    private synchronized void report(int of, @Nullable String text) {
-        if (of == round) {
-            log.replace(WarningCode.DNS, warning, text);
-            warning = text;
+                    : new Wanted(zone.forwarded().servers(), DnsServer.loopback(zone.self().addresses().getFirst()));
         }
+    }
+
+    /** {@code isForwarded} tests a domain, as {@link NameServerCheck#isForwarded} does. */
+    ForwardCheck(BiPredicate<String, List<InetSocketAddress>> isForwarded) {
+        this.isForwarded = isForwarded;
+    }
+
+    void want(@Nullable Wanted next) {
+        wanted = next;
+    }
+
+    @Override
+    public Result step(long nowNanos) {
+        problem = wanted == null ? null : problem(wanted);
+        return Result.DONE;
+    }
+
+    private @Nullable String problem(Wanted checked) {
+        List<String> missing = checked.domains.entrySet().stream()
+                .filter(domain -> !isForwarded.test(domain.getKey(), domain.getValue())).map(Map.Entry::getKey)
+                .limit(NAMED_MAX).toList();
+        return missing.isEmpty()
+                ? null
+                : "programs of this host may not find names in " + String.join(", ", missing)
+                        + ", because /etc/hosts cannot forward a domain: use systemd-resolved, or a dnsmasq or "
+                        + "Pi-hole on this host with the line server=/" + String.join("/", missing) + "/"
+                        + checked.daemon;
+    }
+
+    @Override
+    public long nextDeadlineNanos(long nowNanos) {
+        return wanted == null ? Deadlines.NEVER : nowNanos + INTERVAL_NANOS;
+    }
+
+    @Override
+    public List<Warning> warnings() {
+        return problem == null ? List.of() : List.of(Warning.of(WarningCode.DNS, problem));
     }
 }

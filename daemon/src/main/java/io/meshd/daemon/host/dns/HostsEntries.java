@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps the names of the mesh in this host's hosts file. Only root can write it. A daemon that is not root writes the
  * lines below {@code /run/meshd}, where the package's unit {@code meshd-names} sees them and copies them.
  */
-final class HostsEntries {
+public final class HostsEntries {
     /** The unit starts Java, which takes long on a small host. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(50);
 
@@ -31,21 +31,22 @@ final class HostsEntries {
     /** What was requested last, unless the file has had it since. */
     private @Nullable List<String> requested;
     private long requestedNanos;
+    private long repeatedNanos;
 
     /**
      * Creates the keeper of a file.
      *
-     * @param requests directory in which the unit looks; null if there is no unit for this daemon
+     * @param requests directory that the unit watches; null if there is no unit for this daemon
      * @param isShared whether the file belongs to another network namespace, and must stay as it is
      */
-    HostsEntries(HostsFile file, @Nullable Path requests, boolean isShared) {
+    public HostsEntries(HostsFile file, @Nullable Path requests, boolean isShared) {
         this.file = file;
         this.requests = requests;
         this.isShared = isShared;
     }
 
     /** Creates the keeper for the daemon with this home. */
-    static HostsEntries of(Home home) {
+    public static HostsEntries of(Home home) {
         boolean isRoot = isRoot();
         return new HostsEntries(new HostsFile(HostsFile.OF_THIS_HOST),
                 isRoot || home.directory() != null ? null : home.first().run().resolve(HostsFile.REQUESTS),
@@ -96,7 +97,7 @@ final class HostsEntries {
     }
 
     /** Sets the lines for an interface. Returns the problem in one line; empty if there is none. */
-    String want(String name, List<String> entries) {
+    String want(long nowNanos, String name, List<String> entries) {
         device = name;
         if (isShared) {
             return "";
@@ -110,16 +111,19 @@ final class HostsEntries {
                 file.write(name, entries);
                 return "";
             }
-            long now = System.nanoTime();
             if (!entries.equals(requested)) {
                 requested = entries;
-                requestedNanos = now;
+                requestedNanos = nowNanos;
             }
-            // Also again, because systemd forgets a change that comes while the unit runs.
-            request(requests.resolve(name), entries);
-            return now - requestedNanos < PATIENCE_NANOS
-                    ? ""
-                    : "the unit " + StatusReport.NAMES_UNIT + " does not write them to " + HostsFile.OF_THIS_HOST;
+            boolean isLate = nowNanos - requestedNanos >= PATIENCE_NANOS;
+            // The request is repeated, because systemd forgets a change that comes while the unit runs.
+            if (!isLate || nowNanos - repeatedNanos >= PATIENCE_NANOS) {
+                repeatedNanos = nowNanos;
+                request(requests.resolve(name), entries);
+            }
+            return isLate
+                    ? "the unit " + StatusReport.NAMES_UNIT + " does not write them to " + HostsFile.OF_THIS_HOST
+                    : "";
         } catch (IOException e) {
             return FileException.line(e);
         }

@@ -89,7 +89,7 @@ public final class MeshZones {
         return aliases;
     }
 
-    /** Whether a name would take visitors from a peer outside the mesh that this host's operator has named. */
+    /** Whether a name would hide that of a peer which this host's operator trusts, and which is no member. */
     private static boolean isLocal(Snapshot snapshot, String name) {
         return snapshot.policy().exempt().stream().map(snapshot.trust()::peer)
                 .anyMatch(peer -> peer != null

@@ -6,20 +6,19 @@ import io.meshd.netio.host.Firewall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 
 /**
- * Lets the mesh's DNS server answer at port 53 without having it. Otherwise another name server could not start, such
+ * Lets the mesh's DNS server answer at port 53 without binding it. Otherwise another name server could not start, such
  * as one in a container, because those want port 53 of all addresses.
  *
  * <p>nftables rules change the port of a query that arrives at the loopback device, and change that of the answer back.
- * They see no packet of another device, need no connection tracking, and filters hardly ever concern this device. One
- * thread at a time.
+ * They see no packet of another device, need no connection tracking, and filters hardly ever concern this device. A
+ * part of {@link MeshNames}.
  */
 public final class NamePort {
     private final String table;
     private final Firewall firewall;
-    private boolean isLoaded;
+    private boolean wasLoaded;
 
     NamePort(String device, Firewall firewall) {
         this.table = table(device);
@@ -31,7 +30,7 @@ public final class NamePort {
     }
 
     /** Redirects queries to these addresses of this host. Returns whether that works. */
-    boolean redirect(List<IpAddress> addresses) {
+    boolean redirect(long nowNanos, List<IpAddress> addresses) {
         List<String> rules = new ArrayList<>();
         for (IpAddress address : addresses) {
             for (String protocol : List.of("udp", "tcp")) {
@@ -41,27 +40,19 @@ public final class NamePort {
                 rules.add(String.format(Locale.ROOT, rule, "s", DnsServer.REDIRECTED_PORT, DnsServer.PORT));
             }
         }
-        boolean wasLoaded = isLoaded;
-        isLoaded = firewall.keep(new Firewall.Table("netdev", table,
+        boolean isLoaded = firewall.keep(nowNanos, new Firewall.Table("netdev", table,
                 Firewall.chain("loopback", "filter hook ingress device \"lo\" priority 0", rules))).isEmpty();
         if (isLoaded && !wasLoaded) {
             // An earlier version leaves this one when it is killed.
-            firewall.remove("inet " + table);
+            boolean _ = firewall.remove("inet " + table);
         }
+        wasLoaded = isLoaded;
         return isLoaded;
     }
 
-    /** Removes the rules if the kernel has them, whoever has loaded them. */
-    void endIfFound(Set<String> tables) {
-        isLoaded = tables.contains(table);
-        end();
-    }
-
-    /** Removes the rules. */
-    void end() {
-        if (isLoaded) {
-            isLoaded = false;
-            firewall.remove("netdev " + table);
-        }
+    /** Removes the rules, whoever has loaded them, and returns whether they are gone. */
+    boolean remove() {
+        wasLoaded = false;
+        return firewall.remove("netdev " + table, "inet " + table);
     }
 }

@@ -3,6 +3,7 @@ package io.meshd.daemon.host.dns;
 import io.meshd.identity.IpAddress;
 import io.meshd.netio.dns.DnsServer;
 import io.meshd.netio.dns.ResolverProgram;
+import io.meshd.netio.host.HostProgram;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Systemd-resolved sends queries for a domain to the daemon. This setting belongs to the mesh's interface and
  * disappears with it, however the daemon ends. Other resolvers cannot be told so while they run, or forget it, so the
  * names are in the hosts file there. A name server in /etc/resolv.conf would be asked for all names, also by containers
- * that cannot reach it. One thread at a time.
+ * that cannot reach it. A part of {@link MeshNames}.
  */
-final class ResolverRegistration {
+public final class ResolverRegistration {
     /** Where resolvconf and openresolv keep records. */
     private static final List<Path> RECORDS = List.of(Path.of("/run/resolvconf/interface"),
             Path.of("/run/resolvconf/interfaces"));
@@ -29,10 +30,10 @@ final class ResolverRegistration {
     private final Supplier<ResolverProgram> resolver;
     private final BiFunction<List<String>, String, String> run;
     private final HostsEntries hosts;
-    private volatile boolean isByFile;
+    private boolean usesHostsFile;
     private @Nullable Registration registered;
     /** Whether systemd-resolved was told anything, of which a part may still hold. */
-    private boolean hasTold;
+    private boolean isConfigured;
 
     /**
      * The settings for the resolver.
@@ -52,7 +53,7 @@ final class ResolverRegistration {
     }
 
     /** {@code run} runs a program as {@link HostProgram#run} does. */
-    ResolverRegistration(Supplier<ResolverProgram> resolver, BiFunction<List<String>, String, String> run,
+    public ResolverRegistration(Supplier<ResolverProgram> resolver, BiFunction<List<String>, String, String> run,
             HostsEntries hosts) {
         this.resolver = resolver;
         this.run = run;
@@ -65,21 +66,21 @@ final class ResolverRegistration {
      *
      * @param entries lines for the hosts file
      */
-    String want(Registration wanted, List<String> entries) {
+    String want(long nowNanos, Registration wanted, List<String> entries) {
         removeOlderRecord("lo." + wanted.device());
-        String refused = resolver.get() == ResolverProgram.RESOLVED ? ask(wanted) : "not asked";
-        isByFile = !refused.isEmpty();
-        return hosts.want(wanted.device(), refused.isEmpty() ? List.of() : entries);
+        String problem = resolver.get() == ResolverProgram.RESOLVED ? register(wanted) : "not asked";
+        usesHostsFile = !problem.isEmpty();
+        return hosts.want(nowNanos, wanted.device(), problem.isEmpty() ? List.of() : entries);
     }
 
-    /** Whether this network namespace has neither a resolver nor a hosts file of its own. Any thread. */
+    /** Whether this network namespace has neither a resolver nor a hosts file of its own. */
     boolean isUnregistered() {
-        return isByFile && hosts.isShared();
+        return usesHostsFile && hosts.isShared();
     }
 
     /** Whether systemd-resolved has accepted the settings. */
     boolean asksDaemon() {
-        return !isByFile;
+        return !usesHostsFile;
     }
 
     /** Older versions leave a record when they are killed, and all names are then looked up at the mesh's address. */
@@ -90,13 +91,13 @@ final class ResolverRegistration {
     }
 
     /** Has systemd-resolved ask the daemon. Returns the problem; empty if there is none. */
-    private String ask(Registration wanted) {
+    private String register(Registration wanted) {
         if (wanted.equals(registered)) {
             return "";
         }
-        String refused = wanted.servers().isEmpty() ? revert(wanted) : tell(wanted);
-        registered = refused.isEmpty() ? wanted : null;
-        return refused;
+        String problem = wanted.servers().isEmpty() ? revert(wanted) : configure(wanted);
+        registered = problem.isEmpty() ? wanted : null;
+        return problem;
     }
 
     /** Makes the next {@link #want} register again, because another program may have changed the settings. */
@@ -110,22 +111,22 @@ final class ResolverRegistration {
         registered = null;
     }
 
-    private String tell(Registration wanted) {
-        hasTold = true;
+    private String configure(Registration wanted) {
+        isConfigured = true;
         // With a tilde, a domain only selects the server for queries (resolvectl(1)). The server comes last: without
         // domains it would be asked for all names.
-        String refused = resolvectl("domain", wanted, wanted.domains().stream().map(domain -> "~" + domain));
-        if (!refused.isEmpty()) {
-            return refused;
+        String problem = resolvectl("domain", wanted, wanted.domains().stream().map(domain -> "~" + domain));
+        if (!problem.isEmpty()) {
+            return problem;
         }
         // The host may demand these of its other servers. Earlier versions do not know all of these settings.
         for (String setting : List.of("default-route", "dnssec", "dnsovertls")) {
             String _ = resolvectl(setting, wanted, Stream.of("no"));
         }
-        refused = resolvectl("dns", wanted, wanted.servers().stream().map(ResolverRegistration::withPort));
+        problem = resolvectl("dns", wanted, wanted.servers().stream().map(ResolverRegistration::withPort));
         // Versions before 246 know no ports.
-        return refused.isEmpty() || !wanted.isAt53()
-                ? refused
+        return problem.isEmpty() || !wanted.isAt53()
+                ? problem
                 : resolvectl("dns", wanted, wanted.servers().stream().map(server -> IpAddress.of(server.getAddress())
                         .toString()));
     }
@@ -139,8 +140,8 @@ final class ResolverRegistration {
 
     private String revert(Registration wanted) {
         // Only after a registration, so that the operator's own settings stay.
-        String problem = hasTold ? resolvectl("revert", wanted, Stream.empty()) : "";
-        hasTold &= !problem.isEmpty();
+        String problem = isConfigured ? resolvectl("revert", wanted, Stream.empty()) : "";
+        isConfigured &= !problem.isEmpty();
         return problem;
     }
 

@@ -3,12 +3,13 @@ package io.meshd.daemon.host.exit;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.nat.AddressScope;
-import io.meshd.netio.dns.NameServerCheck;
+import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.LocalAddress;
-import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.netio.netlink.RouteType;
+import io.meshd.netio.netlink.RoutingConfiguration;
+import io.meshd.netio.system.HostSystem;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds routes that lead to the internet beside an exit node. The main table comes first, except for its default routes,
+ * Finds routes to the internet that bypass an exit node. The main table comes first, except for its default routes,
  * and a network can fill it by DHCP (option 121; CVE-2024-3661) or by router advertisements.
  *
  * <p>Only interfaces with a default route count, and network cards, whose DHCP server may give none. The others lead to
@@ -54,14 +55,15 @@ final class ExitBypasses {
         static final Warnings NONE = new Warnings(null, null);
     }
 
-    static Warnings read(Netlink netlink, int meshIndex, boolean hasExitForV4) throws IOException {
-        ExitBypasses bypasses = new ExitBypasses(NameServerCheck.configured(),
-                ExitQueries.networkCards(netlink.links()), netlink.addresses());
-        EarlierRules rules = new EarlierRules(netlink.rules(), bypasses::isBypass);
+    static Warnings read(HostSystem system, int meshIndex, boolean hasExitForV4) throws IOException {
+        RoutingConfiguration routing = system.routing();
+        ExitBypasses bypasses = new ExitBypasses(system.nameServers(),
+                routing.links().stream().filter(system::isNetworkCard).map(Link::index).toList(), routing.addresses());
+        EarlierRules rules = new EarlierRules(routing.rules(), bypasses::isBypass);
         Set<Integer> tables = new HashSet<>(rules.tables());
         tables.add(Route.MAIN_TABLE);
         for (int table : tables) {
-            var _ = netlink.routes(RouteFilter.table(table).where(route -> {
+            var _ = routing.routes(RouteFilter.table(table).where(route -> {
                 if (route.interfaceIndex() != meshIndex && (hasExitForV4 || IpAddress.of(route.destination()).isV6())) {
                     rules.add(route);
                     if (table == Route.MAIN_TABLE) {
@@ -108,7 +110,7 @@ final class ExitBypasses {
 
     /**
      * DHCP can also give routes without a gateway. So a LAN must have an address of this host, or be its router or the
-     * other end of its line. A home's router may advertise a route for its whole IPv6 prefix. The kernel lists
+     * other end of its point-to-point link. A home's router may advertise a route for its whole IPv6 prefix. The kernel lists
      * IPv4's default routes first.
      */
     private boolean isLan(Route route, Prefix prefix) {

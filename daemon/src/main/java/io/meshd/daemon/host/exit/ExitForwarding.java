@@ -1,13 +1,13 @@
 package io.meshd.daemon.host.exit;
 
-import io.meshd.daemon.core.EventLog;
+import io.meshd.daemon.core.WarningSet;
 import io.meshd.daemon.host.gateway.GatewayPlan;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.exit.InternetAccess;
 import io.meshd.netio.host.DropMeter;
 import io.meshd.netio.host.Firewall;
+import io.meshd.netio.host.Nftables;
 import io.meshd.netio.host.Sysctls;
-import io.meshd.netio.netlink.NftSets;
 import io.meshd.netio.netlink.RoutingRule;
 import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
@@ -20,26 +20,25 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Their packets to the internet go through the exit node, which accepts only this host's address. The host's own
  * rule for NAT usually names its uplink, and no longer applies. Replies of services that this host publishes by
- * destination NAT must leave the way that the request came. They have addresses that are not the host's, so only
- * connection tracking can tell them from packets for the exit node. One thread at a time.
+ * destination NAT must leave by the interface on which the request came. They have addresses that are not the host's, so only
+ * connection tracking can tell them from packets for the exit node. A part of {@link ExitFirewall}.
  */
 final class ExitForwarding {
     /** An exit node refuses these, and peers have addresses there. */
     private static final List<Prefix> PRIVATE = Prefix
             .parseList("10.0.0.0/8,100.64.0.0/10,172.16.0.0/12,192.168.0.0/16,fc00::/7").orThrow();
 
+    private final Sysctls settings;
+    private final Nftables nftables;
     private final Firewall firewall;
-    private final EventLog log;
-    private final Sysctls settings = Sysctls.ofThisHost();
+    private final WarningSet warnings;
     private final DropMeter meter = new DropMeter();
-    /** Whether the rules are loaded, perhaps by a daemon that was killed. */
-    private boolean isLoaded;
-    private @Nullable String warning;
 
-    ExitForwarding(Firewall firewall, EventLog log, boolean mayBeLeft) {
+    ExitForwarding(Sysctls settings, Nftables nftables, Firewall firewall, WarningSet warnings) {
+        this.settings = settings;
+        this.nftables = nftables;
         this.firewall = firewall;
-        this.log = log;
-        this.isLoaded = mayBeLeft;
+        this.warnings = warnings;
     }
 
     /**
@@ -47,26 +46,24 @@ final class ExitForwarding {
      *
      * @param peers the prefixes of peers, to which hosts behind this one get no access by these rules
      */
-    void keep(String device, List<Prefix> peers) throws IOException {
+    void keep(long nowNanos, String device, List<Prefix> peers) throws IOException {
         if (!Firewall.isPlain(device)
                 || (settings.read("ipv4/ip_forward") <= 0 && settings.read("ipv6/conf/all/forwarding") <= 0)) {
             return;
         }
-        isLoaded = true;
         List<String> toInternet = toInternet(device, peers);
         // A host without nft neither publishes nor masquerades by nftables.
-        if (firewall.keep(new Firewall.Table("inet", InternetAccess.FORWARDING_TABLE, rules(device, toInternet)))
+        if (firewall
+                .keep(nowNanos, new Firewall.Table("inet", InternetAccess.FORWARDING_TABLE, rules(device, toInternet)))
                 .isEmpty()
-                && firewall.keep(DropMeter.table(InternetAccess.COUNTING_TABLE,
+                && firewall.keep(nowNanos, DropMeter.table(InternetAccess.COUNTING_TABLE,
                         toInternet.stream().map(kind -> new DropMeter.Kind(null, kind)).toList())).isEmpty()) {
-            measure(device);
+            measure(nowNanos, device);
         }
     }
 
-    private void measure(String device) throws IOException {
-        try (NftSets sets = NftSets.open()) {
-            meter.sample(System.nanoTime(), sets.counters(InternetAccess.COUNTING_TABLE), sets.generation());
-        }
+    private void measure(long nowNanos, String device) throws IOException {
+        meter.sample(nowNanos, nftables.counters(InternetAccess.COUNTING_TABLE), nftables.generation());
         warn(meter.isDropped(0) || meter.isDropped(1)
                 ? "hosts behind this one do not reach the internet, because a firewall here does not forward their "
                         + "packets to " + device + ": let them pass, or run `meshd exit off`"
@@ -74,8 +71,7 @@ final class ExitForwarding {
     }
 
     private void warn(@Nullable String text) {
-        log.replace(WarningCode.EXIT_NODE, warning, text);
-        warning = text;
+        warnings.set(ExitForwarding.class, WarningCode.EXIT_NODE, text);
     }
 
     /** The conditions for forwarded packets to the exit node, one for each family. */
@@ -98,12 +94,9 @@ final class ExitForwarding {
                         toInternet.stream().map(kind -> kind + " masquerade").toList());
     }
 
-    void remove() {
-        if (isLoaded) {
-            isLoaded = false;
-            firewall.remove("inet " + InternetAccess.FORWARDING_TABLE, "inet " + InternetAccess.COUNTING_TABLE);
-            meter.reset();
-            warn(null);
-        }
+    /** Forgets the counters, because the rules are about to be removed. */
+    void reset() {
+        meter.reset();
+        warn(null);
     }
 }

@@ -8,18 +8,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the operator when DNS queries leave beside the exit node, or why names are not found, and what to do.
+ * Tells the operator when DNS queries bypass the exit node, or why names are not found, and what to do.
  *
  * @param name     of the exit node
  * @param isWanted whether the configuration sends queries through the exit node
  * @param exit     what the exit node does with queries
  * @param problem  why the rules that redirect queries cannot be loaded; empty if they can
- * @param beside   configured name servers that are reached beside the exit node
- * @param through  configured name servers that are reached through it
- * @param refused  those of them that do not answer
+ * @param viaUplink   configured name servers that are reached by an uplink
+ * @param viaExit  configured name servers that are reached through the exit node
+ * @param silent  those of them that do not answer
  */
-record ExitQueryAdvice(String name, boolean isWanted, Exit exit, String problem, List<IpAddress> beside,
-        List<IpAddress> through, List<IpAddress> refused) {
+record ExitQueryAdvice(String name, boolean isWanted, Exit exit, String problem, List<IpAddress> viaUplink,
+        List<IpAddress> viaExit, List<IpAddress> silent) {
     private static final String PUBLIC = "use a public name server such as 9.9.9.9, which is reached through it";
 
     /** What an exit node does with queries of its peers. */
@@ -58,11 +58,11 @@ record ExitQueryAdvice(String name, boolean isWanted, Exit exit, String problem,
     @Nullable
     String text() {
         if (!isWanted) {
-            return refused.isEmpty() ? null : notFound() + ": " + PUBLIC;
+            return silent.isEmpty() ? null : notFound() + ": " + PUBLIC;
         }
         if (problem.isEmpty() && exit.mayForward()) {
             if (hasOnlyLinkLocal()) {
-                return "names are not found, because queries to the link-local address " + list(beside)
+                return "names are not found, because queries to the link-local address " + list(viaUplink)
                         + " cannot go through the exit node " + name
                         + ": add the router's IPv4 address as name server, or "
                         + PUBLIC;
@@ -73,13 +73,13 @@ record ExitQueryAdvice(String name, boolean isWanted, Exit exit, String problem,
                             + " does not answer DNS queries any more: run "
                             + "`meshd doctor` there, and check its name servers";
         }
-        if (!refused.isEmpty()) {
-            return notFound() + ": " + cure() + ", or " + PUBLIC;
+        if (!silent.isEmpty()) {
+            return notFound() + ": " + fix() + ", or " + PUBLIC;
         }
-        return beside.isEmpty()
+        return viaUplink.isEmpty()
                 ? null
-                : "DNS queries to " + list(beside) + " leave beside the exit node " + name + ", " + reason() + ": "
-                        + cure() + ", or " + PUBLIC + ". To ask these servers on purpose, set names.through_exit = "
+                : "DNS queries to " + list(viaUplink) + " leave beside the exit node " + name + ", " + reason() + ": "
+                        + fix() + ", or " + PUBLIC + ". To ask these servers on purpose, set names.through_exit = "
                         + "false";
     }
 
@@ -93,12 +93,12 @@ record ExitQueryAdvice(String name, boolean isWanted, Exit exit, String problem,
 
     /** Programs bind their sockets to an interface for such a server, so {@link ExitQueryRules} rejects the queries. */
     private boolean hasOnlyLinkLocal() {
-        return through.isEmpty() && !beside.isEmpty()
-                && beside.stream().allMatch(server -> server.isV6() && server.toInetAddress().isLinkLocalAddress());
+        return viaExit.isEmpty() && !viaUplink.isEmpty()
+                && viaUplink.stream().allMatch(server -> server.isV6() && server.toInetAddress().isLinkLocalAddress());
     }
 
     private String notFound() {
-        return "names are not found, because " + list(refused) + " does not answer queries that come through the exit "
+        return "names are not found, because " + list(silent) + " does not answer queries that come through the exit "
                 + "node " + name;
     }
 
@@ -115,7 +115,7 @@ record ExitQueryAdvice(String name, boolean isWanted, Exit exit, String problem,
                 : "which does not answer them";
     }
 
-    private String cure() {
+    private String fix() {
         if (!problem.isEmpty()) {
             return "install nftables";
         }

@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
  * @param device  name of the mesh's interface
  * @param uplinks names of the interfaces to other networks
  * @param exits   the exit node's addresses in the mesh, at most one for each family
- * @param refused name servers that do not answer through the exit node
+ * @param silent name servers that do not answer through the exit node
  */
-record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits, Set<IpAddress> refused) {
+record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits, Set<IpAddress> silent) {
     ExitQueryRules {
         uplinks = Set.copyOf(uplinks);
         exits = List.copyOf(exits);
-        refused = Set.copyOf(refused);
+        silent = Set.copyOf(silent);
     }
 
     private static String family(boolean isV6) {
@@ -36,26 +36,28 @@ record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits,
 
     /** The rules of a family. */
     Firewall.Table table(boolean isV6) {
-        String out = "oifname " + Firewall.names(new TreeSet<>(uplinks));
+        String byUplink = "oifname " + Firewall.names(new TreeSet<>(uplinks));
         IpAddress exit = exits.stream().filter(address -> address.isV6() == isV6).findFirst().orElse(null);
-        List<String> others = refused.stream().filter(server -> server.isV6() == isV6).map(IpAddress::toString).sorted()
+        List<String> silentServers = silent.stream().filter(server -> server.isV6() == isV6).map(IpAddress::toString)
+                .sorted()
                 .toList();
-        String other = others.isEmpty() ? "" : family(isV6) + " daddr " + Firewall.set(others);
+        String toSilent = silentServers.isEmpty() ? "" : family(isV6) + " daddr " + Firewall.set(silentServers);
         // An interface-bound socket, which a link-local server needs, cannot send into the mesh.
         String bound = isV6 ? "ip6 daddr fe80::/10 accept" : "";
-        String own = "meta mark 0x" + Integer.toHexString(RoutingRule.OWN_MARK) + " accept";
+        String ofDaemon = "meta mark 0x" + Integer.toHexString(RoutingRule.OWN_MARK) + " accept";
         // Peers may ask a name server in a network that this host claims.
         String ofPeers = "iifname " + Firewall.names(List.of(device, KernelWireGuard.nameBeside(device))) + " accept";
         return new Firewall.Table(family(isV6), InternetAccess.QUERIES_TABLE,
                 Firewall.chain("own", "nat hook output priority -90",
-                        List.of(own, bound, redirect(out, exit), redirect(other, exit)))
+                        List.of(ofDaemon, bound, redirect(byUplink, exit), redirect(toSilent, exit)))
                         + Firewall.chain("passed", "nat hook prerouting priority -90",
                                 List.of(ofPeers, "fib daddr type local accept",
-                                        redirect("fib daddr . mark " + out, exit), redirect(other, exit)))
-                        + Firewall.chain("source", "nat hook postrouting priority 90", List.of(source(out, exit)))
-                        + Firewall.chain("closed_own", "filter hook output priority 10", List.of(own, reject(out)))
+                                        redirect("fib daddr . mark " + byUplink, exit), redirect(toSilent, exit)))
+                        + Firewall.chain("source", "nat hook postrouting priority 90", List.of(source(byUplink, exit)))
+                        + Firewall.chain("closed_own", "filter hook output priority 10",
+                                List.of(ofDaemon, reject(byUplink)))
                         + Firewall.chain("closed_passed", "filter hook forward priority 10",
-                                List.of(ofPeers, reject(out))));
+                                List.of(ofPeers, reject(byUplink))));
     }
 
     private static String redirect(String matching, @Nullable IpAddress exit) {
@@ -67,16 +69,16 @@ record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits,
     }
 
     /** The exit node accepts only packets with this host's address in the mesh. */
-    private static String source(String out, @Nullable IpAddress exit) {
+    private static String source(String byUplink, @Nullable IpAddress exit) {
         if (exit == null) {
             return "";
         }
         String redirected = "ct status dnat " + family(exit.isV6()) + " daddr " + exit;
-        return redirected + " " + out + " drop\n" + redirected + " masquerade";
+        return redirected + " " + byUplink + " drop\n" + redirected + " masquerade";
     }
 
-    /** Also ends what was begun before there were these rules. */
-    private static String reject(String out) {
-        return out + " udp dport 53 reject\n" + out + " tcp dport 53 reject with tcp reset";
+    /** Also ends connections that began before these rules were loaded. */
+    private static String reject(String byUplink) {
+        return byUplink + " udp dport 53 reject\n" + byUplink + " tcp dport 53 reject with tcp reset";
     }
 }

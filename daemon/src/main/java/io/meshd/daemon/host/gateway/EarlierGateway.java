@@ -3,9 +3,8 @@ package io.meshd.daemon.host.gateway;
 import io.meshd.daemon.core.StateFiles;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.firewall.EarlierClaims;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.meshd.netio.system.HostSystem;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -13,7 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers what this host forwarded when it was upgraded from a version up to 0.3.0, and which rules stood in the way.
+ * Remembers what this host forwarded when it was upgraded from a version up to 0.3.0, and which rules it overrode.
  * A network counts until its claim ends, and devices until the last one is removed. One thread at a time.
  */
 final class EarlierGateway {
@@ -23,12 +22,14 @@ final class EarlierGateway {
     private static final int BOOT_SECONDS = 300;
 
     private final StateFiles state;
+    private final HostSystem system;
     private Set<String> claims = Set.of();
     private @Nullable Set<String> rules;
     private boolean isRead;
 
-    EarlierGateway(StateFiles state) {
+    EarlierGateway(StateFiles state, HostSystem system) {
         this.state = state;
+        this.system = system;
     }
 
     /** Returns those of the networks and devices that count. */
@@ -56,12 +57,9 @@ final class EarlierGateway {
         }
     }
 
-    private static boolean hasBooted() {
-        try {
-            return Double.parseDouble(Files.readString(Path.of("/proc/uptime")).split(" ", -1)[0]) >= BOOT_SECONDS;
-        } catch (IOException | NumberFormatException _) {
-            return true;
-        }
+    private boolean hasBooted() {
+        Duration uptime = system.uptime();
+        return uptime == null || uptime.toSeconds() >= BOOT_SECONDS;
     }
 
     private void read(Set<String> present) {

@@ -25,9 +25,9 @@ import java.util.regex.Pattern;
  * @param mesh    those of this mesh
  * @param others  those of other meshes of this process
  * @param bridges those that connect several links
- * @param ways    where packets for each network leave; for WireGuard devices, that is the mesh itself
+ * @param egresses    where packets for each network leave; for WireGuard devices, that is the mesh itself
  */
-public record GatewayPlan(List<String> mesh, List<String> others, List<String> bridges, List<Way> ways) {
+public record GatewayPlan(List<String> mesh, List<String> others, List<String> bridges, List<Egress> egresses) {
 
     private static final Pattern OF_CONTAINERS = Pattern.compile("(podman|cni|docker|br-|virbr|lx[cd]br|incusbr).*");
 
@@ -35,19 +35,20 @@ public record GatewayPlan(List<String> mesh, List<String> others, List<String> b
         mesh = List.copyOf(mesh);
         others = List.copyOf(others);
         bridges = List.copyOf(bridges);
-        ways = List.copyOf(ways);
+        egresses = List.copyOf(egresses);
     }
 
     /** An interface by which packets for a network leave. */
-    record Way(Prefix network, String device) {}
+    record Egress(Prefix network, String device) {}
 
     /** Finds the interfaces to some networks. A host may have a million routes, so it keeps none of them. */
     static final class Finder {
         private final List<Prefix> networks;
-        /** The interfaces by the networks to which they have a route of their own. */
+        /** For each network, the interfaces that have a route to it other than a default route. */
         private final Map<Prefix, Set<Integer>> specific = new HashMap<>();
-        private final Map<Boolean, Set<Integer>> wide = new HashMap<>();
-        private final Map<Boolean, Set<Integer>> open = new HashMap<>();
+        /** The interfaces with a default route, and with a route to public addresses; by whether that is for IPv6. */
+        private final Map<Boolean, Set<Integer>> byDefaultRoute = new HashMap<>();
+        private final Map<Boolean, Set<Integer>> byPublicRoute = new HashMap<>();
 
         Finder(List<Prefix> networks) {
             this.networks = List.copyOf(networks);
@@ -60,11 +61,11 @@ public record GatewayPlan(List<String> mesh, List<String> others, List<String> b
             }
             Prefix destination = Prefix.around(IpAddress.of(route.destination()), route.length());
             if (route.length() < HostNetworks.WIDEST) {
-                add(wide, destination.address().isV6(), route);
+                add(byDefaultRoute, destination.address().isV6(), route);
                 return;
             }
             if (!GrantLimits.isNearPrivate(destination)) {
-                add(open, destination.address().isV6(), route);
+                add(byPublicRoute, destination.address().isV6(), route);
             }
             networks.stream().filter(network -> !network.isDefaultRoute() && network.overlaps(destination))
                     .forEach(network -> add(specific, network, route));
@@ -77,32 +78,33 @@ public record GatewayPlan(List<String> mesh, List<String> others, List<String> b
         /** A host without a default route reaches the internet by all its routes to public addresses. */
         private Set<Integer> to(Prefix network) {
             boolean isV6 = network.address().isV6();
-            Set<Integer> all = wide.getOrDefault(isV6, Set.of());
+            Set<Integer> all = byDefaultRoute.getOrDefault(isV6, Set.of());
             return network.isDefaultRoute()
-                    ? all.isEmpty() ? open.getOrDefault(isV6, Set.of()) : all
+                    ? all.isEmpty() ? byPublicRoute.getOrDefault(isV6, Set.of()) : all
                     : specific.getOrDefault(network, all);
         }
 
         /**
          * Returns the result.
          *
-         * @param here    the interfaces of this mesh
+         * @param ownInterfaces    the interfaces of this mesh
          * @param meshes  the interfaces of all meshes of this process
          * @param devices the addresses of WireGuard devices that exchange packets with other peers
          */
-        GatewayPlan plan(List<Link> links, Set<Integer> here, Set<Integer> meshes, List<Prefix> devices) {
-            List<Link> plain = links.stream().filter(link -> Firewall.isPlain(link.name())).toList();
-            List<Way> ways = new ArrayList<>();
+        GatewayPlan plan(List<Link> links, Set<Integer> ownInterfaces, Set<Integer> meshes, List<Prefix> devices) {
+            List<Link> nameable = links.stream().filter(link -> Firewall.isPlain(link.name())).toList();
+            List<Egress> egresses = new ArrayList<>();
             for (Prefix network : networks) {
                 Set<Integer> leading = to(network);
-                plain.stream().filter(link -> leading.contains(link.index()) && !here.contains(link.index())
-                        && !meshes.contains(link.index())).forEach(link -> ways.add(new Way(network, link.name())));
+                nameable.stream().filter(link -> leading.contains(link.index()) && !ownInterfaces.contains(link.index())
+                        && !meshes.contains(link.index()))
+                        .forEach(link -> egresses.add(new Egress(network, link.name())));
             }
-            List<String> mesh = names(plain, link -> here.contains(link.index()));
-            devices.forEach(device -> mesh.forEach(own -> ways.add(new Way(device, own))));
+            List<String> mesh = names(nameable, link -> ownInterfaces.contains(link.index()));
+            devices.forEach(device -> mesh.forEach(own -> egresses.add(new Egress(device, own))));
             return new GatewayPlan(mesh,
-                    names(plain, link -> meshes.contains(link.index()) && !here.contains(link.index())),
-                    names(plain, link -> link.kind().equals("bridge")), ways);
+                    names(nameable, link -> meshes.contains(link.index()) && !ownInterfaces.contains(link.index())),
+                    names(nameable, link -> link.kind().equals("bridge")), egresses);
         }
 
         private static List<String> names(Collection<Link> links, Predicate<Link> wanted) {
@@ -113,14 +115,15 @@ public record GatewayPlan(List<String> mesh, List<String> others, List<String> b
     /** The interfaces that must forward packets of a family. */
     Set<String> devices(boolean isV6) {
         Set<String> devices = new TreeSet<>();
-        ways.stream().filter(way -> way.network.address().isV6() == isV6).forEach(way -> devices.add(way.device));
+        egresses.stream().filter(egress -> egress.network.address().isV6() == isV6)
+                .forEach(egress -> devices.add(egress.device));
         if (!devices.isEmpty()) {
             devices.addAll(mesh);
         }
         return devices;
     }
 
-    /** Whether another plan has a further bridge of containers or virtual machines. */
+    /** Whether another plan has an additional bridge of containers or virtual machines. */
     boolean lacksContainersOf(GatewayPlan other) {
         return other.bridges.stream()
                 .anyMatch(name -> !bridges.contains(name) && OF_CONTAINERS.matcher(name).matches());
@@ -128,13 +131,14 @@ public record GatewayPlan(List<String> mesh, List<String> others, List<String> b
 
     /** The packets that firewalls must let pass. */
     List<Passage> passages() {
-        return passages(ways);
+        return passages(egresses);
     }
 
-    /** The same for some of the ways. */
-    List<Passage> passages(List<Way> some) {
+    /** The same for some of the egresses. */
+    List<Passage> passages(List<Egress> some) {
         return some.stream()
-                .flatMap(way -> mesh.stream().flatMap(own -> Passage.all(way.network, own, way.device).stream()))
+                .flatMap(egress -> mesh.stream()
+                        .flatMap(own -> Passage.all(egress.network, own, egress.device).stream()))
                 .distinct().toList();
     }
 
@@ -143,7 +147,7 @@ public record GatewayPlan(List<String> mesh, List<String> others, List<String> b
         List<Prefix> joined = new ArrayList<>();
         for (Prefix prefix : prefixes.stream().sorted().toList()) {
             Prefix next = prefix;
-            while (!joined.isEmpty() && isWhole(joined.getLast(), next)) {
+            while (!joined.isEmpty() && canMerge(joined.getLast(), next)) {
                 Prefix last = joined.removeLast();
                 next = last.overlaps(next) ? last : Prefix.around(last.address(), last.length() - 1);
             }
@@ -152,8 +156,8 @@ public record GatewayPlan(List<String> mesh, List<String> others, List<String> b
         return List.copyOf(joined);
     }
 
-    /** Whether two prefixes in order are one together. */
-    private static boolean isWhole(Prefix one, Prefix next) {
+    /** Whether two prefixes, in sorted order, can be replaced by one. */
+    private static boolean canMerge(Prefix one, Prefix next) {
         return one.overlaps(next) || (one.length() == next.length() && one.length() > 0
                 && Prefix.around(one.address(), one.length() - 1).contains(next.address()));
     }

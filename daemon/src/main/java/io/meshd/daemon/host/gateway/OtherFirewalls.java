@@ -4,7 +4,7 @@ import static io.meshd.netio.firewall.Passage.Kind.INWARD;
 import static io.meshd.netio.firewall.Passage.Kind.OUTWARD;
 import static io.meshd.netio.firewall.Passage.Kind.REPLIES;
 
-import io.meshd.daemon.host.gateway.GatewayPlan.Way;
+import io.meshd.daemon.host.gateway.GatewayPlan.Egress;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.firewall.Forwarded;
 import io.meshd.netio.firewall.HostFirewall;
@@ -15,7 +15,7 @@ import io.meshd.netio.firewall.Ruleset;
 import io.meshd.netio.firewall.Ruleset.Stop;
 import io.meshd.netio.host.DropMeter;
 import io.meshd.netio.host.Firewall;
-import io.meshd.netio.netlink.NftSets;
+import io.meshd.netio.host.Nftables;
 import io.meshd.protocol.Warning;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,12 +34,13 @@ import org.jspecify.annotations.Nullable;
  * Gets forwarded packets through the firewalls of other programs, or says what stops them.
  *
  * <p>Their rules tell where an exception belongs, and which command the operator needs. Counters tell whether packets
- * pass, also where these rules cannot be read or understood, and they have the last word. One thread at a time.
+ * pass, also where these rules cannot be read or understood. If the two disagree, the counters decide. A part of
+ * {@link GatewayKeeper}.
  */
 final class OtherFirewalls {
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
     /** Interval for reading the rules of a host on which nothing tells of changes, as with iptables-legacy. */
-    private static final long AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long REREAD_NANOS = TimeUnit.MINUTES.toNanos(1);
     /** Reading all rules takes at most a twentieth of a core on average, however often others change them. */
     private static final int SHARE = 20;
     /** A firewall reloads in several steps, and a later one can undo a repair. */
@@ -48,59 +49,67 @@ final class OtherFirewalls {
     private static final Pattern OF_DOCKER = Pattern.compile("docker0|br-[0-9a-f]{12}");
 
     private final String device;
+    private final Nftables nftables;
     private final Firewall firewall;
+    private final HostFirewall programs;
     private final DropMeter meter = new DropMeter();
-    private List<Way> measured = List.of();
+    private List<Egress> measured = List.of();
     /** The packets for which other firewalls have exceptions. */
-    private @Nullable Forwarded opened;
+    private @Nullable Forwarded excepted;
     private int generation;
     private long readNanos;
-    private long restedNanos;
+    /** The rules are not read before this time, unless packets are dropped or the configuration has changed. */
+    private long nextReadNanos;
+    /** Whether the present step has read the rules, and counts towards {@link #SHARE}. */
+    private boolean isCharged;
     private int failedRepairs;
-    /** For each way, the packets that the rules drop. */
+    /** For each egress, the kinds of packets that the rules drop. */
     private List<Set<Passage.Kind>> stopped = List.of();
-    /** The ways that the rules close, to networks without an open one. */
-    private List<Way> closed = List.of();
-    /** Those, or without any, the ways on which the rules drop some packets, as a kill switch does beside its VPN. */
-    private List<Way> obstructed = List.of();
+    /** The egresses that the rules close, for networks that have no open one. */
+    private List<Egress> closed = List.of();
+    /** The closed egresses. If there are none: those at which the rules drop some packets, as a kill switch does. */
+    private List<Egress> obstructed = List.of();
     /** Null until the rules have been read. */
     private @Nullable Obstacles obstacles;
 
     private @Nullable String note;
     private @Nullable Set<String> earlierRules;
 
-    /** The last warning and its ways, because the rules need not be examined each second. */
+    /** The last warning and its egresses, because the rules need not be examined each second. */
     private @Nullable Warning warning;
-    private List<List<Way>> warned = List.of();
+    private List<List<Egress>> warned = List.of();
 
     /** Whether iptables has rules that this process may not read. */
     private boolean isHidden;
     private boolean wasDropping;
 
-    OtherFirewalls(String device, Firewall firewall) {
+    OtherFirewalls(String device, Nftables nftables, Firewall firewall, HostFirewall programs) {
         this.device = device;
+        this.nftables = nftables;
         this.firewall = firewall;
+        this.programs = programs;
     }
 
     /** Must be called each second. Returns the warning; null if there is none. */
     @Nullable
-    Warning keep(long nowNanos, NftSets sets, GatewayPlan plan, Forwarded wanted) throws IOException {
-        List<Way> ways = plan.ways().stream().distinct().toList();
-        if (!ways.equals(measured)) {
-            measured = ways;
+    Warning keep(long nowNanos, GatewayPlan plan, Forwarded wanted) throws IOException {
+        List<Egress> egresses = plan.egresses().stream().distinct().toList();
+        if (!egresses.equals(measured)) {
+            measured = egresses;
             obstructed = List.of();
             meter.reset();
         }
         // Some kernels have no counters.
-        if (!plan.mesh().isEmpty() && firewall.keep(DropMeter.table(table(device), kinds(plan))).isEmpty()) {
-            meter.sample(nowNanos, sets.counters(table(device)), sets.generation());
+        if (!plan.mesh().isEmpty() && firewall.keep(nowNanos, DropMeter.table(table(device), kinds(plan))).isEmpty()) {
+            meter.sample(nowNanos, nftables.counters(table(device)), nftables.generation());
         }
-        List<Way> dropped = where(i -> meter.isDropped(index(i, OUTWARD)) || meter.isDropped(index(i, REPLIES)));
-        open(nowNanos, sets, plan, wanted, !dropped.isEmpty() && !wasDropping);
+        List<Egress> dropped = egressesWhere(
+                i -> meter.isDropped(index(i, OUTWARD)) || meter.isDropped(index(i, REPLIES)));
+        addExceptions(nowNanos, plan, wanted, !dropped.isEmpty() && !wasDropping);
         wasDropping = !dropped.isEmpty();
-        List<Way> untried = where(i -> !meter.hasPassed(index(i, OUTWARD)));
-        List<Way> explained = where(this::isExplained);
-        List<Way> unexplained = where(
+        List<Egress> untried = egressesWhere(i -> !meter.hasPassed(index(i, OUTWARD)));
+        List<Egress> explained = egressesWhere(this::isExplained);
+        List<Egress> unexplained = egressesWhere(
                 i -> meter.areAllDropped(index(i, OUTWARD)) || meter.areAllDropped(index(i, REPLIES)));
         if (!warned.equals(List.of(explained, unexplained))) {
             warned = List.of(explained, unexplained);
@@ -116,19 +125,19 @@ final class OtherFirewalls {
                         + "run `sudo meshd doctor`");
     }
 
-    /** The number of the counters for some packets of a way. */
-    private static int index(int way, Passage.Kind kind) {
-        return way * Passage.Kind.values().length + kind.ordinal();
+    /** The number of the counters for one kind of packets of an egress. */
+    private static int index(int egress, Passage.Kind kind) {
+        return egress * Passage.Kind.values().length + kind.ordinal();
     }
 
-    /** Whether the rules drop packets of a way, and its counters confirm that or have not disproved it. */
+    /** Whether the rules drop packets of an egress, and its counters confirm that or have not disproved it. */
     private boolean isExplained(int i) {
-        Way way = measured.get(i);
-        return obstructed.contains(way) && stopped.get(i).stream().anyMatch(kind -> meter.isDropped(index(i, kind))
-                || (kind != INWARD && closed.contains(way) && !meter.hasPassed(index(i, kind))));
+        Egress egress = measured.get(i);
+        return obstructed.contains(egress) && stopped.get(i).stream().anyMatch(kind -> meter.isDropped(index(i, kind))
+                || (kind != INWARD && closed.contains(egress) && !meter.hasPassed(index(i, kind))));
     }
 
-    private @Nullable Warning warning(GatewayPlan plan, List<Way> explained, List<Way> unexplained) {
+    private @Nullable Warning warning(GatewayPlan plan, List<Egress> explained, List<Egress> unexplained) {
         if (obstacles != null && !explained.isEmpty()) {
             Map<Passage, List<Stop>> stops = obstacles.closing(plan.passages(explained));
             return Warning.of(Warning.Kind.FORWARD_DROPPED,
@@ -143,7 +152,7 @@ final class OtherFirewalls {
                 ? Map.of()
                 : obstacles.suspected(plan.passages(unexplained));
         return obstacles == null || suspected.isEmpty()
-                ? Warning.of(Warning.Kind.FORWARD_DROPPED, problem, guess(unexplained))
+                ? Warning.of(Warning.Kind.FORWARD_DROPPED, problem, generalAdvice(unexplained))
                 : Warning.of(Warning.Kind.FORWARD_DROPPED, problem + ", probably by " + Obstacles.where(suspected),
                         "if that is not intended, " + obstacles.advice(suspected, HostFirewall::bootFile));
     }
@@ -159,12 +168,12 @@ final class OtherFirewalls {
         return Optional.ofNullable(earlierRules);
     }
 
-    private List<Way> where(IntPredicate holds) {
+    private List<Egress> egressesWhere(IntPredicate holds) {
         return IntStream.range(0, measured.size()).filter(holds).mapToObj(measured::get).toList();
     }
 
-    private static List<Prefix> networks(List<Way> ways) {
-        return ways.stream().map(Way::network).distinct().toList();
+    private static List<Prefix> networks(List<Egress> egresses) {
+        return egresses.stream().map(Egress::network).distinct().toList();
     }
 
     /** The beginning of a warning about networks that are not reached at all. */
@@ -172,8 +181,8 @@ final class OtherFirewalls {
         return "peers cannot reach " + listed(networks) + " through this host: ";
     }
 
-    private static String between(List<Way> ways) {
-        return "packets between peers and " + listed(networks(ways));
+    private static String between(List<Egress> egresses) {
+        return "packets between peers and " + listed(networks(egresses));
     }
 
     private static String listed(List<Prefix> networks) {
@@ -185,49 +194,50 @@ final class OtherFirewalls {
     }
 
     /**
-     * For each way, the packets of each {@link Passage.Kind}. Those of peers may leave by any way to their network: a
+     * For each egress, the packets of each {@link Passage.Kind}. Those of peers may leave by any egress of their network: a
      * mark can change the route later, and for IPv6, the {@code fib} of newer kernels ignores
      * {@code suppress_prefixlength}.
      */
     private List<DropMeter.Kind> kinds(GatewayPlan plan) {
         String mesh = Firewall.names(plan.mesh());
         List<DropMeter.Kind> kinds = new ArrayList<>();
-        for (Way way : measured) {
-            boolean isV6 = way.network().address().isV6();
+        for (Egress egress : measured) {
+            boolean isV6 = egress.network().address().isV6();
             String ip = isV6 ? "ip6" : "ip";
-            String out = '"' + way.device() + '"';
-            String anyOut = Firewall.names(devicesTo(way.network(), measured));
-            String to = "iifname " + mesh + " " + ip + " daddr " + way.network()
-                    + without(way, ip + " daddr");
-            // The kernel itself ends packets of traceroute, and joins fragments.
-            String whole = isV6 ? "ip6 hoplimit > 1 exthdr frag missing" : "ip ttl > 1 ip frag-off & 0x1fff == 0";
-            kinds.add(new DropMeter.Kind(to + " " + whole + " fib daddr type unicast fib daddr oifname " + anyOut,
+            String out = '"' + egress.device() + '"';
+            String anyOut = Firewall.names(devicesTo(egress.network(), measured));
+            String to = "iifname " + mesh + " " + ip + " daddr " + egress.network()
+                    + without(egress, ip + " daddr");
+            // The kernel itself drops packets whose TTL expires, and reassembles fragments.
+            String countable = isV6 ? "ip6 hoplimit > 1 exthdr frag missing" : "ip ttl > 1 ip frag-off & 0x1fff == 0";
+            kinds.add(new DropMeter.Kind(to + " " + countable + " fib daddr type unicast fib daddr oifname " + anyOut,
                     to + " oifname " + anyOut));
-            String from = "iifname " + out + " oifname " + mesh + " " + ip + " saddr " + way.network()
-                    + without(way, ip + " saddr");
+            String from = "iifname " + out + " oifname " + mesh + " " + ip + " saddr " + egress.network()
+                    + without(egress, ip + " saddr");
             kinds.add(new DropMeter.Kind(null, from + " ct state new"));
-            kinds.add(new DropMeter.Kind(null, from + (way.network().isDefaultRoute() ? " ct state established" : "")));
+            kinds.add(new DropMeter.Kind(null,
+                    from + (egress.network().isDefaultRoute() ? " ct state established" : "")));
         }
         return kinds;
     }
 
     /** Packets of a LAN behind the same interface must not count as proof that those of the internet pass. */
-    private String without(Way way, String field) {
-        List<Prefix> lans = GatewayPlan.joined(measured.stream().filter(other -> other.device().equals(way.device()))
-                .map(Way::network).filter(lan -> !lan.isDefaultRoute() && lan.overlaps(way.network())).toList());
-        return way.network().isDefaultRoute() && !lans.isEmpty() ? " " + field + " != { " + listed(lans) + " }" : "";
+    private String without(Egress egress, String field) {
+        List<Prefix> lans = GatewayPlan.joined(measured.stream().filter(other -> other.device().equals(egress.device()))
+                .map(Egress::network).filter(lan -> !lan.isDefaultRoute() && lan.overlaps(egress.network())).toList());
+        return egress.network().isDefaultRoute() && !lans.isEmpty() ? " " + field + " != { " + listed(lans) + " }" : "";
     }
 
-    private static List<String> devicesTo(Prefix network, List<Way> ways) {
-        return ways.stream().filter(way -> way.network().equals(network)).map(Way::device).toList();
+    private static List<String> devicesTo(Prefix network, List<Egress> egresses) {
+        return egresses.stream().filter(egress -> egress.network().equals(network)).map(Egress::device).toList();
     }
 
-    private static boolean isToDocker(List<Way> ways) {
-        return ways.stream().anyMatch(way -> OF_DOCKER.matcher(way.device()).matches());
+    private static boolean isToDocker(List<Egress> egresses) {
+        return egresses.stream().anyMatch(egress -> OF_DOCKER.matcher(egress.device()).matches());
     }
 
     /** The advice if no rule is known that drops the packets. */
-    private String guess(List<Way> dropped) {
+    private String generalAdvice(List<Egress> dropped) {
         if (isToDocker(dropped)) {
             return Obstacles.dockerAdvice(device);
         }
@@ -239,47 +249,57 @@ final class OtherFirewalls {
     }
 
     /** Adds exceptions where other firewalls would drop the packets, if their rules may have changed. */
-    private void open(long nowNanos, NftSets sets, GatewayPlan plan, Forwarded wanted, boolean isUrgent)
+    private void addExceptions(long nowNanos, GatewayPlan plan, Forwarded wanted, boolean isUrgent)
             throws IOException {
-        boolean isAnother = !wanted.equals(opened);
-        boolean hasOtherPassages = opened == null || !opened.passages().equals(wanted.passages());
-        boolean mayDiffer = sets.generation() != generation || nowNanos - readNanos >= AGAIN_NANOS
+        boolean isNewlyWanted = !wanted.equals(excepted);
+        boolean hasOtherPassages = excepted == null || !excepted.passages().equals(wanted.passages());
+        boolean mayDiffer = nftables.generation() != generation || nowNanos - readNanos >= REREAD_NANOS
                 || failedRepairs % REPAIRS_MAX != 0;
-        if (!isAnother && !isUrgent && (nowNanos - restedNanos < 0 || !mayDiffer)) {
+        if (!isNewlyWanted && !isUrgent && (nowNanos - nextReadNanos < 0 || !mayDiffer)) {
             return;
         }
-        opened = wanted;
+        excepted = wanted;
         try {
             // First, so that a change in between is noticed next time.
-            generation = sets.generation();
-            Ruleset rules = HostFirewall.rules();
+            generation = nftables.generation();
+            Ruleset rules = programs.rules();
             Placement placement = new Placement(rules, owner(), wanted);
             if (hasOtherPassages || !placement.isInPlace()) {
-                HostFirewall.replace(owner(), wanted);
-                generation = sets.generation();
-                rules = HostFirewall.rules();
+                programs.replace(owner(), wanted);
+                generation = nftables.generation();
+                rules = programs.rules();
                 placement = new Placement(rules, owner(), wanted);
             }
             failedRepairs = placement.isInPlace() ? 0 : failedRepairs + 1;
             findObstacles(new Obstacles(rules, wanted), plan);
             note = placement.isInPlace() ? note(placement, wanted) : null;
             earlierRules = wanted.passages().isEmpty() ? null : placement.earlierRules();
-            isHidden = HostFirewall.hidesLegacyTables();
+            isHidden = programs.hidesLegacyTables();
         } catch (IOException e) {
             failedRepairs++;
             // There are too many rules to read, for example. The counters tell whether that matters.
             LOG.log(System.Logger.Level.DEBUG, "cannot read the rules of other firewalls: {0}", e.getMessage());
         }
-        readNanos = System.nanoTime();
-        // Up to a minute of earlier rest counts. What the operator has asked for must not delay the next repair.
-        long savedNanos = Math.min(AGAIN_NANOS, Math.max(0, nowNanos - restedNanos));
-        restedNanos = isAnother ? readNanos - AGAIN_NANOS : nowNanos - savedNanos + SHARE * (readNanos - nowNanos);
+        readNanos = nowNanos;
+        // Up to a minute in which nothing was read may be used up later.
+        nextReadNanos = nowNanos
+                - (isNewlyWanted ? REREAD_NANOS : Math.clamp(nowNanos - nextReadNanos, 0, REREAD_NANOS));
+        // What the operator has asked for must not delay the next repair.
+        isCharged = !isNewlyWanted;
+    }
+
+    /** Postpones the next reading of the rules by what the last one has cost. */
+    void stepEnded(long nowNanos) {
+        if (isCharged) {
+            isCharged = false;
+            nextReadNanos += SHARE * (nowNanos - readNanos);
+        }
     }
 
     private void findObstacles(Obstacles present, GatewayPlan plan) {
         List<Set<Passage.Kind>> before = stopped;
         stopped = measured.stream()
-                .map(way -> present.closing(plan.passages(List.of(way))).keySet().stream().map(Passage::kind)
+                .map(egress -> present.closing(plan.passages(List.of(egress))).keySet().stream().map(Passage::kind)
                         .collect(Collectors.toSet()))
                 .toList();
         if (!stopped.equals(before)) {
@@ -288,9 +308,9 @@ final class OtherFirewalls {
         }
         // Peers reach a network even if its hosts may begin no connections.
         List<Prefix> reached = networks(
-                where(i -> stopped.get(i).stream().allMatch(kind -> kind == INWARD)));
-        closed = measured.stream().filter(way -> !reached.contains(way.network())).toList();
-        obstructed = closed.isEmpty() ? where(i -> !stopped.get(i).isEmpty()) : closed;
+                egressesWhere(i -> stopped.get(i).stream().allMatch(kind -> kind == INWARD)));
+        closed = measured.stream().filter(egress -> !reached.contains(egress.network())).toList();
+        obstructed = closed.isEmpty() ? egressesWhere(i -> !stopped.get(i).isEmpty()) : closed;
         obstacles = present;
         warned = List.of();
     }
@@ -298,10 +318,11 @@ final class OtherFirewalls {
     private static @Nullable String note(Placement placement, Forwarded wanted) {
         Obstacles without = placement.obstaclesOfNewGateway();
         // A network that is closed nevertheless has a warning.
-        List<Prefix> shut = placement.obstacles().closing(wanted.passages()).keySet().stream()
+        List<Prefix> closedNetworks = placement.obstacles().closing(wanted.passages()).keySet().stream()
                 .filter(passage -> passage.kind() != INWARD).map(Passage::network).toList();
         Map<Passage, List<Stop>> stopped = without
-                .suspected(placement.earlier().stream().filter(passage -> !shut.contains(passage.network())).toList());
+                .suspected(placement.earlier().stream().filter(passage -> !closedNetworks.contains(passage.network()))
+                        .toList());
         return stopped.isEmpty()
                 ? null
                 : "packets between peers and "
@@ -315,11 +336,10 @@ final class OtherFirewalls {
         return "meshd-" + device;
     }
 
-    /** Removes the counters and the exceptions, also those of a daemon that was killed. */
+    /** Removes the exceptions, also those of a daemon that was killed. */
     void remove() throws IOException {
-        opened = null;
+        excepted = null;
         measured = List.of();
-        firewall.remove("inet " + table(device));
-        HostFirewall.remove(owner());
+        programs.remove(owner());
     }
 }

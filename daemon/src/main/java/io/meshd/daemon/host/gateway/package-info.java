@@ -1,4 +1,7 @@
-/** Forwards packets between the mesh and other networks, also through other firewalls. See {@code GatewayKeeper}. */
+/**
+ * Forwards packets between the mesh and other networks, also through the firewalls of other programs.
+ * {@code GatewayKeeper} is the machine, and {@code GatewayService} runs it.
+ */
 @NullMarked
 package io.meshd.daemon.host.gateway;
 

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 final class KernelCarriers {
     private static final long SECOND = 1_000_000_000L;
     private static final long MILLISECOND = 1_000_000L;
-    /** Until the peer's kernel has answered for the first time. */
-    private static final int EAGER_KEEPALIVE_SECONDS = 1;
+    /** The interval of keepalives until the peer's kernel has answered for the first time. */
+    private static final int PROVING_KEEPALIVE_SECONDS = 1;
     /** Often enough to keep the bindings of NATs open. */
     private static final int KEEPALIVE_SECONDS = 25;
     /** How long a meshd peer may be silent while packets are sent to it, besides the time of a round trip. */
@@ -42,8 +42,8 @@ final class KernelCarriers {
     /**
      * How long the daemon carries the packets after a failure. The time doubles with each failure, up to the maximum.
      */
-    private static final long REST_NANOS_MIN = SECOND;
-    private static final long REST_NANOS_MAX = 64 * SECOND;
+    private static final long BACKOFF_NANOS_MIN = SECOND;
+    private static final long BACKOFF_NANOS_MAX = 64 * SECOND;
     /** The two sides may begin to use the kernel's path this far apart. */
     private static final long BEGIN_NANOS = 2 * SECOND;
     /** How long a peer counts as busy after its last packet. */
@@ -78,9 +78,9 @@ final class KernelCarriers {
      * @param removed  peers that the kernel must remove
      * @param answered peers to which the kernel must send a keepalive now
      * @param carried  all peers whose packets go to the kernel from now on
-     * @param flows    peers whose packets the kernel has carried since the last turn, and in which direction
+     * @param flows    peers whose packets the kernel has carried since the last update, and in which direction
      */
-    record Turn(List<KernelPeer> changed, List<TunnelKey> removed, List<KernelPeer> answered, Set<TunnelKey> carried,
+    record Changes(List<KernelPeer> changed, List<TunnelKey> removed, List<KernelPeer> answered, Set<TunnelKey> carried,
             List<Flow> flows) {}
 
     /** Packets that the kernel carried. */
@@ -95,7 +95,7 @@ final class KernelCarriers {
         private long received;
         private long sent;
         private long busyUntilNanos;
-        /** Number of turns in which something was received since the kernel last sent anything. */
+        /** Number of updates in which something was received since the kernel last sent anything. */
         private int heard;
         private boolean hasAnswered;
         private long answeredNanos;
@@ -108,31 +108,31 @@ final class KernelCarriers {
         private long unansweredNanos;
         private boolean isUnanswered;
         /** How long the daemon carries the packets after the last failure, and until when; 0 if there was none. */
-        private long restNanos;
-        private long restUntilNanos;
+        private long backoffNanos;
+        private long backoffUntilNanos;
 
         /** Whether the daemon carries the peer's packets for now, even if the peer's kernel answers. */
-        private boolean isResting(long nowNanos) {
-            return restNanos != 0 && nowNanos - restUntilNanos < 0;
+        private boolean isBackingOff(long nowNanos) {
+            return backoffNanos != 0 && nowNanos - backoffUntilNanos < 0;
         }
 
         private void fail(long nowNanos) {
             // After a long time without a failure, the pause starts at the minimum again.
-            boolean isOld = restNanos == 0 || nowNanos - restUntilNanos > REST_NANOS_MAX;
-            restNanos = isOld ? REST_NANOS_MIN : Math.min(2 * restNanos, REST_NANOS_MAX);
-            restUntilNanos = nowNanos + restNanos;
+            boolean isOld = backoffNanos == 0 || nowNanos - backoffUntilNanos > BACKOFF_NANOS_MAX;
+            backoffNanos = isOld ? BACKOFF_NANOS_MIN : Math.min(2 * backoffNanos, BACKOFF_NANOS_MAX);
+            backoffUntilNanos = nowNanos + backoffNanos;
             isProven = false;
             isUnanswered = false;
         }
     }
 
     /** Evaluates the present candidates and traffic, and returns the changes. */
-    Turn turn(long nowNanos, List<Candidate> candidates, List<KernelPeer.Traffic> traffic) {
+    Changes update(long nowNanos, List<Candidate> candidates, List<KernelPeer.Traffic> traffic) {
         Map<TunnelKey, KernelPeer.Traffic> counted = new HashMap<>();
         traffic.forEach(one -> counted.put(one.key(), one));
         Map<TunnelKey, Candidate> wanted = new LinkedHashMap<>();
         candidates.forEach(candidate -> wanted.put(candidate.key(), candidate));
-        // All peers that the kernel has, also from before a failure of this thread.
+        // All peers that the kernel has, also from before a failure of the caller.
         List<TunnelKey> removed = counted.keySet().stream().filter(key -> !wanted.containsKey(key)).toList();
         carriers.keySet().retainAll(wanted.keySet());
         List<KernelPeer> changed = new ArrayList<>();
@@ -141,37 +141,39 @@ final class KernelCarriers {
         List<Flow> flows = new ArrayList<>();
         for (Candidate candidate : wanted.values()) {
             Carrier carrier = carriers.computeIfAbsent(candidate.key(), _ -> new Carrier());
-            KernelPeer.Traffic figures = counted.get(candidate.key());
-            boolean isOwed = carrier.isAtFormerPort;
-            if (figures != null) {
-                long in = figures.rxBytes() - carrier.received;
-                long out = figures.txBytes() - carrier.sent;
-                carrier.received = figures.rxBytes();
-                carrier.sent = figures.txBytes();
-                listen(nowNanos, carrier, in, out, candidate.silenceNanos());
+            KernelPeer.Traffic counters = counted.get(candidate.key());
+            boolean owesKeepalive = carrier.isAtFormerPort;
+            if (counters != null) {
+                long in = counters.rxBytes() - carrier.received;
+                long out = counters.txBytes() - carrier.sent;
+                carrier.received = counters.rxBytes();
+                carrier.sent = counters.txBytes();
+                evaluate(nowNanos, carrier, in, out, candidate.silenceNanos());
                 carrier.heard = out > 0 ? 0 : carrier.heard + (in > 0 ? 1 : 0);
                 // A peer that sends one keepalive after the other waits for an answer, which needs no answer itself.
-                isOwed |= out == 0 && (in > PACKET_BYTES || (in > 0 && carrier.heard > 1));
+                owesKeepalive |= out == 0 && (in > PACKET_BYTES || (in > 0 && carrier.heard > 1));
                 if (carrier.isProven && (in > PACKET_BYTES || out > PACKET_BYTES)) {
                     flows.add(new Flow(candidate.key(), out > PACKET_BYTES, in > 0));
                 }
             }
             boolean isFailing = candidate.isDoubted() && nowNanos - carrier.heardNanos >= DOUBTED_SILENCE_NANOS;
             // The peer has left the kernel's path and would not receive packets there.
-            boolean isLeft = candidate.packets() != carrier.packets && nowNanos - carrier.provenNanos >= BEGIN_NANOS;
-            if (carrier.isProven && (isFailing || isLeft)) {
+            boolean hasPeerLeftKernel = candidate.packets() != carrier.packets
+                    && nowNanos - carrier.provenNanos >= BEGIN_NANOS;
+            if (carrier.isProven && (isFailing || hasPeerLeftKernel)) {
                 carrier.fail(nowNanos);
             }
             carrier.packets = candidate.packets();
             KernelPeer peer = peer(carrier, candidate);
             if (!peer.equals(carrier.known)) {
-                boolean isNews = carrier.known == null || !Objects.equals(peer.endpoint(), carrier.known.endpoint());
+                boolean hasNewEndpoint = carrier.known == null
+                        || !Objects.equals(peer.endpoint(), carrier.known.endpoint());
                 // After a failure, the peer may have another address than the kernel believes.
-                boolean isTriedAnew = peer.keepaliveSeconds() == EAGER_KEEPALIVE_SECONDS;
-                changed.add(isNews || isTriedAnew ? peer : peer.whereItIs());
+                boolean isUnproven = peer.keepaliveSeconds() == PROVING_KEEPALIVE_SECONDS;
+                changed.add(hasNewEndpoint || isUnproven ? peer : peer.whereItIs());
                 carrier.known = peer;
                 carrier.isAtFormerPort = false;
-            } else if (isOwed && candidate.endpoint() != null
+            } else if (owesKeepalive && candidate.endpoint() != null
                     && (!carrier.hasAnswered || nowNanos - carrier.answeredNanos >= ANSWER_EVERY_NANOS)) {
                 carrier.hasAnswered = true;
                 carrier.answeredNanos = nowNanos;
@@ -182,16 +184,16 @@ final class KernelCarriers {
                 carried.add(candidate.key());
             }
         }
-        return new Turn(changed, removed, answered, carried, flows);
+        return new Changes(changed, removed, answered, carried, flows);
     }
 
-    private static void listen(long nowNanos, Carrier carrier, long in, long out, long silenceNanos) {
+    private static void evaluate(long nowNanos, Carrier carrier, long in, long out, long silenceNanos) {
         if (in > PACKET_BYTES || out > PACKET_BYTES) {
             carrier.busyUntilNanos = nowNanos + BUSY_NANOS;
         }
         if (in > 0) {
             // Whatever it was, the peer's kernel encrypted it for this host's kernel.
-            if (!carrier.isProven && !carrier.isResting(nowNanos)) {
+            if (!carrier.isProven && !carrier.isBackingOff(nowNanos)) {
                 carrier.isProven = true;
                 carrier.provenNanos = nowNanos;
             }
@@ -221,7 +223,7 @@ final class KernelCarriers {
             carrier.isProven = false;
         }
         return new KernelPeer(candidate.key(), candidate.presharedKey(), endpoint,
-                carrier.isProven ? KEEPALIVE_SECONDS : EAGER_KEEPALIVE_SECONDS, candidate.prefixes());
+                carrier.isProven ? KEEPALIVE_SECONDS : PROVING_KEEPALIVE_SECONDS, candidate.prefixes());
     }
 
     /**
@@ -232,7 +234,7 @@ final class KernelCarriers {
         carriers.values().forEach(carrier -> carrier.isAtFormerPort = true);
     }
 
-    /** Whether a peer has exchanged packets or handshakes recently, so that the next turn is due soon. */
+    /** Whether a peer has exchanged packets or handshakes recently, so that the next update is due soon. */
     boolean isBusy(long nowNanos) {
         return carriers.values().stream().anyMatch(one -> nowNanos - one.busyUntilNanos < 0);
     }

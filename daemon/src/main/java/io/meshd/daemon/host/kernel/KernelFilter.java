@@ -1,19 +1,19 @@
 package io.meshd.daemon.host.kernel;
 
-import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.packets.InterfaceWriter;
-import io.meshd.netio.host.Firewall;
-import io.meshd.netio.netlink.NftSets;
+import io.meshd.netio.host.Nftables;
 import io.meshd.netio.tun.PacketBatch;
-import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
+import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the {@link KernelRules} loaded and open. Other programs may remove them, for example a firewall that replaces
- * all rules when it starts. One thread at a time.
+ * all rules when it starts. A part of {@link KernelPath}.
  */
 public final class KernelFilter {
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
@@ -23,11 +23,10 @@ public final class KernelFilter {
     /** Pause before the next attempt after the rules could not be loaded. */
     static final long RETRY_NANOS = 30 * SECOND;
 
-    /** Others would end the name in the input for nft. */
+    /** Other characters could end the name in the input for nft. */
     private static final Pattern PLAIN_NAME = Pattern.compile("[A-Za-z0-9_.-]+");
 
     private final Host host;
-    private final EventLog log;
     private final RandomGenerator random;
     private @Nullable KernelRules loaded;
     private long token;
@@ -47,9 +46,8 @@ public final class KernelFilter {
         void send(byte[] packet) throws IOException;
     }
 
-    KernelFilter(Host host, EventLog log, RandomGenerator random) {
+    KernelFilter(Host host, RandomGenerator random) {
         this.host = host;
-        this.log = log;
         this.random = random;
     }
 
@@ -82,40 +80,43 @@ public final class KernelFilter {
         String error = PLAIN_NAME.matcher(rules.device()).matches()
                 ? host.load(rules.text(token))
                 : "tun.name can have only letters, digits and . _ - for that";
-        if (Thread.currentThread().isInterrupted()) {
-            // The daemon stops.
-            return false;
-        }
-        String found = error.isEmpty()
+        problem = error.isEmpty()
                 ? null
                 : "tunnel.kernel is set, but the daemon carries the packets, because it cannot load the nftables rules "
                         + "that protect this host: " + error;
-        log.replace(WarningCode.KERNEL, problem, found);
-        problem = found;
         retryNanos = nowNanos + RETRY_NANOS;
         // New rules are open.
         renewedNanos = nowNanos;
-        loaded = found == null ? rules : null;
-        return found == null;
+        loaded = problem == null ? rules : null;
+        return problem == null;
     }
 
-    /** Removes the rules of this interface. A host without nft has none. */
-    public static void remove(String device) {
+    /** Why the rules are not loaded; empty if they are. */
+    List<String> warnings() {
+        return Stream.ofNullable(problem).toList();
+    }
+
+    void remove(String device) {
+        remove(device, host::load);
+    }
+
+    /** Removes the rules of an interface with this nft. A host without nft has none. */
+    public static void remove(String device, UnaryOperator<String> nft) {
         if (PLAIN_NAME.matcher(device).matches()) {
-            String _ = Firewall.load(KernelRules.removal(device));
+            String _ = nft.apply(KernelRules.removal(device));
         }
     }
 
     /** The host itself. */
-    record Nft(NftSets sets, InterfaceWriter writer) implements Host {
+    record Nft(Nftables nftables, InterfaceWriter writer) implements Host {
         @Override
         public String load(String rules) {
-            return Firewall.load(rules);
+            return nftables.load(rules);
         }
 
         @Override
         public boolean hasElements(String table, String set) throws IOException {
-            return sets.hasElements("inet", table, set);
+            return nftables.hasElements("inet", table, set);
         }
 
         @Override

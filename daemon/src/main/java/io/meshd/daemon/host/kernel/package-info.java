@@ -1,4 +1,7 @@
-/** Lets the kernel's WireGuard carry the packets of peers with a direct path. See {@code KernelOffload}. */
+/**
+ * Lets the kernel's WireGuard carry the packets of peers with a direct path. {@code KernelPath} is the machine, and
+ * {@code KernelOffload} runs it.
+ */
 @NullMarked
 package io.meshd.daemon.host.kernel;
 

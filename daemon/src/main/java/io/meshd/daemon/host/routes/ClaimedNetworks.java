@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds claimed networks to which this host has no way at present. It then does not claim them, so that peers use
+ * Finds claimed networks that this host cannot reach at present. It then does not claim them, so that peers use
  * another host that claims them too. One thread.
  *
  * <p>A network is lost when its interface is off or has no carrier, or when its route is gone. A network that never had
@@ -56,28 +56,29 @@ public final class ClaimedNetworks {
     /**
      * Returns the lost networks.
      *
-     * @param beside the routes of other tables that the kernel uses
+     * @param ofOtherTables the routes of other tables that the kernel uses
      * @param mesh   the interfaces of the mesh, which lead to no claimed network
      */
-    public Set<Prefix> lost(List<Route> beside, List<Link> links, List<LocalAddress> addresses, Set<Integer> mesh) {
-        beside.forEach(this::add);
+    public Set<Prefix> lost(List<Route> ofOtherTables, List<Link> links, List<LocalAddress> addresses,
+            Set<Integer> mesh) {
+        ofOtherTables.forEach(this::add);
         routes.removeIf(route -> mesh.contains(route.interfaceIndex()));
         Set<Integer> running = links.stream().filter(link -> link.isUp() && link.hasCarrier()).map(Link::index)
                 .collect(Collectors.toSet());
         Set<Prefix> lost = new HashSet<>();
         for (Prefix claim : claims) {
             // The interfaces at which the network is, or through which it is reached.
-            List<Integer> near = Stream.concat(
+            List<Integer> interfaces = Stream.concat(
                     routes.stream().filter(route -> claim.overlaps(prefix(route)))
                             .map(Route::interfaceIndex),
                     addresses.stream().filter(local -> !mesh.contains(local.interfaceIndex())
                             && claim.overlaps(Prefix.around(IpAddress.of(local.address()), local.length())))
                             .map(LocalAddress::interfaceIndex))
                     .toList();
-            boolean isNear = near.stream().anyMatch(running::contains);
-            if (isNear) {
+            boolean isReached = interfaces.stream().anyMatch(running::contains);
+            if (isReached) {
                 known.add(claim);
-            } else if (!near.isEmpty() || known.contains(claim)) {
+            } else if (!interfaces.isEmpty() || known.contains(claim)) {
                 lost.add(claim);
             }
         }

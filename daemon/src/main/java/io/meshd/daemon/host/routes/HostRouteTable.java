@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Finds out which routes of this host lead to the mesh, to the internet and to its other networks. One thread.
  *
  * <p>A next hop with a default route, or with a large part of one, as some VPNs have it, leads to the internet. So do all
- * routes to public addresses by way of routers if there are very many: the host then routes the internet itself. A host
+ * routes to public addresses via routers if there are very many: the host then routes the internet itself. A host
  * without a default route for IPv4 reaches the internet by all its routes to public addresses. All other routes lead to
  * other networks, also to a LAN with public addresses.
  */
@@ -43,8 +43,8 @@ public final class HostRouteTable {
     private final Set<NextHop> internet = new HashSet<>();
     /** The best route of the main table for each prefix. */
     private final Map<Prefix, Route> main = new HashMap<>();
-    /** Those to public addresses by way of a router. */
-    private final List<Prefix> distant = new ArrayList<>();
+    /** The prefixes of routes to public addresses via a router. */
+    private final List<Prefix> publicViaRouter = new ArrayList<>();
 
     private record NextHop(int interfaceIndex, @Nullable InetAddress gateway, boolean isV6) {}
 
@@ -58,10 +58,10 @@ public final class HostRouteTable {
             return;
         }
         if (route.gateway() != null && !GrantLimits.isNearPrivate(prefix)) {
-            if (distant.size() > PUBLIC_MAX) {
+            if (publicViaRouter.size() > PUBLIC_MAX) {
                 return;
             }
-            distant.add(prefix);
+            publicViaRouter.add(prefix);
         }
         main.merge(prefix, route, (one, other) -> other.metric() < one.metric() ? other : one);
     }
@@ -76,10 +76,10 @@ public final class HostRouteTable {
     }
 
     /**
-     * Returns the routes of the tables that the kernel uses for all packets, besides the main table and that of exit
+     * Returns the routes of the tables that the kernel uses for all packets, except the main table and that of exit
      * nodes.
      */
-    public static List<Route> beside(NetworkTables network) throws IOException {
+    public static List<Route> ofOtherTables(NetworkTables network) throws IOException {
         List<Route> routes = new ArrayList<>();
         Set<Integer> tables = new HashSet<>(KNOWN_TABLES);
         for (RoutingRule rule : network.rules()) {
@@ -95,31 +95,33 @@ public final class HostRouteTable {
     /**
      * Returns the result for one mesh.
      *
-     * @param here      the interfaces of this mesh
+     * @param own      the interfaces of this mesh
      * @param meshes    the interfaces of all meshes of this process
      * @param addresses all addresses of this host
-     * @param beside    the routes of other tables
+     * @param ofOtherTables    the routes of other tables
      * @param isUsed    whether the kernel uses a route to this mesh, since other tables may come first
      */
-    public HostRoutes of(Set<Integer> here, Set<Integer> meshes, Collection<LocalAddress> addresses, List<Route> beside,
+    public HostRoutes of(Set<Integer> own, Set<Integer> meshes, Collection<LocalAddress> addresses,
+            List<Route> ofOtherTables,
             Predicate<Prefix> isUsed) {
-        Set<NextHop> outside = new HashSet<>(internet);
-        beside.stream().filter(route -> isWide(route) && route.type() == RouteType.UNICAST).map(HostRouteTable::hop)
-                .forEach(outside::add);
+        Set<NextHop> toInternet = new HashSet<>(internet);
+        ofOtherTables.stream().filter(route -> isWide(route) && route.type() == RouteType.UNICAST)
+                .map(HostRouteTable::hop)
+                .forEach(toInternet::add);
         Map<Prefix, Network> networks = new HashMap<>();
-        main.forEach((prefix, route) -> networks.put(prefix, network(prefix, route, here, outside, isUsed)));
-        if (distant.size() > PUBLIC_MAX) {
-            distant.forEach(networks::remove);
+        main.forEach((prefix, route) -> networks.put(prefix, network(prefix, route, own, toInternet, isUsed)));
+        if (publicViaRouter.size() > PUBLIC_MAX) {
+            publicViaRouter.forEach(networks::remove);
         }
-        for (Route route : beside) {
+        for (Route route : ofOtherTables) {
             // After a `throw` route, the kernel looks in the next table. Tailscale has one for each interface of others.
-            if (!isWide(route) && route.type() != RouteType.THROW && !here.contains(route.interfaceIndex())) {
+            if (!isWide(route) && route.type() != RouteType.THROW && !own.contains(route.interfaceIndex())) {
                 networks.put(Prefix.around(IpAddress.of(route.destination()), route.length()), Network.OTHER);
             }
         }
         for (LocalAddress local : addresses) {
             IpAddress address = IpAddress.of(local.address());
-            if (!here.contains(local.interfaceIndex()) && !local.address().isLinkLocalAddress()) {
+            if (!own.contains(local.interfaceIndex()) && !local.address().isLinkLocalAddress()) {
                 networks.putIfAbsent(Prefix.around(address, local.length()), Network.OTHER);
                 networks.put(Prefix.host(address),
                         meshes.contains(local.interfaceIndex()) ? Network.OTHER : Network.INTERNET);
@@ -128,16 +130,16 @@ public final class HostRouteTable {
         return new HostRoutes(networks);
     }
 
-    private static Network network(Prefix prefix, Route route, Set<Integer> here, Set<NextHop> outside,
+    private static Network network(Prefix prefix, Route route, Set<Integer> own, Set<NextHop> toInternet,
             Predicate<Prefix> isUsed) {
-        if (here.contains(route.interfaceIndex())) {
+        if (own.contains(route.interfaceIndex())) {
             return isUsed.test(prefix) ? Network.MESH : Network.OTHER;
         }
         if (route.isOwn() && route.hasNoInterface()) {
             return Network.MESH;
         }
-        boolean hasDefault = prefix.address().isV6() || outside.stream().anyMatch(hop -> !hop.isV6);
-        return outside.contains(hop(route)) || (!hasDefault && !GrantLimits.isNearPrivate(prefix))
+        boolean hasDefault = prefix.address().isV6() || toInternet.stream().anyMatch(hop -> !hop.isV6);
+        return toInternet.contains(hop(route)) || (!hasDefault && !GrantLimits.isNearPrivate(prefix))
                 ? Network.INTERNET
                 : Network.OTHER;
     }

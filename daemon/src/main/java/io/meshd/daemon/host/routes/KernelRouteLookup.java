@@ -2,8 +2,8 @@ package io.meshd.daemon.host.routes;
 
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
-import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.Route;
+import io.meshd.netio.netlink.RoutingConfiguration;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -21,22 +21,22 @@ public final class KernelRouteLookup {
     static final int AT_ONCE = 256;
     private static final long EVERY_OTHER_BIT = 0x5555_5555_5555_5555L;
 
-    private final Netlink netlink;
+    private final RoutingConfiguration routing;
     private final Map<Prefix, Route> elsewhere = new HashMap<>();
     private int next;
 
-    KernelRouteLookup(Netlink netlink) {
-        this.netlink = netlink;
+    KernelRouteLookup(RoutingConfiguration routing) {
+        this.routing = routing;
     }
 
     /** Looks up these prefixes, or the next ones if there are many, and forgets prefixes that are not in the list. */
-    void look(List<Prefix> prefixes, int interfaceIndex) throws IOException {
+    void update(List<Prefix> prefixes, int interfaceIndex) throws IOException {
         elsewhere.keySet().retainAll(Set.copyOf(prefixes));
         int count = Math.min(AT_ONCE, prefixes.size());
         for (int i = 0; i < count; i++) {
             next = (next + 1) % prefixes.size();
             Prefix prefix = prefixes.get(next);
-            Route route = netlink.routeTo(inside(prefix).toInetAddress());
+            Route route = routing.routeTo(inside(prefix).toInetAddress());
             // A route with a longer prefix covers only a part of this one.
             if (route == null || route.interfaceIndex() == interfaceIndex || route.metric() == RouteKeeper.KERNEL_METRIC
                     || route.length() > prefix.length()) {

@@ -1,21 +1,21 @@
 package io.meshd.daemon.host.routes;
 
-import io.meshd.netio.netlink.Netlink;
+import io.meshd.netio.netlink.RoutingConfiguration;
 import io.meshd.netio.netlink.RoutingRule;
 import java.io.IOException;
 import java.util.List;
 
 /**
- * Keeps rules in force that let the daemon's datagrams pass beside another VPN. {@code meshd doctor} of older versions
+ * Keeps rules in force that let the daemon's datagrams bypass another VPN. {@code meshd doctor} of older versions
  * told people to add them, with the mark of that time.
  */
 final class OlderMark {
     private OlderMark() {}
 
     /** Adds a rule with the present mark for each one with the older mark. */
-    static void renew(Netlink netlink) throws IOException {
-        for (RoutingRule rule : missing(netlink.rules())) {
-            netlink.addRule(rule);
+    static void renew(RoutingConfiguration routing) throws IOException {
+        for (RoutingRule rule : missing(routing.rules())) {
+            routing.addRule(rule);
         }
     }
 

@@ -6,9 +6,9 @@ import io.meshd.identity.Prefix;
 import io.meshd.identity.Trust;
 import io.meshd.identity.TrustedPeer;
 import io.meshd.netio.netlink.Link;
-import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
+import io.meshd.netio.netlink.RoutingConfiguration;
 import io.meshd.node.RouteView;
 import io.meshd.protocol.Warning;
 import java.io.IOException;
@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Explains why packets for a peer's prefix take another route of the host, and what to do. */
 final class OverriddenRoutes {
-    private final Netlink netlink;
-    private volatile @Nullable Trust trust;
+    private final RoutingConfiguration routing;
+    private @Nullable Trust trust;
 
-    OverriddenRoutes(Netlink netlink) {
-        this.netlink = netlink;
+    OverriddenRoutes(RoutingConfiguration routing) {
+        this.routing = routing;
     }
 
     void follow(Trust now) {
@@ -30,7 +30,7 @@ final class OverriddenRoutes {
     }
 
     String reason(Route other) throws IOException {
-        String name = netlink.links().stream().filter(link -> link.index() == other.interfaceIndex()).map(Link::name)
+        String name = routing.links().stream().filter(link -> link.index() == other.interfaceIndex()).map(Link::name)
                 .findFirst().orElse("another interface");
         return "this host has its own route for " + prefix(other) + " on " + name;
     }
@@ -50,7 +50,7 @@ final class OverriddenRoutes {
             return "change the addresses of one of the two networks";
         }
         List<Prefix> all = new ArrayList<>(taken);
-        netlink.routes(RouteFilter.table(Route.MAIN_TABLE).where(route -> !route.isDefault()))
+        routing.routes(RouteFilter.table(Route.MAIN_TABLE).where(route -> !route.isDefault()))
                 .forEach(route -> all.add(prefix(route)));
         return SameNetwork.remedy(peer, view.prefix(), all);
     }

@@ -2,11 +2,11 @@ package io.meshd.daemon.host.routes;
 
 import io.meshd.identity.Prefix;
 import io.meshd.netio.netlink.Link;
-import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.NetlinkException;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.netio.netlink.RouteType;
+import io.meshd.netio.netlink.RoutingConfiguration;
 import io.meshd.netio.netlink.RoutingRule;
 import java.io.IOException;
 import java.net.Inet6Address;
@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the tunnels' datagrams on the host's own routes if a peer's endpoint is in a prefix that leads into the mesh. That
- * happens between LANs that are routed without NAT. The tunnel would enter itself, and no decision could undo that.
+ * happens between LANs that are routed without NAT. The tunnel would be routed into itself, and no decision could reach the host any more.
  *
  * <p>A table has for each such prefix the route that the host would use without the mesh. Rules choose it by the source
  * port and not by the firewall mark, because {@code rp_filter} knows the ports of an arriving datagram, which has no mark.
- * The number of the table contains that of the interface, which tells whose it is. One thread at a time.
+ * The number of the table contains that of the interface, which identifies its daemon. One thread at a time.
  */
 public final class UnderlayRoutes {
     private static final System.Logger LOG = System.getLogger("io.meshd.netio");
@@ -38,16 +38,17 @@ public final class UnderlayRoutes {
     private static final int FIRST_TABLE = PRIORITY * 10_000;
     private static final int METRIC = 1;
 
-    private final Netlink netlink;
+    private final RoutingConfiguration routing;
     /** What the table was made for; null if the host's routes may have changed since. */
     private @Nullable Set<Prefix> applied;
     private boolean knowsPorts = true;
+    private int searchedIndex = -1;
 
-    public UnderlayRoutes(Netlink netlink) {
-        this.netlink = netlink;
+    public UnderlayRoutes(RoutingConfiguration routing) {
+        this.routing = routing;
     }
 
-    void lookAgain() {
+    void invalidate() {
         applied = null;
     }
 
@@ -70,18 +71,19 @@ public final class UnderlayRoutes {
                 outermost.add(prefix);
             }
         }
-        Predicate<Route> matters = route -> {
+        Predicate<Route> isRelevant = route -> {
             Prefix destination = RouteKeeper.prefix(route);
             Prefix nearest = outermost.floor(Prefix.host(destination.last()));
             return !route.isOwn() && route.interfaceIndex() != interfaceIndex && nearest != null
                     && nearest.overlaps(destination);
         };
         Map<Prefix, Route> best = new HashMap<>();
-        for (Route route : netlink.routes(RouteFilter.table(Route.MAIN_TABLE).where(matters))) {
+        for (Route route : routing.routes(RouteFilter.table(Route.MAIN_TABLE).where(isRelevant))) {
             best.merge(RouteKeeper.prefix(route), route, (one, other) -> other.metric() < one.metric() ? other : one);
         }
         // Datagrams must not bypass another VPN that has a table of its own.
-        HostRouteTable.beside(netlink).stream().filter(matters).filter(route -> route.type() != RouteType.THROW)
+        HostRouteTable.ofOtherTables(routing).stream().filter(isRelevant)
+                .filter(route -> route.type() != RouteType.THROW)
                 .forEach(route -> best.put(RouteKeeper.prefix(route), route));
         return best;
     }
@@ -90,7 +92,7 @@ public final class UnderlayRoutes {
     private static List<Route> plan(Set<Prefix> prefixes, Map<Prefix, Route> host, int table) {
         Map<Prefix, Route> routes = new HashMap<>();
         for (Prefix prefix : prefixes) {
-            Route hidden = around(prefix).map(host::get).filter(Objects::nonNull).findFirst().orElse(null);
+            Route hidden = enclosing(prefix).map(host::get).filter(Objects::nonNull).findFirst().orElse(null);
             if (hidden != null && hidden.type() == RouteType.UNICAST
                     && (hidden.length() < prefix.length() || hidden.metric() > RouteKeeper.METRIC)) {
                 routes.put(prefix, new Route(prefix.address().toInetAddress(), prefix.length(), hidden.interfaceIndex(),
@@ -99,7 +101,7 @@ public final class UnderlayRoutes {
         }
         // The host's longer routes win in their own table.
         host.forEach((prefix, longer) -> {
-            if (around(prefix).anyMatch(routes::containsKey)) {
+            if (enclosing(prefix).anyMatch(routes::containsKey)) {
                 routes.putIfAbsent(prefix, new Route(longer.destination(), longer.length(), 0, METRIC, table,
                         RouteType.THROW, Route.OWN_PROTOCOL, null));
             }
@@ -108,12 +110,12 @@ public final class UnderlayRoutes {
     }
 
     /** The prefix and all that contain it, the longest first. */
-    private static Stream<Prefix> around(Prefix prefix) {
+    private static Stream<Prefix> enclosing(Prefix prefix) {
         return IntStream.rangeClosed(0, prefix.length())
                 .mapToObj(less -> Prefix.around(prefix.address(), prefix.length() - less));
     }
 
-    /** Rules come first and go last, because the table of a killed daemon is found by them. */
+    /** Rules are added first and deleted last, because the table of a killed daemon is found by them. */
     private void set(int table, List<Route> routes, List<Integer> ports) throws IOException {
         List<RoutingRule> wanted = routes.stream().map(route -> route.destination() instanceof Inet6Address).distinct()
                 .flatMap(isV6 -> ports.stream().flatMap(port -> RoutingRule.fromPort(isV6, port, table).stream()))
@@ -127,30 +129,30 @@ public final class UnderlayRoutes {
         }
         setRoutes(table, routes);
         for (RoutingRule rule : surplus) {
-            netlink.deleteRule(rule);
+            routing.deleteRule(rule);
         }
     }
 
     /** Linux before 4.17 ignores the port, so the rule would take the packets of all programs out of the mesh. */
     private boolean add(RoutingRule rule) throws IOException {
-        netlink.addRule(rule);
-        knowsPorts = netlink.rules().stream().noneMatch(added -> added.table() == rule.table() && added.port() == 0);
+        routing.addRule(rule);
+        knowsPorts = routing.rules().stream().noneMatch(added -> added.table() == rule.table() && added.port() == 0);
         if (!knowsPorts) {
-            netlink.deleteRule(rule);
+            routing.deleteRule(rule);
         }
         return knowsPorts;
     }
 
     private void setRoutes(int table, List<Route> wanted) throws IOException {
         Map<Prefix, Route> surplus = new HashMap<>();
-        netlink.routes(RouteFilter.table(table)).forEach(route -> surplus.put(RouteKeeper.prefix(route), route));
+        routing.routes(RouteFilter.table(table)).forEach(route -> surplus.put(RouteKeeper.prefix(route), route));
         for (Route route : wanted) {
             Route present = surplus.remove(RouteKeeper.prefix(route));
             // IPv6 lists a throw route with the loopback interface.
             if (present == null || present.type() != route.type()
                     || (route.type() == RouteType.UNICAST && !present.equals(route))) {
                 try {
-                    netlink.replaceRoute(route);
+                    routing.replaceRoute(route);
                 } catch (NetlinkException e) {
                     // Its interface has just gone.
                     LOG.log(System.Logger.Level.DEBUG, "{0}", e.getMessage());
@@ -158,12 +160,12 @@ public final class UnderlayRoutes {
             }
         }
         for (Route route : surplus.values()) {
-            netlink.deleteRoute(route);
+            routing.deleteRoute(route);
         }
     }
 
     private List<RoutingRule> rules() throws IOException {
-        return netlink.rules().stream()
+        return routing.rules().stream()
                 .filter(rule -> rule.priority() == PRIORITY && rule.protocol() == Route.KERNEL_PROTOCOL
                         && rule.port() != 0)
                 .toList();
@@ -172,13 +174,21 @@ public final class UnderlayRoutes {
     /** Removes the tables of interfaces that no daemon uses, except for this one; returns whether there were any. */
     public boolean removeLeft(int interfaceIndex) throws IOException {
         boolean hasRemoved = false;
-        for (int table : rules().stream().map(RoutingRule::table).distinct().toList()) {
-            Link link = netlink.link(table - FIRST_TABLE);
+        Set<Integer> tables = new TreeSet<>();
+        rules().forEach(rule -> tables.add(rule.table()));
+        // Another program may have deleted the rules of a table. Reading all tables takes long, so that is done seldom.
+        if (interfaceIndex != searchedIndex) {
+            routing.routes(RouteFilter.ALL.by(Route.OWN_PROTOCOL).where(route -> route.table() > FIRST_TABLE))
+                    .forEach(route -> tables.add(route.table()));
+        }
+        for (int table : tables) {
+            Link link = routing.link(table - FIRST_TABLE);
             if (link == null || (link.index() != interfaceIndex && !link.hasCarrier())) {
                 set(table, List.of(), List.of());
                 hasRemoved = true;
             }
         }
+        searchedIndex = interfaceIndex;
         return hasRemoved;
     }
 }

@@ -48,7 +48,7 @@ final class ResolverRegistrationTest {
 
     @Test
     void resolvedAsksTheMeshForItsDomainsOnly() throws IOException {
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
 
         assertThat(commands).containsExactly("resolvectl domain 7 ~mesh ~99.10.in-addr.arpa",
                 "resolvectl default-route 7 no", "resolvectl dnssec 7 no", "resolvectl dnsovertls 7 no",
@@ -58,13 +58,13 @@ final class ResolverRegistrationTest {
 
     @Test
     void whatIsToldIsNotToldAgainUntilItIsForgotten() {
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
         commands.clear();
 
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
         assertThat(commands).isEmpty();
         resolver.forget();
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
         assertThat(commands).hasSize(5);
     }
 
@@ -72,11 +72,11 @@ final class ResolverRegistrationTest {
     void withoutTheRightToTellResolvedTheNamesAreInTheHostsFile() throws IOException {
         refused = "domain";
 
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
         assertThat(hosts()).isEqualTo(OTHERS + ENTRY + " # meshd mesh0\n");
 
         refused = "nothing";
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
         assertThat(hosts()).isEqualTo(OTHERS);
     }
 
@@ -84,7 +84,7 @@ final class ResolverRegistrationTest {
     void settingThatAnEarlierVersionLacksDoesNotMatter() {
         refused = "dnsovertls";
 
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
         assertThat(commands).last().asString().startsWith("resolvectl dns 7");
     }
 
@@ -92,18 +92,18 @@ final class ResolverRegistrationTest {
     void earlierVersionWithoutPortsAsksAtPort53() {
         refused = ":21854";
 
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
         assertThat(commands).last().isEqualTo("resolvectl dns 7 10.99.0.1 fd99:6d67::1");
     }
 
     @Test
     void withoutNamesNothingIsLeft() {
-        assertThat(resolver.want(wanted(List.of()), List.of())).isEmpty();
+        assertThat(resolver.want(0, wanted(List.of()), List.of())).isEmpty();
         assertThat(commands).as("nothing was told").isEmpty();
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
         commands.clear();
 
-        assertThat(resolver.want(wanted(List.of()), List.of())).isEmpty();
+        assertThat(resolver.want(0, wanted(List.of()), List.of())).isEmpty();
 
         assertThat(commands).containsExactly("resolvectl revert 7");
     }
@@ -112,7 +112,7 @@ final class ResolverRegistrationTest {
     void otherResolversHaveTheNamesInTheHostsFileUntilTheEnd() throws IOException {
         program = ResolverProgram.FILES;
 
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
         assertThat(hosts()).isEqualTo(OTHERS + ENTRY + " # meshd mesh0\n");
         resolver.end();
 
@@ -123,10 +123,10 @@ final class ResolverRegistrationTest {
     @Test
     void resolverThatComesLaterIsTold() throws IOException {
         program = ResolverProgram.FILES;
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
 
         program = ResolverProgram.RESOLVED;
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).isEmpty();
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).isEmpty();
 
         assertThat(commands).startsWith("resolvectl domain 7 ~mesh ~99.10.in-addr.arpa");
         assertThat(hosts()).isEqualTo(OTHERS);
@@ -138,6 +138,6 @@ final class ResolverRegistrationTest {
         Files.delete(file);
         Files.delete(file.getParent());
 
-        assertThat(resolver.want(wanted(SERVERS), List.of(ENTRY))).contains(file.toString());
+        assertThat(resolver.want(0, wanted(SERVERS), List.of(ENTRY))).contains(file.toString());
     }
 }

@@ -16,7 +16,7 @@ final class ExitRoutesTest {
     void adviceForAnExitNodeThatIsAwayEndsOnlyTheExit() {
         TunnelKey gate = Identity.generate(new SplittableRandom(1)).publicKey().tunnelKey();
 
-        assertThat(ExitRoutes.away(new RouteView(Prefix.parse("0.0.0.0/0").orThrow(), "gate", gate, false,
+        assertThat(ExitRoutes.unavailable(new RouteView(Prefix.parse("0.0.0.0/0").orThrow(), "gate", gate, false,
                 RouteProblem.of("its owner is gone"), false))).contains("the exit node gate is not available",
                         "run `meshd exit off`")
                 .doesNotContain("untrust");

@@ -53,7 +53,7 @@ final class GatewayPlanTest {
         assertThat(plan("192.168.50.0/24").devices(false)).containsExactly("lan0", "mesh0");
         assertThat(plan("0.0.0.0/0").devices(false)).containsExactly("eth0", "mesh0");
         assertThat(plan("172.16.0.0/16").devices(false)).as("behind the router").containsExactly("eth0", "mesh0");
-        assertThat(plan("10.7.0.0/16").ways()).as("a name that nft cannot read").isEmpty();
+        assertThat(plan("10.7.0.0/16").egresses()).as("a name that nft cannot read").isEmpty();
         assertThat(
                 plan(List.of(route("198.51.100.0", 24, ETH0), route("192.168.50.0", 24, LAN0)), "0.0.0.0/0")
                         .devices(false))

@@ -3,7 +3,7 @@ package io.meshd.daemon.host.kernel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.host.kernel.KernelCarriers.Candidate;
-import io.meshd.daemon.host.kernel.KernelCarriers.Turn;
+import io.meshd.daemon.host.kernel.KernelCarriers.Changes;
 import io.meshd.identity.Identity;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TunnelKey;
@@ -30,11 +30,12 @@ final class KernelCarriersTest {
     private boolean isDoubted;
 
     /** Calls the carriers 100 ms later. Meanwhile the kernel has received and sent these numbers of bytes. */
-    private Turn turn(@Nullable InetSocketAddress endpoint, long in, long out) {
+    private Changes turn(@Nullable InetSocketAddress endpoint, long in, long out) {
         now += 100 * MILLIS;
         received += in;
         sent += out;
-        return carriers.turn(now, List.of(new Candidate(BETA, null, endpoint, isDoubted, silenceNanos, packets, OWNED)),
+        return carriers.update(now,
+                List.of(new Candidate(BETA, null, endpoint, isDoubted, silenceNanos, packets, OWNED)),
                 known());
     }
 
@@ -79,13 +80,13 @@ final class KernelCarriersTest {
 
     @Test
     void peerIsCarriedOnceItsKernelHasAnswered() {
-        Turn first = carriers.turn(now, List.of(new Candidate(BETA, null, PLACE, false, silenceNanos, 0, OWNED)),
+        Changes first = carriers.update(now, List.of(new Candidate(BETA, null, PLACE, false, silenceNanos, 0, OWNED)),
                 List.of());
 
         assertThat(first.changed()).containsExactly(new KernelPeer(BETA, null, PLACE, 1, OWNED));
         assertThat(first.carried()).isEmpty();
         assertThat(turn(PLACE, 0, 148).carried()).isEmpty();
-        Turn proven = turn(PLACE, 92, 32);
+        Changes proven = turn(PLACE, 92, 32);
         assertThat(proven.carried()).containsExactly(BETA);
         assertThat(proven.changed()).as("the kernel knows better where it is")
                 .containsExactly(new KernelPeer(BETA, null, null, 25, OWNED));
@@ -96,7 +97,7 @@ final class KernelCarriersTest {
         prove();
         for (int second = 0; second < 600; second++) {
             // A keepalive every 25 s, which nobody answers, and a new session before the old one expires.
-            Turn turn = turn(PLACE, second % 200 == 0 ? 92 : 0, second % 25 == 0 ? 32 : 0);
+            Changes turn = turn(PLACE, second % 200 == 0 ? 92 : 0, second % 25 == 0 ? 32 : 0);
             now += 900 * MILLIS;
             assertThat(turn.carried()).containsExactly(BETA);
             assertThat(turn.changed()).isEmpty();
@@ -157,13 +158,13 @@ final class KernelCarriersTest {
         prove();
         int answers = 0;
         for (int i = 0; i < 100; i++) {
-            Turn turn = turn(PLACE, 1_000, 0);
+            Changes turn = turn(PLACE, 1_000, 0);
             answers += turn.answered().size();
         }
         assertThat(answers).isEqualTo(50);
 
         for (int i = 0; i < 100; i++) {
-            Turn turn = turn(PLACE, i % 3 == 0 ? 32 : 0, 1_000);
+            Changes turn = turn(PLACE, i % 3 == 0 ? 32 : 0, 1_000);
             assertThat(turn.carried()).containsExactly(BETA);
             assertThat(turn.answered()).isEmpty();
             assertThat(turn.flows()).containsExactly(new KernelCarriers.Flow(BETA, true, i % 3 == 0));
@@ -187,7 +188,7 @@ final class KernelCarriersTest {
 
         carriers.portChanged();
 
-        Turn turn = turn(PLACE, 0, 1_000);
+        Changes turn = turn(PLACE, 0, 1_000);
         assertThat(turn.answered()).extracting(KernelPeer::key).containsExactly(BETA);
         assertThat(turn.carried()).containsExactly(BETA);
         now += 1_000 * MILLIS;
@@ -206,10 +207,10 @@ final class KernelCarriersTest {
     void peerWithoutADirectPathIsLeftAtOnceAndProvenAnew() {
         prove();
 
-        Turn cut = turn(null, 0, 0);
+        Changes cut = turn(null, 0, 0);
         assertThat(cut.carried()).isEmpty();
         assertThat(cut.changed()).containsExactly(new KernelPeer(BETA, null, null, 0, OWNED));
-        Turn back = turn(PLACE, 0, 0);
+        Changes back = turn(PLACE, 0, 0);
         assertThat(back.carried()).isEmpty();
         assertThat(back.changed()).containsExactly(new KernelPeer(BETA, null, PLACE, 1, OWNED));
         assertThat(turn(PLACE, 32, 32).carried()).containsExactly(BETA);
@@ -219,7 +220,7 @@ final class KernelCarriersTest {
     void whoIsNoCandidateAnyMoreIsForgotten() {
         prove();
 
-        Turn turn = carriers.turn(now, List.of(), known());
+        Changes turn = carriers.update(now, List.of(), known());
 
         assertThat(turn.removed()).containsExactly(BETA);
         assertThat(turn.carried()).isEmpty();
@@ -230,8 +231,8 @@ final class KernelCarriersTest {
         prove();
         KernelCarriers next = new KernelCarriers();
 
-        assertThat(next.turn(now, List.of(), known()).removed()).containsExactly(BETA);
-        assertThat(next.turn(now, List.of(new Candidate(BETA, null, PLACE, false, silenceNanos, 0, OWNED)), known())
+        assertThat(next.update(now, List.of(), known()).removed()).containsExactly(BETA);
+        assertThat(next.update(now, List.of(new Candidate(BETA, null, PLACE, false, silenceNanos, 0, OWNED)), known())
                 .changed())
                 .containsExactly(new KernelPeer(BETA, null, PLACE, 1, OWNED));
     }

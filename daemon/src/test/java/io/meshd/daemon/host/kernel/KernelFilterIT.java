@@ -2,7 +2,6 @@ package io.meshd.daemon.host.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.daemon.core.EventLog;
 import io.meshd.daemon.it.NeedsLab;
 import io.meshd.daemon.packets.MeshInterface;
 import io.meshd.identity.Identity;
@@ -10,7 +9,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TunnelKey;
 import io.meshd.netio.NetworkNamespace;
-import io.meshd.netio.netlink.NftSets;
+import io.meshd.netio.host.HostNftables;
 import io.meshd.netio.tun.PacketBatch;
 import io.meshd.netio.tun.TunDevice;
 import io.meshd.netio.tun.TunSettings;
@@ -86,9 +85,9 @@ final class KernelFilterIT {
     private static final class Host implements AutoCloseable {
         private final MeshInterface mesh = MeshInterface.open(new TunSettings("mesh0", 1420, true));
         private final TunDevice peers = TunDevice.open(new TunSettings("mesh0k", 1420, false));
-        private final NftSets sets = NftSets.open();
-        private final KernelFilter filter = new KernelFilter(new KernelFilter.Nft(sets, mesh.newWriter()),
-                new EventLog(), new SplittableRandom(1));
+        private final HostNftables nftables = new HostNftables();
+        private final KernelFilter filter = new KernelFilter(new KernelFilter.Nft(nftables, mesh.newWriter()),
+                new SplittableRandom(1));
         private final KernelRules rules = new KernelRules("mesh0k", peers.interfaceIndex(),
                 mesh.index(), 51_822,
                 List.of(address("10.99.1.1"), address("fd99::1")),
@@ -143,7 +142,7 @@ final class KernelFilterIT {
         public void close() throws IOException {
             mesh.close();
             peers.close();
-            sets.close();
+            nftables.close();
         }
     }
 
@@ -271,8 +270,8 @@ final class KernelFilterIT {
             assertThat(host.accepts(udp("10.99.2.1", "192.168.1.1"))).isFalse();
             assertThat(host.accepts(packet)).isTrue();
 
-            KernelFilter.remove("mesh0k");
-            KernelFilter.remove("mesh0k");
+            KernelFilter.remove("mesh0k", host.nftables::load);
+            KernelFilter.remove("mesh0k", host.nftables::load);
             assertThat(Host.run("nft", "list", "tables")).isEqualTo("table inet seen\n");
         });
     }

@@ -2,7 +2,6 @@ package io.meshd.daemon.host.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.meshd.daemon.core.EventLog;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import java.io.IOException;
@@ -19,9 +18,8 @@ final class KernelFilterTest {
     private static final long SECOND = 1_000 * MILLIS;
     private static final IpAddress OWN = IpAddress.parse("10.99.1.1").orThrow();
 
-    private final EventLog log = new EventLog();
     private final Kernel kernel = new Kernel();
-    private final KernelFilter filter = new KernelFilter(kernel, log, new SplittableRandom(3));
+    private final KernelFilter filter = new KernelFilter(kernel, new SplittableRandom(3));
     private long now = Long.MAX_VALUE - 7 * SECOND;
     private KernelRules rules = rules(51_822);
 
@@ -100,7 +98,7 @@ final class KernelFilterTest {
         kernel.loaded = "";
         assertThat(keepAfter(250 * MILLIS)).isTrue();
         assertThat(kernel.loads).isEqualTo(2);
-        assertThat(log.warnings()).isEmpty();
+        assertThat(filter.warnings()).isEmpty();
     }
 
     @Test
@@ -122,7 +120,7 @@ final class KernelFilterTest {
         rules = new KernelRules("x\"drop#k", 7, 6, 51_822, List.of(OWN), List.of(), Map.of());
         assertThat(keepAfter(0)).isFalse();
         assertThat(kernel.loads).isZero();
-        assertThat(log.warnings()).singleElement().asString().contains("tun.name");
+        assertThat(filter.warnings()).singleElement().asString().contains("tun.name");
     }
 
     @Test
@@ -130,12 +128,12 @@ final class KernelFilterTest {
         kernel.error = "nft cannot be run";
         for (int turn = 0; turn < 4 * 60; turn++) {
             assertThat(keepAfter(250 * MILLIS)).isFalse();
-            assertThat(log.warnings()).singleElement().asString().contains("tunnel.kernel", "nft cannot be run");
+            assertThat(filter.warnings()).singleElement().asString().contains("tunnel.kernel", "nft cannot be run");
         }
         assertThat(kernel.loads).isEqualTo(2);
 
         kernel.error = "";
         assertThat(keepAfter(30 * SECOND)).isTrue();
-        assertThat(log.warnings()).isEmpty();
+        assertThat(filter.warnings()).isEmpty();
     }
 }

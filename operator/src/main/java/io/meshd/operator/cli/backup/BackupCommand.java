@@ -12,7 +12,7 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
-import io.meshd.operator.cli.common.KeyStorage;
+import io.meshd.operator.cli.common.KeyWarnings;
 import io.meshd.operator.cli.common.NodeRunner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -120,6 +120,6 @@ public final class BackupCommand implements Command {
         }
         invocation.line("saved " + backup.describe() + " in " + file);
         invocation.line("the file contains the host's secret key: keep it in a safe place outside this machine");
-        KeyStorage.warnOfBackup(invocation, file);
+        KeyWarnings.warnOfBackup(invocation, file);
     }
 }

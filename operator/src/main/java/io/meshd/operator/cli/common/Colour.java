@@ -1,5 +1,6 @@
 package io.meshd.operator.cli.common;
 
+import io.meshd.protocol.MemberState;
 import java.util.regex.Pattern;
 
 /** Colours of a terminal (ECMA-48 SGR). */
@@ -22,5 +23,15 @@ public enum Colour {
     /** The text without any colour. */
     public static String strip(String text) {
         return text.indexOf('\u001b') < 0 ? text : SEQUENCE.matcher(text).replaceAll("");
+    }
+
+    /** The colour of a member's state. */
+    public static Colour of(MemberState state) {
+        return switch (state) {
+            case ALIVE -> GREEN;
+            case SUSPECT -> YELLOW;
+            case DEAD -> RED;
+            case LEFT, UNKNOWN -> FAINT;
+        };
     }
 }

@@ -2,19 +2,17 @@ package io.meshd.operator.cli.common;
 
 import io.meshd.config.ConfigException;
 import io.meshd.config.ConfigLoader;
-import io.meshd.config.ProxySetting;
 import io.meshd.config.files.Home;
-import io.meshd.identity.HostPort;
+import io.meshd.control.trust.JoinAnswer;
+import io.meshd.control.trust.JoinSettings;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.invitation.InvitationToken;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** Runs a node in this process, for {@code up}. */
 public interface NodeRunner {
@@ -74,14 +72,4 @@ public interface NodeRunner {
 
     /** If the shell has redirected the output of this process to a file, lets only the owner read that file. */
     default void protectOutput() throws IOException {}
-
-    /**
-     * How to contact an inviter.
-     *
-     * @param proxy       the HTTP proxy to try if UDP is blocked; null for the one in the environment
-     * @param patience    how long to try its addresses and contacts
-     * @param dhtPatience how long to try the DHT, if the invitation allows that; zero for not at all
-     */
-    record JoinSettings(@Nullable ProxySetting proxy, Duration patience, Duration dhtPatience,
-            List<HostPort> dhtBootstrap) {}
 }

@@ -1,8 +1,8 @@
 package io.meshd.operator.cli.daemon;
 
 import io.meshd.control.ReloadReport;
+import io.meshd.control.Texts;
 import io.meshd.operator.cli.common.TextTable;
-import io.meshd.operator.cli.common.Texts;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -12,6 +12,7 @@ import io.meshd.config.files.PidFile;
 import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
 import io.meshd.control.ControlRequest;
+import io.meshd.control.StartProgress;
 import io.meshd.control.StatusReport;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.ExitStatus;

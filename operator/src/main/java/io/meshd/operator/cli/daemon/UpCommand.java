@@ -12,7 +12,7 @@ import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.GlobalOptions;
 import io.meshd.operator.cli.common.Invocation;
-import io.meshd.operator.cli.common.KeyStorage;
+import io.meshd.operator.cli.common.KeyWarnings;
 import io.meshd.operator.cli.common.NodeRunner;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -145,7 +145,7 @@ public final class UpCommand implements Command {
             if (!invitation.isEmpty()) {
                 joiner.await(invocation);
             }
-            KeyStorage.warn(invocation);
+            KeyWarnings.warn(invocation);
             return status;
         }
         // The node keeps running even if nobody reads its ready line.

@@ -1,8 +1,8 @@
 package io.meshd.operator.cli.join;
 
+import io.meshd.control.Texts;
 import io.meshd.control.trust.TakeoverPreview;
 import io.meshd.operator.cli.common.Invocation;
-import io.meshd.operator.cli.common.Texts;
 import io.meshd.trust.replay.LogPrefix;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

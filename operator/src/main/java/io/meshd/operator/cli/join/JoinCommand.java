@@ -7,6 +7,8 @@ import io.meshd.config.files.Home;
 import io.meshd.control.ControlException;
 import io.meshd.control.ControlRequest;
 import io.meshd.control.StatusReport;
+import io.meshd.control.trust.JoinAnswer;
+import io.meshd.control.trust.JoinSettings;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.NodeName;
 import io.meshd.identity.PublicKey;
@@ -16,8 +18,7 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
-import io.meshd.operator.cli.common.JoinAnswer;
-import io.meshd.operator.cli.common.KeyStorage;
+import io.meshd.operator.cli.common.KeyWarnings;
 import io.meshd.operator.cli.common.NodeRunner;
 import io.meshd.operator.cli.common.Prompt;
 import io.meshd.operator.cli.daemon.UserspaceOption;
@@ -181,7 +182,7 @@ public final class JoinCommand implements Command {
                 }
                 daemon.awaitReadiness(DECISIONS_MAX);
                 consent.tellResult();
-                KeyStorage.warn(invocation);
+                KeyWarnings.warn(invocation);
                 joining.tellNewName(welcome.welcome().name());
                 if (asJson) {
                     invocation.json(report.document());
@@ -239,7 +240,7 @@ public final class JoinCommand implements Command {
             throws IOException, InterruptedException {
         Config config = joining.config();
         JoinAnswer answer = runner.call(token, joining.question(token),
-                new NodeRunner.JoinSettings(config.nat().proxy(),
+                new JoinSettings(config.nat().proxy(),
                         Objects.requireNonNullElse(patience,
                                 token.reuse() == null ? CONTACT_MAX : REUSABLE_CONTACT_MAX),
                         patience == null ? DhtJoining.patience(invocation, token, config) : Duration.ZERO,

@@ -2,6 +2,7 @@ package io.meshd.operator.cli.policy;
 
 import io.meshd.control.ControlException;
 import io.meshd.control.PolicyRequest;
+import io.meshd.control.Texts;
 import io.meshd.control.policy.PolicyReport;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
@@ -9,7 +10,6 @@ import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.TextTable;
-import io.meshd.operator.cli.common.Texts;
 import io.meshd.operator.cli.trust.MeshDecisions;
 import java.io.IOException;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.meshd.operator.cli.report;
 
 import io.meshd.control.CountersReport;
+import io.meshd.control.Texts;
 import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.cli.common.Paint;
 import io.meshd.operator.cli.common.TextTable;
-import io.meshd.operator.cli.common.Texts;
 import java.time.Instant;
 
 /** Formats the counters as text. */

@@ -1,13 +1,13 @@
 package io.meshd.operator.cli.report;
 
 import io.meshd.control.PeersReport;
+import io.meshd.control.Texts;
 import io.meshd.control.members.MembersReport;
 import io.meshd.control.members.MembersReport.Member;
 import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.cli.common.LineBreaks;
 import io.meshd.operator.cli.common.Paint;
 import io.meshd.operator.cli.common.TextTable;
-import io.meshd.operator.cli.common.Texts;
 import io.meshd.protocol.PathClass;
 import java.time.Instant;
 import java.time.LocalDate;

@@ -5,6 +5,7 @@ import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
 import io.meshd.control.DhtReport;
 import io.meshd.control.NetcheckReport;
+import io.meshd.control.Texts;
 import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
@@ -13,7 +14,6 @@ import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.common.Paint;
 import io.meshd.operator.cli.common.TextTable;
-import io.meshd.operator.cli.common.Texts;
 import java.io.IOException;
 import java.util.stream.Collectors;
 

@@ -2,10 +2,10 @@ package io.meshd.operator.cli.report;
 
 import io.meshd.control.Overview;
 import io.meshd.control.StatusReport;
+import io.meshd.control.Texts;
 import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.cli.common.Paint;
 import io.meshd.operator.cli.common.TextTable;
-import io.meshd.operator.cli.common.Texts;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;

@@ -4,12 +4,12 @@ import io.meshd.control.DevicesReport;
 import io.meshd.control.PeersReport;
 import io.meshd.control.RoutesReport;
 import io.meshd.control.SessionsReport;
+import io.meshd.control.Texts;
 import io.meshd.identity.Prefix;
 import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.cli.common.LineBreaks;
 import io.meshd.operator.cli.common.Paint;
 import io.meshd.operator.cli.common.TextTable;
-import io.meshd.operator.cli.common.Texts;
 import io.meshd.protocol.PathClass;
 import io.meshd.trust.policy.Party;
 import java.time.Instant;
@@ -39,7 +39,7 @@ final class ReportText {
                     ? peer.name() + " (" + Texts.constant(peer.source()) + ")"
                     : peer.name();
             table.row(peerRow(hasAddress, name, address(peer),
-                    paint.in(Texts.colour(peer.state()), Texts.constant(peer.state())),
+                    paint.in(Colour.of(peer.state()), Texts.constant(peer.state())),
                     Texts.path(path.pathClass(), path.endpoint(), path.relay())
                             + (path.kernel() ? ", by the kernel" : ""),
                     Texts.ms(path.rttMs()),

@@ -2,9 +2,9 @@ package io.meshd.operator.cli.report;
 
 import io.meshd.control.PeersReport;
 import io.meshd.control.StatusReport;
+import io.meshd.control.Texts;
 import io.meshd.operator.cli.common.Colour;
 import io.meshd.operator.cli.common.Paint;
-import io.meshd.operator.cli.common.Texts;
 import io.meshd.protocol.PathClass;
 import java.util.ArrayList;
 import java.util.List;
@@ -162,7 +162,7 @@ final class TopView {
         return List.of(
                 new Column("PEER", 9, NAME_MAX, false, PeersReport.Peer::name, peer -> null),
                 new Column("STATE", 4, 10, false, peer -> Texts.constant(peer.state()),
-                        peer -> Texts.colour(peer.state())),
+                        peer -> Colour.of(peer.state())),
                 new Column("PATH", 8, PATH_MAX, false, peer -> Texts.path(peer.path().pathClass(),
                         peer.path().endpoint(), peer.path().relay()),
                         peer -> peer.path().pathClass() == PathClass.RELAY && !peer.idle() ? Colour.YELLOW : null),

@@ -2,13 +2,13 @@ package io.meshd.operator.cli.trust;
 
 import io.meshd.config.Config;
 import io.meshd.config.InterfaceAddress;
+import io.meshd.control.plan.ComparedSetup;
+import io.meshd.control.plan.DeviceProfile;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PrefixMapping;
 import io.meshd.identity.TrustedPeer;
-import io.meshd.operator.plan.ComparedSetup;
-import io.meshd.operator.plan.DeviceProfile;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

@@ -2,6 +2,8 @@ package io.meshd.operator.cli.trust;
 
 import io.meshd.config.ConfigException;
 import io.meshd.config.files.ArgumentFile;
+import io.meshd.control.plan.DeviceProfile;
+import io.meshd.control.plan.Devices;
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.FileText;
 import io.meshd.identity.TrustedPeer;
@@ -11,8 +13,6 @@ import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.ExitStatus;
 import io.meshd.operator.cli.common.Invocation;
-import io.meshd.operator.plan.DeviceProfile;
-import io.meshd.operator.plan.Devices;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,0 @@
-/** What a change of configuration or trust does: to peers, prefixes and routes, and to the operator's connection. */
-@NullMarked
-package io.meshd.operator.plan;
-
-import org.jspecify.annotations.NullMarked;
