@@ -89,7 +89,7 @@ final class ExitQueries {
         if (planned == null) {
             // The grant has expired or is not valid. If queries went through that exit node, they are rejected.
             forgetSituation();
-            return answering == null || !wanted.settings().sendsQueries()
+            return (answering == null || !wanted.settings().sendsQueries())
                     ? unload()
                     : load(nowNanos, new ExitQueryRules(servers.device(), uplinks, List.of(), Set.of()));
         }
@@ -98,7 +98,7 @@ final class ExitQueries {
                 wanted.settings().sendsQueries(), servers);
         follow(present);
         evaluateAnswer(nowNanos, present);
-        boolean isDone = present.isWanted && exit.mayForward() ? redirect(nowNanos, present) : unload();
+        boolean isDone = (present.isWanted && exit.mayForward()) ? redirect(nowNanos, present) : unload();
         warn(present);
         if (present.isAvailable && !isProbing
                 && (!present.equals(probed) || Deadlines.isDue(nextProbeNanos(), nowNanos))) {
@@ -115,7 +115,7 @@ final class ExitQueries {
         Situation before = situation;
         situation = present;
         if (before == null || !before.key.equals(present.key) || !before.addresses.equals(present.addresses)) {
-            exit = present.key.equals(answering) ? ExitQueryAdvice.Exit.ANSWERS : ExitQueryAdvice.Exit.UNKNOWN;
+            exit = Objects.equals(present.key, answering) ? ExitQueryAdvice.Exit.ANSWERS : ExitQueryAdvice.Exit.UNKNOWN;
             silent = Set.of();
         } else if (!before.servers.viaExit().equals(present.servers.viaExit())) {
             silent = Set.of();

@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -248,12 +247,13 @@ final class GatewayKeeper implements HostMachine {
 
     @Override
     public List<Warning> warnings() {
-        return Stream.ofNullable(problem).toList();
+        return problem == null ? List.of() : List.of(problem);
     }
 
     /** See {@link Part#notes}. */
     List<String> notes() {
-        return Stream.ofNullable(wanted.isNothing() ? null : others.note()).toList();
+        String note = others.note();
+        return note == null || wanted.isNothing() ? List.of() : List.of(note);
     }
 
     @Override

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,7 +92,7 @@ public final class KernelFilter {
 
     /** Why the rules are not loaded; empty if they are. */
     List<String> warnings() {
-        return Stream.ofNullable(problem).toList();
+        return problem == null ? List.of() : List.of(problem);
     }
 
     void remove(String device) {

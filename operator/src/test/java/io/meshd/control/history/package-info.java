@@ -1,4 +1,4 @@
-/** Tests of the history, in virtual time. */
+/** Tests of {@code io.meshd.control.history} that need the schemas of the commands. */
 @NullMarked
 package io.meshd.control.history;
 

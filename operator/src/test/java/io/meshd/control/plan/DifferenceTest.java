@@ -1,4 +1,4 @@
-package io.meshd.operator.plan;
+package io.meshd.control.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,9 +9,6 @@ import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
 import io.meshd.control.ReloadReport;
-import io.meshd.control.plan.ComparedSetup;
-import io.meshd.control.plan.Difference;
-import io.meshd.control.plan.OperatorPath;
 import io.meshd.identity.Identity;
 import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
