@@ -9,20 +9,20 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Puts intervals on one axis of time, although the clock was set while they were recorded.
+ * Puts intervals on one time axis, even if the clock was set while they were recorded.
  *
- * <p>Until a host is started again, the time since its start tells the true order. So when the clock is set back, all
- * that was recorded since the start moves back with it. When it is set forward, nothing moves, because a virtual machine
- * that was paused looks the same; but what was recorded while the clock was behind returns to its place. If intervals of
- * two starts still overlap, the later one counts.
+ * <p>Within one boot of the host, the uptime gives the true order. When the clock is set back, everything recorded
+ * since the boot moves back with it. When the clock is set forward, nothing moves, because this cannot be told from a
+ * virtual machine that was paused. Only intervals that were recorded while the clock was temporarily behind return to
+ * their place. If intervals of two boots still overlap, the later one counts.
  */
 final class ClockCorrection {
-    /** A host without a battery learns the time this soon after its start, which is then valid from the start on. */
+    /** A host without a clock battery learns the time this soon after booting. That time applies from the boot on. */
     private static final int EARLY_SECONDS = 600;
 
-    /** For each start of the host, when it was according to the clock as it was set last. */
+    /** For each boot, its time according to the last setting of the clock. */
     private final Map<Integer, Long> lastBooted = new HashMap<>();
-    /** For each start, the latest time that the clock has given it so far. */
+    /** For each boot, the highest boot time that any setting of the clock has implied so far. */
     private final Map<Integer, Long> latestBooted = new HashMap<>();
 
     private ClockCorrection() {}

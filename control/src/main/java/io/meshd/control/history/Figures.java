@@ -30,7 +30,7 @@ public final class Figures {
         return this;
     }
 
-    /** Adds the mean of so many round trips. */
+    /** Adds the mean of {@code weight} round trips. */
     public Figures roundTrip(double ms, double weight) {
         rttSum += ms * weight;
         rttWeight += weight;
@@ -38,7 +38,7 @@ public final class Figures {
         return this;
     }
 
-    /** Adds the share of so many pings that was lost. */
+    /** Adds the share of {@code weight} pings that was lost. */
     public Figures loss(double share, double weight) {
         lossSum += share * weight;
         lossWeight += weight;
@@ -62,7 +62,10 @@ public final class Figures {
         return this;
     }
 
-    /** Notes whether the peer is away from the local network while others there answer. The line then does not matter. */
+    /**
+     * Notes whether the peer is unreachable in the local network while other peers there answer. The uplink is then not
+     * the cause.
+     */
     public Figures alone(boolean yes) {
         isAlone |= yes;
         return this;

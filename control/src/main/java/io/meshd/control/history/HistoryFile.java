@@ -24,13 +24,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores minutes, and the hours that they add up to, in one file of a fixed size. The hour that has begun is written again
- * with each save, so that a crash costs only the minutes since the last one. Not thread-safe.
+ * Stores minutes, and the hours that they add up to, in one file of a fixed size. The hour that has begun is written
+ * again with each save, so that a crash costs only the minutes since the last one. Not thread-safe.
  */
 public final class HistoryFile {
     /** The name of the file in {@code state/}. */
     public static final String NAME = "history";
-    /** With so many peers, the hours fill their ring in 34 days, and the minutes theirs in 22 hours. */
+    /** With this many peers, the ring of hours holds 34 days, and the ring of minutes 22 hours. */
     public static final int PEERS_MAX = 128;
 
     private static final HistoryRing MINUTES = new HistoryRing(0, 20_480);
@@ -49,14 +49,12 @@ public final class HistoryFile {
     private @Nullable Interval hour;
     private long hourNumber;
 
-    /**
-     * What the file has about the line and one peer, each in the order in which it was recorded.
-     */
+    /** The intervals of the uplink and one peer, each list in the order in which it was recorded. */
     public record Content(List<Interval> minutes, List<Interval> hours) {
         /** No history. */
         public static final Content NONE = new Content(List.of(), List.of());
 
-        /** Returns it with minutes that are not saved yet. */
+        /** Returns this content with minutes added that are not saved yet. */
         public Content with(List<Interval> later, SeriesId peer) {
             return new Content(Stream.concat(minutes.stream(), later.stream().map(one -> one.only(peer))).toList(),
                     hours);
@@ -92,7 +90,10 @@ public final class HistoryFile {
         }
     }
 
-    /** Also after a restart of the daemon, so that one that fails again and again does not push out the month. */
+    /**
+     * Whether the minute belongs to this hour. An hour continues across restarts of the daemon. Otherwise a daemon that
+     * keeps crashing would fill the ring and overwrite the month's history.
+     */
     private static boolean continues(Interval hour, Interval minute) {
         long shift = hour.bootedSeconds() - minute.bootedSeconds();
         return hour.boot() == minute.boot() && Math.abs(shift) <= Recording.CLOCK_TOLERANCE_SECONDS
@@ -152,7 +153,10 @@ public final class HistoryFile {
         hourNumber = last == null ? nextHour : last.getKey();
     }
 
-    /** Reads what there is about the line and one peer since a moment, and a little more. Damaged parts are left out. */
+    /**
+     * Reads the intervals of the uplink and one peer since a moment, and a few earlier ones. Damaged parts are left
+     * out.
+     */
     public Content read(SeriesId peer, Instant since) throws IOException {
         try (FileChannel file = StateFileReader.open(path, StandardOpenOption.READ)) {
             return new Content(read(file, MINUTES, peer, since), read(file, HOURS, peer, since));
@@ -165,7 +169,7 @@ public final class HistoryFile {
             throws IOException {
         List<Interval> intervals = ring.readSince(file, since.getEpochSecond(),
                 id -> id.equals(SeriesId.LINE) || id.key() == peer.key() || id.name() == peer.name());
-        // The slot with the line is the first of an interval to be replaced.
+        // The uplink's slot is overwritten first, so an interval without the uplink is incomplete.
         intervals.removeIf(interval -> !interval.series().containsKey(SeriesId.LINE));
         intervals.replaceAll(interval -> interval.only(peer));
         return intervals;

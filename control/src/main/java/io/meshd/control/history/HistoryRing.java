@@ -11,8 +11,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * A part of the history file in which the newest slots replace the oldest. The numbers of the slots tell their order, so
- * there is no header that a crash could leave behind the content.
+ * A part of the history file in which the newest slots replace the oldest. The numbers of the slots give their order,
+ * so the ring needs no header that a crash could leave out of date.
  *
  * @param offset where it begins in the file
  * @param slots  how many slots it has

@@ -10,8 +10,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes an {@link Interval} as slots of 256 bytes, each with the whole header and up to nine series. A slot never spans
- * two sectors, and has its own checksum, so a torn write or a bad block costs no other one.
+ * Writes an {@link Interval} as slots of 256 bytes, each with the whole header and up to nine series. A slot never
+ * spans two sectors, and has its own checksum, so a torn write or a bad block costs no other one.
  *
  * <p>The file has a ring of 20,480 slots for minutes, then one of 12,288 for hours. The place of a slot is its number
  * modulo the size of its ring. Readers skip slots with a wrong checksum or another version. Numbers are big-endian.
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A series begins with the first 4 bytes of the SHA-256 of the peer's tunnel key and of its name, each with the last
- * bit set; both are 0 for the line. Mean and longest round trip in ms, loss, received and sent bytes follow, each as
+ * bit set; both are 0 for the uplink. Mean and longest round trip in ms, loss, received and sent bytes follow, each as
  * the upper half of a 32-bit float, NaN if unknown. Five bytes give the time in each state in 255ths, in the order of
  * the JSON fields. The last byte counts path changes up to 63; 128 is added if the peer had said goodbye, and 64 if it
  * was away from the local network while others there answered.
@@ -58,7 +58,7 @@ final class HistorySlots {
      *
      * @param number counts all slots that were ever written to its ring
      * @param first  the number of the first slot of the same interval
-     * @param count  of its series
+     * @param count  the number of series in this slot
      */
     record Header(long number, long first, int flags, int count, long bootedSeconds, long fromSeconds, int boot,
             int seconds) {

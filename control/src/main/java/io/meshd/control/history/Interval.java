@@ -11,13 +11,13 @@ import java.util.Map;
  * The figures of at most one minute or one hour.
  *
  * @param boot          differs for each start of the host
- * @param bootedSeconds when the host was started according to its clock, in seconds since 1970. It changes when the clock
- *                      is set.
+ * @param bootedSeconds when the host was started according to its clock, in seconds since 1970. It changes when the
+ *                      clock is set.
  * @param fromSeconds   the beginning, according to the same clock
  * @param seconds       the length
  * @param isFirst       whether the daemon started at its beginning
  * @param isLast        whether the daemon stopped at its end
- * @param isAfterSleep  whether the host or the daemon stood still before it
+ * @param isAfterSleep  whether the host or the daemon was suspended before this interval
  */
 public record Interval(int boot, long bootedSeconds, long fromSeconds, int seconds, boolean isFirst, boolean isLast,
         boolean isAfterSleep, Map<SeriesId, Figures> series) {
@@ -27,8 +27,8 @@ public record Interval(int boot, long bootedSeconds, long fromSeconds, int secon
 
     /** The bytes that this host has exchanged with all its peers. */
     public double trafficBytes() {
-        Figures line = series.get(SeriesId.LINE);
-        return line == null ? 0 : line.rxBytes + line.txBytes;
+        Figures uplink = series.get(SeriesId.LINE);
+        return uplink == null ? 0 : uplink.rxBytes + uplink.txBytes;
     }
 
     Interval with(Map<SeriesId, Figures> other) {
@@ -53,7 +53,7 @@ public record Interval(int boot, long bootedSeconds, long fromSeconds, int secon
                 later.isLast, isAfterSleep, sums);
     }
 
-    /** Returns it with only the line and one peer, which its key finds, or else its name. */
+    /** Returns this interval with only the uplink and one peer. The peer is found by its key, or else by its name. */
     Interval only(SeriesId peer) {
         Map<SeriesId, Figures> kept = new HashMap<>(2);
         series.forEach((id, figures) -> {
@@ -71,7 +71,10 @@ public record Interval(int boot, long bootedSeconds, long fromSeconds, int secon
         return series.keySet().stream().anyMatch(id -> id.key() == peer.key());
     }
 
-    /** Returns it with only the line and so many peers: half for the most traffic, then those that are not reached. */
+    /**
+     * Returns this interval with only the uplink and at most this many peers. Half of the places go to the peers with
+     * the most traffic, then unreached peers follow, and any remaining places go by traffic again.
+     */
     Interval busiest(int peers) {
         if (series.size() <= peers + 1) {
             return this;

@@ -6,8 +6,8 @@ import java.util.Map;
 /**
  * Selects the slots that a report about the time since some moment needs. A whole file would take 20 MB of memory.
  *
- * <p>These are the slots that may be that recent after {@link ClockCorrection}, those from which it learns how the clock was
- * set, and the last one before, which tells why the period begins with a gap.
+ * <p>A report needs the slots that may fall into its period after {@link ClockCorrection}, and the slots that show how
+ * the clock was set. It also needs the last slot before the period, which tells why the period begins with a gap.
  */
 final class RecentSlots {
     /** A report begins up to one step earlier than it was asked to, with an interval that began before that. */
@@ -16,7 +16,7 @@ final class RecentSlots {
     private final long sinceSeconds;
     /** The oldest slot for each start of the host and each setting of its clock. */
     private final Map<Setting, Long> oldest = new HashMap<>();
-    /** For each start of the host, the latest time that the clock has given it. */
+    /** For each boot, the highest boot time that any setting of the clock has implied. */
     private final Map<Integer, Long> latestBooted = new HashMap<>();
     private long lastBefore = -1;
 
@@ -26,7 +26,7 @@ final class RecentSlots {
         this.sinceSeconds = sinceSeconds - MARGIN_SECONDS;
     }
 
-    /** Must see all slots of a ring first. */
+    /** Must be called for all slots of a ring before {@link #isNeeded}. */
     void note(HistorySlots.Header slot) {
         latestBooted.merge(slot.boot(), slot.bootedSeconds(), Math::max);
         oldest.merge(new Setting(slot.boot(), slot.bootedSeconds()), slot.first(), Math::min);

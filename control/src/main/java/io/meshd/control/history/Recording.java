@@ -6,11 +6,17 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Sums samples up to the minutes of the clock. Notices when the clock is set or the host sleeps. Not thread-safe. */
+/**
+ * Adds samples up into the minutes of the wall clock. Notices when the clock is set or the host sleeps. Not
+ * thread-safe.
+ */
 public final class Recording {
     private static final long NANOS = 1_000_000_000L;
     private static final int MINUTE = 60;
-    /** Both clocks are not read at the same moment, and a leap second is not worth a note. */
+    /**
+     * Smaller jumps of the clock are ignored: wall clock and uptime are not read at the same moment, and a leap second
+     * is not worth reporting.
+     */
     static final int CLOCK_TOLERANCE_SECONDS = 2;
 
     private final int boot;
@@ -35,12 +41,12 @@ public final class Recording {
         this.bootedSeconds = now.getEpochSecond() - sampledSeconds;
     }
 
-    /** The seconds for which a sample stands that is taken now. */
+    /** The seconds that a sample taken now would cover. */
     public long secondsUntil(long bootNanos) {
         return bootNanos / NANOS - sampledSeconds;
     }
 
-    /** Leaves the time since the last sample out, because the host or the daemon stood still. */
+    /** Leaves out the time since the last sample, because the host or the daemon was suspended. */
     public void slept(long bootNanos) {
         finish();
         sampledSeconds = bootNanos / NANOS;
@@ -88,7 +94,7 @@ public final class Recording {
         open = null;
     }
 
-    /** Returns a copy of the minute that has begun, with only the line and one peer; null if there is none. */
+    /** Returns a copy of the current minute, with only the uplink and one peer; null if there is none. */
     public @Nullable Interval present(SeriesId peer) {
         return open == null ? null : open.only(peer).joined(open.with(Map.of()));
     }

@@ -8,8 +8,8 @@ import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says whose figures these are, by hashes of key and name. Either one finds a peer, so that its history continues when it
- * gets another name or another key.
+ * Says whose figures these are, by hashes of key and name. Either one finds a peer, so that its history continues when
+ * it gets another name or another key.
  */
 public record SeriesId(int key, int name) {
     /** This host's own uplink. */
@@ -22,7 +22,7 @@ public record SeriesId(int key, int name) {
         return new SeriesId(key == null ? NO_KEY : hash(key.bytes()), hash(name.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** Always odd, unlike the numbers with a meaning of their own. */
+    /** Always odd, so that no hash equals the 0 of {@link #LINE} or {@link #NO_KEY}. */
     private static int hash(byte[] content) {
         try {
             return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(content)).getInt() | 1;

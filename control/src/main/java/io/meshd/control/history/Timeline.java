@@ -19,13 +19,16 @@ import org.jspecify.annotations.Nullable;
 public final class Timeline {
     private static final int MINUTE = 60;
     private static final int HOUR = 3_600;
-    /** Lengths of a step in minutes that people can count with. */
+    /** The lengths of a step in minutes: round numbers that are easy to read. */
     private static final List<Integer> STEPS = List.of(1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360, 720, 1_440);
     /** A running daemon samples at least this often, so the last seconds are missing without being a gap. */
     private static final int LAG_SECONDS = 90;
     /** A peer that is reached for a shorter time is still in the same outage. */
     private static final int BACK_SECONDS = 20;
-    /** Most entries of each list, the newest ones. A path that fails all the time must not make a report of megabytes. */
+    /**
+     * Each list keeps only this many entries, the newest. Otherwise a path that fails all the time would cause a report
+     * of megabytes.
+     */
     private static final int LISTED_MAX = 1_000;
 
     private final SeriesId peer;
@@ -40,7 +43,7 @@ public final class Timeline {
         this.all = ClockCorrection.timeline(content);
         long begin = now.getEpochSecond() - request.sinceSeconds();
         long end = now.getEpochSecond() - request.untilSeconds();
-        // Nobody knows in which of its minutes something happened in an hour.
+        // An hourly interval does not say in which minute something happened, so steps must then be whole hours.
         boolean hasHours = all.stream().anyMatch(one -> one.seconds() > MINUTE && overlaps(one, begin, end));
         long least = Math.max(hasHours ? HOUR / MINUTE : 1,
                 Math.ceilDiv(end - begin, (long) request.points() * MINUTE));
@@ -59,7 +62,7 @@ public final class Timeline {
     /**
      * Makes a report.
      *
-     * @param name      of the peer; null for a report about the line alone
+     * @param name      of the peer; null for a report about the uplink alone
      * @param isRunning whether the daemon records now
      */
     public static HistoryReport report(HistoryFile.Content content, @Nullable String name, SeriesId peer,
@@ -99,9 +102,9 @@ public final class Timeline {
         for (long at = from; at < to; at += step) {
             Map<SeriesId, Figures> sums = steps.getOrDefault(at, Map.of());
             Figures ofPeer = peer.equals(SeriesId.LINE) ? null : sums.get(peer);
-            Figures ofLine = sums.get(SeriesId.LINE);
+            Figures ofUplink = sums.get(SeriesId.LINE);
             points.add(new HistoryReport.Point(time(at), ofPeer == null ? null : ofPeer(ofPeer),
-                    ofLine == null ? null : ofLine(ofLine)));
+                    ofUplink == null ? null : ofUplink(ofUplink)));
         }
         return points;
     }
@@ -112,7 +115,7 @@ public final class Timeline {
                 seconds(sum, PeerState.UNREACHED));
     }
 
-    private static HistoryReport.OfLine ofLine(Figures sum) {
+    private static HistoryReport.OfLine ofUplink(Figures sum) {
         return new HistoryReport.OfLine(measures(sum), seconds(sum, LineState.UP), seconds(sum, LineState.UNKNOWN),
                 seconds(sum, LineState.SILENT), seconds(sum, LineState.NO_ROUTER), seconds(sum, LineState.NO_NETWORK));
     }
@@ -131,8 +134,9 @@ public final class Timeline {
         return Double.isNaN(value) ? null : Math.round(value * 1e3) / 1e3;
     }
 
-    /** Consecutive intervals in which the peer was not reached, or in which the line was down, are one outage. It ends
-     * in an interval in which the peer was back for a while, unless it began there.
+    /**
+     * Consecutive intervals in which the peer was not reached, or in which the uplink was down, form one outage. An
+     * interval in which the peer was back for a while ends the outage, unless it is the outage's first interval.
      */
     private List<HistoryReport.Outage> outages() {
         List<HistoryReport.Outage> outages = new ArrayList<>();
@@ -167,35 +171,35 @@ public final class Timeline {
         if (figures == null) {
             return 0;
         }
-        return peer.equals(SeriesId.LINE) ? lineDown(figures) : figures.in(PeerState.UNREACHED);
+        return peer.equals(SeriesId.LINE) ? uplinkDown(figures) : figures.in(PeerState.UNREACHED);
     }
 
-    private static double lineDown(Figures line) {
-        return line.in(LineState.SILENT) + line.in(LineState.NO_ROUTER) + line.in(LineState.NO_NETWORK);
+    private static double uplinkDown(Figures uplink) {
+        return uplink.in(LineState.SILENT) + uplink.in(LineState.NO_ROUTER) + uplink.in(LineState.NO_NETWORK);
     }
 
     private HistoryReport.Outage outage(List<Interval> run) {
         double seconds = run.stream().mapToDouble(this::down).sum();
-        Figures line = new Figures();
+        Figures uplink = new Figures();
         double explained = 0;
         double unknown = 0;
         for (Interval one : run) {
-            Figures ofLine = one.series().getOrDefault(SeriesId.LINE, new Figures());
-            line.add(ofLine, 1);
-            explained += Math.min(down(one), lineDown(ofLine));
-            unknown += Math.min(down(one), ofLine.in(LineState.UNKNOWN));
+            Figures ofUplink = one.series().getOrDefault(SeriesId.LINE, new Figures());
+            uplink.add(ofUplink, 1);
+            explained += Math.min(down(one), uplinkDown(ofUplink));
+            unknown += Math.min(down(one), ofUplink.in(LineState.UNKNOWN));
         }
         Cause cause = Cause.PEER;
-        Figures first = run.getFirst().series().getOrDefault(peer, line);
-        // Peers return some seconds later than the line.
+        Figures first = run.getFirst().series().getOrDefault(peer, uplink);
+        // A third is enough to blame the uplink, because peers return some seconds later than the uplink.
         boolean isExplained = explained >= seconds / 3;
-        // In an hour, a note about the peer may belong to another outage.
+        // In an hourly interval, hasLeft and isAlone may belong to another outage.
         if ((first.hasLeft || first.isAlone) && !(isExplained && run.getFirst().seconds() > MINUTE)) {
             cause = first.hasLeft ? Cause.LEFT : Cause.PEER;
         } else if (isExplained) {
-            cause = line.in(LineState.NO_NETWORK) >= explained / 2
+            cause = uplink.in(LineState.NO_NETWORK) >= explained / 2
                     ? Cause.NO_NETWORK
-                    : line.in(LineState.NO_ROUTER) >= explained / 3 ? Cause.NO_ROUTER : Cause.LINE;
+                    : uplink.in(LineState.NO_ROUTER) >= explained / 3 ? Cause.NO_ROUTER : Cause.LINE;
         } else if (explained + unknown >= seconds / 2) {
             cause = Cause.UNKNOWN;
         }
@@ -227,12 +231,14 @@ public final class Timeline {
         return gaps;
     }
 
-    /** An hour may contain restarts, and an interval may lack a peer that was not trusted then or had little traffic. */
+    /**
+     * An hour may contain restarts, and an interval may lack a peer that was not trusted then or had little traffic.
+     */
     private void addWithin(List<HistoryReport.Gap> gaps, Interval one) {
-        Figures line = one.series().getOrDefault(SeriesId.LINE, new Figures());
+        Figures uplink = one.series().getOrDefault(SeriesId.LINE, new Figures());
         if (!one.series().containsKey(peer)) {
             add(gaps, one.fromSeconds(), one.toSeconds(), GapReason.NOT_RECORDED);
-        } else if (one.seconds() - Arrays.stream(line.seconds).sum() > MINUTE) {
+        } else if (one.seconds() - Arrays.stream(uplink.seconds).sum() > MINUTE) {
             add(gaps, one.fromSeconds(), one.toSeconds(), GapReason.PARTLY);
         }
     }

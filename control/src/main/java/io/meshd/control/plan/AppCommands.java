@@ -8,7 +8,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that an administrator of the machine types beside the WireGuard app. meshd itself has no such rights. */
+/**
+ * The commands that the machine's administrator must run in addition to setting up the WireGuard app. meshd lacks the
+ * rights to run them itself.
+ */
 public record AppCommands(OperatingSystem system) {
     /** Where to type them. */
     public String shell() {
@@ -27,7 +30,7 @@ public record AppCommands(OperatingSystem system) {
         };
     }
 
-    /** Sends further domains there. The command of Linux replaces the list. */
+    /** Sends additional domains to the daemon. On Linux the command replaces the list, so it repeats {@code first}. */
     public List<String> addFurtherDomains(String first, List<String> further, String server, String device) {
         return system == OperatingSystem.LINUX
                 ? List.of(Stream.concat(Stream.of(first), further.stream()).map(domain -> " '~" + domain + "'")
@@ -42,7 +45,9 @@ public record AppCommands(OperatingSystem system) {
                 : null;
     }
 
-    /** Names ports, because a rule for java.exe has its path, which changes with each update of Java. */
+    /**
+     * The rule names ports, because a rule for java.exe would contain its path, which changes with each Java update.
+     */
     public @Nullable String openDaemonPorts(int port) {
         return system == OperatingSystem.WINDOWS && port != 0
                 ? "New-NetFirewallRule -DisplayName meshd-udp-" + port + " -Protocol UDP -LocalPort " + port + ","
@@ -72,7 +77,7 @@ public record AppCommands(OperatingSystem system) {
                 + "\n";
     }
 
-    /** On Linux, the setting goes with the interface. */
+    /** Linux needs no command, because the DNS setting disappears with the interface. */
     private List<String> undo(String domain) {
         return switch (system) {
             case WINDOWS -> List.of(

@@ -51,8 +51,8 @@ final class DeviceBlocks {
     }
 
     /**
-     * Returns a free address for a new device; null if there is none. It is in a block that this node claims already, if
-     * possible.
+     * Returns a free address for a new device; null if there is none. It is in a block that this node claims already,
+     * if possible.
      *
      * @param taken prefixes of other hosts that the trust files do not contain
      */

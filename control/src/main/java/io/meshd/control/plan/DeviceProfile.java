@@ -12,12 +12,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the configuration of a device said when it was printed last. It is the comment of the device's key, so that the
- * next one is alike, and the daemon can tell when it is out of date, and whose DNS queries to answer.
+ * The settings in the configuration that was last printed for a device. They are stored as the comment of the device's
+ * key. From them, the next printed configuration gets the same settings, and the daemon can tell whether the device's
+ * configuration is out of date and whether to answer its DNS queries.
  *
  * @param hasDns   whether the operator wants this host as its name server
- * @param isChosen whether the operator chose the {@code allowedIps}, which else follow the mesh
- * @param endpoint a DNS name, or an address that was this host's own; null for any other, about which it cannot judge
+ * @param isChosen whether the operator chose the {@code allowedIps}; otherwise they follow the mesh
+ * @param endpoint a DNS name, or an address that was this host's own; null for any other address, because this host
+ *                 cannot tell whether that is still valid
  */
 public record DeviceProfile(int mtu, boolean hasDns, boolean isChosen, List<Prefix> allowedIps,
         @Nullable HostPort endpoint) {

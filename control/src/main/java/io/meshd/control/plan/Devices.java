@@ -63,13 +63,16 @@ public final class Devices {
                 .flatMap(device -> claimed(trust, ranges, device).stream()).distinct().toList();
     }
 
-    /** Whether all who follow an administrator accept this prefix for its devices: it is within the mesh's ranges. */
+    /**
+     * Whether the prefix is within the mesh's ranges. All hosts that follow an administrator host accept such a prefix
+     * for that host's devices.
+     */
     public static boolean isAccepted(OverlayAddresses ranges, Prefix prefix) {
         return Stream.of(ranges.v4(), ranges.v6()).filter(Objects::nonNull)
                 .anyMatch(range -> range.length() < prefix.length() && range.contains(prefix.address()));
     }
 
-    /** All prefixes that a node claims with another forwarded device, which has these prefixes. */
+    /** All prefixes that a node would claim after adding a forwarded device with these prefixes. */
     public static List<Prefix> claims(ComparedSetup node, Collection<Prefix> device) {
         OverlayAddresses ranges = node.config().tun().deriveFrom();
         return Stream.of(node.trust().ownPrefixes(), announced(node.trust(), ranges),
@@ -79,8 +82,8 @@ public final class Devices {
 
     /**
      * Returns addresses for a new device. In each family this is the first free address in this node's own configured
-     * prefixes, so that no other node must be configured for it. If there is none, a forwarded device gets an address of
-     * a {@linkplain DeviceBlocks block}, and another one an address that is derived from the key.
+     * prefixes, so that no other node must be configured for it. If there is none, a forwarded device gets an address
+     * of a {@linkplain DeviceBlocks block}, and another one an address that is derived from the key.
      *
      * @param hostNetworks the host's networks outside the mesh. If this node shares one of them, its free addresses are
      *                     unknown, because other devices have some of them.
@@ -176,7 +179,10 @@ public final class Devices {
         return List.copyOf(outer);
     }
 
-    /** The approved LANs that trust leaves out because this host is in them, by their gateways. Its devices are not. */
+    /**
+     * Returns the approved LANs, by gateway, that trust leaves out because this host is in them. The host's devices are
+     * not in those LANs, so they still need routes to them.
+     */
     public static Map<PublicKey, List<Prefix>> leftOutLans(TrustStore store, ComparedSetup node) {
         GrantLimits limits = new GrantLimits(node.config().tun().deriveFrom(), List.of());
         List<Prefix> taken = Stream.concat(node.trust().ownPrefixes().stream(),

@@ -14,22 +14,25 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Sends and answers the probes by which a {@link Line} finds its queue. Node thread. */
+/** Sends and answers the probes by which a {@link Line} measures the queueing delay to a peer. Node thread. */
 final class DelayProbes {
-    /** A probe costs as much processor time as 12 kB of packets. So free lines get at most 100 a second together. */
-    private static final long FREE_NANOS_PER_LINE = 10_000_000L;
-    private static final long FREE_NANOS_MAX = 500_000_000L;
+    /**
+     * A probe costs as much processor time as 12 kB of packets. So all paths without a rate limit together get at most
+     * 100 probes a second.
+     */
+    private static final long PAUSE_NANOS_PER_PATH = 10_000_000L;
+    private static final long PAUSE_NANOS_MAX = 500_000_000L;
     private static final long COUNT_NANOS = 1_000_000_000L;
 
-    /** The lines that were probed since the last count. */
+    /** The paths that were probed since the last count. */
     private final Set<Line> probed = new HashSet<>();
     private long countedNanos;
-    private long freeNanos;
+    private long pauseNanos;
     private final OwnRecord own;
     private final FrameTransport frameTransport;
     /** Reports count from here, so that they do not tell how long the host has been up. */
     private final long startNanos;
-    /** The time since 1970, less the node's own. */
+    /** Added to the node's clock, this gives the time since 1970. */
     long epochOffsetNanos;
 
     DelayProbes(long nowNanos, long epochOffsetNanos, OwnRecord own, FrameTransport frameTransport) {
@@ -49,11 +52,11 @@ final class DelayProbes {
         }
         if (nowNanos - countedNanos > COUNT_NANOS) {
             countedNanos = nowNanos;
-            freeNanos = Math.min(probed.size() * FREE_NANOS_PER_LINE, FREE_NANOS_MAX);
+            pauseNanos = Math.min(probed.size() * PAUSE_NANOS_PER_PATH, PAUSE_NANOS_MAX);
             probed.clear();
         }
         Frame.DelayProbe probe = to.line.probe(nowNanos, to.paths == null ? Deadlines.NEVER : to.paths.rttNanos(),
-                freeNanos);
+                pauseNanos);
         if (probe == null) {
             return;
         }
@@ -85,7 +88,7 @@ final class DelayProbes {
         from.line.handle(nowNanos, nowNanos + epochOffsetNanos, arrivedNanos, report);
     }
 
-    /** A device tells no time, so the whole round trip counts as the way to it. */
+    /** A device's echo has no timestamp, so the whole round trip counts as the delay towards the device. */
     void echoed(long nowNanos, long arrivedNanos, Neighbour device, byte[] reply) {
         handle(nowNanos, arrivedNanos, device, new Frame.DelayReport(DelayEcho.id(reply), arrivedNanos, 0, 0));
     }

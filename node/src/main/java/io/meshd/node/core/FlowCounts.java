@@ -12,20 +12,22 @@ import io.meshd.protocol.time.Deadlines;
 import java.util.List;
 import java.util.Objects;
 
-/** Exchanges the counts of {@link RecentFlows} with the peers in the local network, which use the same NAT. Node thread. */
+/**
+ * Exchanges the counts of {@link RecentFlows} with the peers in the local network, which use the same NAT. Node thread.
+ */
 final class FlowCounts {
-    /** A count is told when it has changed by so much. The polls of an idle host stay below that. */
+    /** The count is sent when it has changed by this much. The polls of an idle host stay below this number. */
     private static final int STEP = 24;
     private static final long CHECK_NANOS = 1_000_000_000L;
-    /** A count that stays the same is told again after this time, because frames get lost. */
+    /** An unchanged count is sent again after this time, because frames get lost. */
     private static final long REPEAT_NANOS = 10_000_000_000L;
-    /** A network with more peers is no household, and its NAT has room. Sharing would only slow them down. */
+    /** A network with more peers is not a home network, and its NAT has room. Sharing would only slow them down. */
     private static final int PEERS_MAX = 7;
 
     private final RecentFlows flows;
     private final Neighbours neighbours;
-    private int told;
-    private long toldNanos;
+    private int sentCount;
+    private long sentNanos;
     private long checkNanos = Deadlines.NEVER;
 
     FlowCounts(RecentFlows flows, Neighbours neighbours) {
@@ -43,9 +45,9 @@ final class FlowCounts {
     /** Must follow the timeouts of signalling and of the DHT, in which all flows begin. */
     void handleTimeout(long nowNanos, Outbox outbox) {
         int own = flows.own(nowNanos);
-        if (Math.abs(own - told) >= STEP || (told >= STEP && nowNanos - toldNanos >= REPEAT_NANOS)) {
-            told = own;
-            toldNanos = nowNanos;
+        if (Math.abs(own - sentCount) >= STEP || (sentCount >= STEP && nowNanos - sentNanos >= REPEAT_NANOS)) {
+            sentCount = own;
+            sentNanos = nowNanos;
             List<PublicKey> peers = neighbours.all().stream()
                     .filter(one -> one.hasCapability(Capability.COUNTS_FLOWS) && isLocal(one))
                     .map(Neighbour::key).filter(Objects::nonNull).limit(PEERS_MAX + 1).toList();
@@ -53,7 +55,7 @@ final class FlowCounts {
                 peers.forEach(peer -> outbox.send(peer, new Frame.FlowCount(own)));
             }
         }
-        checkNanos = told >= STEP ? nowNanos + CHECK_NANOS : Deadlines.NEVER;
+        checkNanos = sentCount >= STEP ? nowNanos + CHECK_NANOS : Deadlines.NEVER;
     }
 
     private static boolean isLocal(Neighbour one) {

@@ -35,8 +35,8 @@ import java.util.List;
 /** Passes each frame from a peer to the part of the node that handles it. Node thread. */
 final class FrameDispatcher {
     /**
-     * An overloaded node drops costly requests that have waited longer, since their senders have repeated them. It still
-     * handles other frames, because their loss would cause more work than it saves.
+     * An overloaded node drops costly requests that have waited longer, since their senders have repeated them. It
+     * still handles other frames, because their loss would cause more work than it saves.
      */
     private static final long STALE_NANOS = 2_000_000_000L;
 
@@ -61,7 +61,10 @@ final class FrameDispatcher {
     private final NodeEnvironment environment;
     private final Counters counters;
 
-    /** A signal to this node costs two signatures and a handshake, and all whose handshakes wait here send some. */
+    /**
+     * Limits the signals to this node while it is overloaded. Each costs two signatures and a handshake, and every peer
+     * whose handshake is still queued here sends signals.
+     */
     private final TokenBucket signalsWhenOverloaded = TokenBucket.oneEach(2_000_000_000L, 8);
 
     FrameDispatcher(Tunnel tunnel, Neighbours neighbours, Guests guests, FrameTransport frameTransport,

@@ -24,7 +24,7 @@ import java.util.SortedSet;
 import java.util.random.RandomGenerator;
 
 /**
- * Runs local discovery: looks on the host's links for peers without a direct path, and connects to those that it finds.
+ * Runs local discovery: searches the host's links for peers without a direct path, and connects to those that it finds.
  * Node thread.
  */
 final class LocalNetwork {

@@ -73,11 +73,11 @@ final class MappedPorts {
     }
 
     private void confirm() {
-        isConfirmed4 = isTried(false);
-        isConfirmed6 = isTried(true);
+        isConfirmed4 = hasConfirmedPort(false);
+        isConfirmed6 = hasConfirmedPort(true);
     }
 
-    private boolean isTried(boolean v6) {
+    private boolean hasConfirmedPort(boolean v6) {
         return checks.ports().entrySet().stream()
                 .anyMatch(
                         port -> port.getValue() && port.getKey().external().getAddress() instanceof Inet6Address == v6);

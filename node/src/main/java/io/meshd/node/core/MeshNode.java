@@ -231,7 +231,7 @@ public final class MeshNode {
      */
     public void apply(long nowNanos, NodePlan next) {
         act(nowNanos, () -> {
-            // A decision that ends a relay may have no other way to the peers behind it.
+            // A decision that removes a relay must be sent now: the peers behind the relay may have no other path.
             relaying.behindChangedRelays(now, next.grants()).forEach(peer -> exchanges.logs.push(peer, outbox));
             performAll();
             NodeSettings before = plan.settings();
@@ -456,7 +456,7 @@ public final class MeshNode {
         return contacts.forInvitation(own.current());
     }
 
-    /** The same for a reusable invitation, with the other administrators first. */
+    /** Returns the members to name in a reusable invitation, with the other administrators first. */
     public List<Contact> contacts(Set<PublicKey> administrators) {
         return contacts.forReusable(own.current(), administrators);
     }
@@ -481,7 +481,7 @@ public final class MeshNode {
         connect(nowNanos, peer, null);
     }
 
-    /** The same, at an address where the peer may be, unless that is null. */
+    /** Opens a session for which a command waits. Also tries the address {@code at}, unless it is null. */
     public void connect(long nowNanos, PublicKey peer, @Nullable Endpoint at) {
         act(nowNanos, () -> {
             sessions.hurry(now, peer);
@@ -611,7 +611,7 @@ public final class MeshNode {
         act(nowNanos, () -> outbox.send(peer, frame));
     }
 
-    /** Ends a connection of {@link NodeEnvironment#called}. */
+    /** Refuses a connection that {@link NodeEnvironment#called} reported, because its peer was not woken. */
     public void notWoken(long nowNanos, Frame.WakeAsked connection) {
         act(nowNanos, () -> waiting.refuse(now, connection));
     }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Finds out where this node can be reached, and connects it to peers behind NATs. Combines its endpoints, mapped ports,
  * signals, the local network and connections over TCP. Node thread.
  *
- * <p>A method that returns a boolean says whether the node's record has changed as a result.
+ * <p>Unless its comment says otherwise, a method that returns a boolean says whether the node's record has changed.
  */
 final class NatTraversal {
     /** Time for two people to exchange a line of text between their hosts by hand. */

@@ -101,25 +101,25 @@ public final class NodeInspection {
                 : Math.min(nowNanos - since, neighbour.effortUnderTrafficNanos(nowNanos));
     }
 
-    /** Returns how often a peer of {@link MeshNode#neighbours} tried to begin something that it may not, by port. */
+    /** Returns how many connection attempts of a peer the port rules have refused, by port. */
     public Map<String, Long> refusedServices(NeighbourView peer) {
         Neighbour neighbour = neighbours.of(peer.grant().tunnelKey());
         return neighbour == null ? Map.of() : neighbour.refusedServices.counts();
     }
 
-    /** The same for what the policy of the mesh has refused. */
+    /** Returns how many connection attempts of a peer the policy of the mesh has refused. */
     public Map<String, Long> refusedByPolicy(NeighbourView peer) {
         Neighbour neighbour = neighbours.of(peer.grant().tunnelKey());
         return neighbour == null ? Map.of() : neighbour.refusedByPolicy.counts();
     }
 
-    /** Returns the last measurement of the line to a peer, or null. */
+    /** Returns the last measurement of the path to a peer by its {@code Line}, or null. */
     public @Nullable LineView line(NeighbourView peer) {
         Neighbour neighbour = neighbours.of(peer.grant().tunnelKey());
         return neighbour == null ? null : neighbour.line.view();
     }
 
-    /** Returns whether a peer sent to such addresses within the last minutes. */
+    /** Returns whether a peer sent to any of the {@link #refusedAddresses} within the last ten minutes. */
     public boolean hasRefusedAddresses(long nowNanos, NeighbourView peer) {
         Neighbour neighbour = neighbours.of(peer.grant().tunnelKey());
         long last = neighbour == null ? Deadlines.NEVER : neighbour.refusedAddresses.lastNanos();
@@ -255,7 +255,7 @@ public final class NodeInspection {
         return localNetwork.links();
     }
 
-    /** Returns how the node fares with the DHT; null while that is off. */
+    /** Returns the state of this node's use of the DHT; null while the DHT is disabled. */
     public @Nullable DhtView dht(long nowNanos) {
         return dht.view(nowNanos);
     }

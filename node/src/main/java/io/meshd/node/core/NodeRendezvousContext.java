@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sessions, NatTraversal traversal,
         KeyRenewals renewals, NodeEnvironment environment, Outbox outbox) implements RendezvousContext {
 
-    /** In a working session, both sides send something more often while they miss a member. */
+    /** While a member is missing, both sides of a working session send something more often than this. */
     private static final long SILENT_NANOS = 5_000_000_000L;
 
     /** A device sends a keepalive every 25 s. */
@@ -59,7 +59,10 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
         return members;
     }
 
-    /** If the path breaks just after a hello, membership never has the peer alive, and so does not lose it either. */
+    /**
+     * Does not count a peer that sent a hello and then fell silent. If the path breaks just after the hello, membership
+     * never sees the peer alive, and so never declares it dead.
+     */
     private static boolean isPresent(Neighbour one, long nowNanos) {
         return one.isPresent() && !(one.isKnownOnlyByHello() && one.isSilentFor(2 * SILENT_NANOS, nowNanos));
     }

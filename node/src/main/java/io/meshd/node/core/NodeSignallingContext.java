@@ -38,7 +38,7 @@ final class NodeSignallingContext implements SignallingContext {
      */
     private static final long SILENT_NANOS = 30_000_000_000L;
 
-    /** The same in a crowd, whose idle members ping each other once in 55 s. */
+    /** The limit of silence in a crowd, whose idle members ping each other once in 55 s. */
     private static final long CROWD_SILENT_NANOS = 65_000_000_000L;
     /** A host that still needs a relay asks again within this time. */
     private static final long ASKED_NANOS = 20_000_000_000L;
@@ -56,8 +56,8 @@ final class NodeSignallingContext implements SignallingContext {
     private boolean offersStandby;
 
     /**
-     * A peer that can pass on a signal, and how long it has been silent. Reader threads change that time, and sorting
-     * fails if it changes meanwhile.
+     * A peer that can pass on a signal. The time of its silence is a copy, because reader threads change the original,
+     * and sorting fails if a value changes meanwhile.
      */
     private record Messenger(PublicKey peer, boolean isPreferred, long distance, long silentNanos) {
         static final Comparator<Messenger> BEST_FIRST = Comparator.comparing((Messenger one) -> !one.isPreferred)
@@ -136,7 +136,7 @@ final class NodeSignallingContext implements SignallingContext {
 
     /**
      * Each member of a crowd has sessions with its neighbours in the order of keys, so a signal that always moves to a
-     * nearer key arrives in a few steps. Relays are left out, because this is the way that must work without them.
+     * nearer key arrives in a few steps. Relays are left out, because this routing must work without them.
      */
     @Override
     public @Nullable PublicKey nextMessenger(Frame.Signal signal) {

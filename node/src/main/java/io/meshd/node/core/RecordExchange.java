@@ -192,7 +192,8 @@ final class RecordExchange {
         }
 
         /**
-         * Returns the peers to remember across a restart: those that membership knows, with the endpoints that last worked.
+         * Returns the peers to remember across a restart: those that membership knows, with the endpoints that last
+         * worked.
          */
         List<KnownPeer> knownPeers() {
             List<KnownPeer> known = new ArrayList<>();

@@ -45,7 +45,7 @@ final class RouteTable {
     private @Nullable OffloadPolicy offloadPolicy;
     /** The routes of each neighbour by its own state, regardless of other owners of the same prefix. */
     private final Map<Neighbour, List<RouteView>> rows = new HashMap<>();
-    /** See {@link RoutePlan#closed}. Only neighbours that have any. */
+    /** The result of {@link RoutePlan#closed} for each neighbour that has withdrawn networks. */
     private final Map<Neighbour, List<Prefix>> closed = new HashMap<>();
 
     RouteTable(OwnRecord own, Neighbours neighbours, DataPlane dataPlane, NodeEnvironment environment) {
@@ -63,12 +63,12 @@ final class RouteTable {
         noted.clear();
         offloadPolicy = null;
         for (Neighbour neighbour : neighbours.all()) {
-            List<RouteView> its = RoutePlan.of(List.of(neighbour));
-            rows.put(neighbour, its);
+            List<RouteView> ofNeighbour = RoutePlan.of(List.of(neighbour));
+            rows.put(neighbour, ofNeighbour);
             if (!neighbour.grant().withdrawn().isEmpty()) {
                 closed.put(neighbour, RoutePlan.closed(neighbour));
             }
-            its.forEach(route -> all.add(new SharedPrefixes.Owned(neighbour, route)));
+            ofNeighbour.forEach(route -> all.add(new SharedPrefixes.Owned(neighbour, route)));
         }
         List<RouteView> plan = shared.choose(nowNanos, all).stream().map(SharedPrefixes.Owned::route).toList();
         dataPlane.publish(neighbours.forwarding(plan, own.settings(), withdrawn, host,
@@ -81,8 +81,8 @@ final class RouteTable {
     }
 
     /**
-     * The same after a change that concerns only this neighbour. Does nothing if its routes are unchanged, as they
-     * usually are.
+     * Publishes the routes after a change that concerns only this neighbour. Does nothing if its routes are unchanged,
+     * as they usually are.
      */
     void publish(long nowNanos, Neighbour neighbour) {
         if (!RoutePlan.of(List.of(neighbour)).equals(rows.get(neighbour))
@@ -91,7 +91,10 @@ final class RouteTable {
         }
     }
 
-    /** The same, but only at {@link #publishNoted}, because one message of membership can change many neighbours. */
+    /**
+     * Notes a changed neighbour for {@link #publishNoted}. Publishing waits, because one message of membership can
+     * change many neighbours.
+     */
     void note(Neighbour neighbour) {
         noted.add(neighbour);
     }
@@ -112,8 +115,8 @@ final class RouteTable {
     }
 
     /**
-     * Returns whether the kernel can enforce the policy for a neighbour. It does not filter packets to devices, or tell
-     * the internet from other networks.
+     * Returns whether the kernel can enforce the policy for a neighbour. The kernel does not filter packets to devices,
+     * and cannot tell the internet from other networks.
      */
     boolean mayOffload(Neighbour neighbour) {
         if (dataPlane.forwarding().ofDevices().concern(neighbour)) {
@@ -165,7 +168,7 @@ final class RouteTable {
                 ofGateways.add(new Routes.Route<>(route.prefix(), owner));
             }
         }
-        // The longest prefix counts here too: what others own within such a LAN is not its gateway's.
+        // The longest prefix wins here too: a prefix of another owner within such a LAN does not go to the gateway.
         List<Prefix> lans = ofGateways.stream().map(Routes.Route::prefix).toList();
         Stream.concat(plan.stream().map(RouteView::prefix), own.settings().addresses().stream().map(Prefix::host))
                 .filter(inner -> !lans.contains(inner) && lans.stream().anyMatch(lan -> Parties.contains(lan, inner)))

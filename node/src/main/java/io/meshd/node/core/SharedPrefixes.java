@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class SharedPrefixes {
     /**
-     * How long a returning owner must be present. Longer than a host needs to start, shorter than anybody waits for a
-     * better line.
+     * How long a returning owner must be present. Longer than a host needs to start, but short enough that nobody minds
+     * waiting for the preferred owner.
      */
     static final long STEADY_NANOS = 30_000_000_000L;
 
     private final Map<Prefix, Neighbour> carriers = new HashMap<>();
-    /** For owners that have left at some time: since when they are present again, or away. */
+    /** For each owner that has been away at some time: when it last left or returned. */
     private final Map<Claim, Long> backSince = new HashMap<>();
     private Set<Claim> active = Set.of();
     private long nextNanos = Deadlines.NEVER;
@@ -82,13 +82,13 @@ final class SharedPrefixes {
     }
 
     private @Nullable Neighbour carrier(long nowNanos, Prefix prefix, List<Owned> owners) {
-        Neighbour present = carriers.get(prefix);
-        boolean isPresentThere = owners.stream().anyMatch(owned -> owned.owner == present && owned.route.active());
+        Neighbour current = carriers.get(prefix);
+        boolean isCurrentActive = owners.stream().anyMatch(owned -> owned.owner == current && owned.route.active());
         List<Neighbour> inOrder = owners.stream().filter(owned -> owned.route.active()).map(Owned::owner)
                 .sorted(Comparator.comparingInt(SharedPrefixes::metric)).toList();
         for (Neighbour owner : inOrder) {
             Long sinceNanos = backSince.get(new Claim(prefix, owner));
-            if (!isPresentThere || owner == present || sinceNanos == null
+            if (!isCurrentActive || owner == current || sinceNanos == null
                     || Deadlines.isDue(sinceNanos + STEADY_NANOS, nowNanos)) {
                 return owner;
             }

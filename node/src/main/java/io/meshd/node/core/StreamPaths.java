@@ -63,7 +63,7 @@ final class StreamPaths {
         long waitNanos = RETRY_NANOS;
         /** The connection carried a session. */
         boolean hadSession;
-        /** The connection before it did. The relay may be restarting, so that address gets a second attempt. */
+        /** The previous connection carried a session. The relay may be restarting, so its address is tried again. */
         boolean isRestarting;
         /** The number of failures. Each failure moves on to the next address. */
         int failures;

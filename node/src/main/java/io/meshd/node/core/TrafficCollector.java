@@ -15,14 +15,17 @@ import io.meshd.protocol.time.Deadlines;
 /**
  * Passes the packet counts of the reader threads to the paths while packets flow. Node thread.
  *
- * <p>To wake this thread costs more than to carry a packet. So only the first packet after a silence wakes it; from then
- * on it collects by a timer.
+ * <p>To wake this thread costs more than to carry a packet. So only the first packet after a silence wakes it; from
+ * then on it collects by a timer.
  */
 final class TrafficCollector {
     private static final long SOON_NANOS = 20_000_000L;
-    /** For keys and pings on a direct path. A failure of that path is noticed at most this much later. */
+    /**
+     * The interval for sparse traffic on a direct path, such as keystrokes and pings. A failure of that path is noticed
+     * at most this much later.
+     */
     private static final long SELDOM_NANOS = 100_000_000L;
-    /** With less time than this for each packet, a short gap costs several. */
+    /** Packets that follow each other faster than this are not sparse: even a short outage loses several. */
     private static final long FREQUENT_NANOS = 15_000_000L;
 
     private final DataPlane dataPlane;
@@ -134,7 +137,10 @@ final class TrafficCollector {
         return (long) sent + received;
     }
 
-    /** Tells a node which of its packets were lost. A stock device sends no reports, so its own losses must do. */
+    /**
+     * Tells a node which of its packets were lost. A stock device sends no such reports, so the loss of packets from
+     * the device stands in for the loss of packets to it.
+     */
     private static void reportLoss(long nowNanos, Neighbour neighbour, Outbox outbox) {
         PublicKey key = neighbour.key();
         if (key != null && !neighbour.hasCapability(Capability.REPEATS)) {

@@ -28,7 +28,7 @@ public final class TrustExchanges {
     final LogExchange logs;
     final TicketExchange tickets;
     final KeyRenewals renewals;
-    /** These two serve hosts of versions without a log. */
+    /** This field and {@link #introductions} serve hosts of earlier versions, which have no log. */
     final DecisionExchange decisions;
     final Introductions introductions;
 

@@ -1,8 +1,8 @@
 /**
  * One whole node without the operating system: combines tunnel, paths, membership and routes.
  *
- * <p>Start with {@link io.meshd.node.core.MeshNode}. Nothing here opens a socket, reads a clock or starts a thread, so that
- * the simulator runs complete nodes on virtual time. The daemon gives a node its threads, sockets and files.
+ * <p>Start with {@link io.meshd.node.core.MeshNode}. Nothing here opens a socket, reads a clock or starts a thread, so
+ * that the simulator runs complete nodes on virtual time. The daemon gives a node its threads, sockets and files.
  *
  * <p>An event, such as the death of a member, takes these steps:
  *

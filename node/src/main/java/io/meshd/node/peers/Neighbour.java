@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Neighbour {
 
-    /** In a crowd, a handshake for which no packet waits gets this time before signals help it. */
+    /** In a crowd ({@code MeshSize}), signalling starts this late for a handshake that no packet waits for. */
     private static final long SPARING_NANOS = 1_000_000_000L;
     /** A key pair encrypts nothing after this time (WireGuard paper section 6.2). */
     private static final long SESSION_NANOS = 180_000_000_000L;
@@ -45,7 +45,7 @@ public final class Neighbour {
     private static final long BUSY_NANOS = 2_000_000_000L;
     /** Packets may pause for this long while the neighbour counts as busy. */
     private static final long BUSY_PAUSE_NANOS = 10_000_000_000L;
-    /** After this time without packets, the neighbour is idle. Paths are spared after the same time. */
+    /** After this time without packets, the neighbour is idle. {@link PeerPaths#isSparing} uses the same time. */
     private static final long IDLE_NANOS = 180_000_000_000L;
 
     /** Inner packets. The threads that move them count them, and the node thread collects the numbers. */
@@ -67,16 +67,16 @@ public final class Neighbour {
     public volatile boolean opensPartial;
     /** The path that gets copies of its packets while the path in use is in doubt. */
     public volatile @Nullable Endpoint standby;
-    /** The same for the messages of relay channels; see {@link PeerPaths#channelStandby}. */
+    /** The path that gets copies of the messages of relay channels; see {@link PeerPaths#channelStandby}. */
     public volatile Endpoint.@Nullable Direct channelStandby;
 
     /** The connections and flows that it may begin with this host; null when it may begin all. */
     public volatile @Nullable ServiceRules accept;
     /** The mapping of its networks to other addresses on this host; null when there is none. */
     public volatile @Nullable AddressMapping mapping;
-    /** What it tried to begin against the port rules, such as {@code tcp/8080} or {@code icmp}. */
+    /** Its connection attempts that the port rules refused, such as {@code tcp/8080} or {@code icmp}. */
     public final Refusals refusedServices = new Refusals();
-    /** The same for the policy of the mesh. */
+    /** Its connection attempts that the policy of the mesh refused. */
     public final Refusals refusedByPolicy = new Refusals();
     /** The addresses to which it sent, and which this host does not claim but could reach. */
     public final Refusals refusedAddresses = new Refusals();
@@ -91,11 +91,11 @@ public final class Neighbour {
 
     /** Limits its frames for the host, which cost signatures or broadcasts. A host asks for all its names at once. */
     public final TokenBucket hostLimit = TokenBucket.oneEach(500_000_000L, 4 * AdvertisedSites.MAX);
-    /** Whether connections to it wait while it is off. Read by the reader threads. */
+    /** Whether a connection to the offline neighbour is held while it is woken. Read by the reader threads. */
     public volatile boolean isWokenByConnection;
     /** Whether packets to it are lost. */
     public final PathLoss loss = new PathLoss();
-    /** Whether packets to it fill the line. */
+    /** Detects whether packets to the neighbour saturate the path, and limits their rate if they do. */
     public final Line line = new Line();
     public final PingTimes pings = new PingTimes();
     public final RepeatBudget repeatBudget = new RepeatBudget();
@@ -115,9 +115,9 @@ public final class Neighbour {
     public long collectedIn;
     /** The value of {@link #packets} at the last collection. */
     public long collectedPackets;
-    /** Since when something waits for a session with it; {@link Deadlines#NEVER} when nothing does. */
+    /** Since when a session with the neighbour has been wanted; {@link Deadlines#NEVER} when none is. */
     private long wantsSessionNanos = Deadlines.NEVER;
-    /** Packets of the host or echoes are among what waits. */
+    /** A person or program waits for the session, for example with a packet or a ping. */
     private boolean isUrgent;
     private long busySinceNanos;
     private long lastSentNanos = Deadlines.NEVER;
@@ -141,7 +141,7 @@ public final class Neighbour {
     public boolean isDirect;
     /** The last path in this session or an earlier one. */
     public @Nullable Endpoint lastPath;
-    /** How often that has become another one. */
+    /** How often {@link #lastPath} has changed. */
     public long pathChanges;
     /** When this node last answered its repeated hello. Used only by {@code RecordAnnouncer}. */
     public long answeredNanos = Deadlines.NEVER;
@@ -223,7 +223,10 @@ public final class Neighbour {
         return isUrgent || !isIdle(nowNanos);
     }
 
-    /** Returns for how long this node had done all it can for a path, when the last packet of a program passed. */
+    /**
+     * Returns how long this node had been searching for a path with full effort when the last packet of a program
+     * passed; 0 if the neighbour is idle. See {@link PeerPaths#fullEffortNanos}.
+     */
     public long effortUnderTrafficNanos(long nowNanos) {
         return paths == null || isIdle(nowNanos)
                 ? 0
@@ -413,8 +416,8 @@ public final class Neighbour {
     }
 
     /**
-     * Returns whether packets are sent to it or wait for it, while it has no direct path. On an overloaded node, only those
-     * of people and programs count.
+     * Returns whether packets are sent to the neighbour or wait for it, while it has no direct path. On an overloaded
+     * node, only packets of people and programs count.
      */
     public boolean isOutOfReach(long nowNanos) {
         if (paths == null || (!wantsSession() && !isActive(nowNanos)) || (!isUrgent && paths.mayWait(nowNanos))) {
@@ -437,7 +440,8 @@ public final class Neighbour {
     }
 
     /**
-     * Schedules the next examination of this neighbour, at the time when one of its answers changes without an event.
+     * Schedules the next examination of this neighbour, for the time when a query such as {@link #isOutOfReach} may
+     * change its result merely because time has passed.
      *
      * @param patienceNanos the time to pass to {@link #hasWaited}
      */
@@ -510,8 +514,8 @@ public final class Neighbour {
     }
 
     /**
-     * Returns where to send a handshake. Leaves out a port that the neighbour had before and its kernel has now: the
-     * kernel has the same key, so it would answer, and the neighbour could not read what is sent in that session.
+     * Returns where to send a handshake. Leaves out a port that the neighbour's daemon used before and its kernel's
+     * WireGuard uses now. The kernel has the same key and would answer, but the daemon could not read that session.
      */
     public List<Endpoint> endpointsToTry() {
         return paths == null
@@ -519,14 +523,14 @@ public final class Neighbour {
                 : paths.endpointsToTry().stream().filter(endpoint -> !isOfKernel(endpoint)).toList();
     }
 
-    /** Returns whether its kernel's WireGuard listens there, and not the neighbour itself. */
+    /** Returns whether the endpoint belongs to the neighbour's kernel WireGuard and not to its daemon. */
     private boolean isOfKernel(Endpoint endpoint) {
         NodeRecord known = record;
         if (known == null || !(endpoint instanceof Endpoint.Direct direct) || direct.isByStream()) {
             return false;
         }
         InetSocketAddress at = direct.address();
-        // A router may map this port of another address to the neighbour itself.
+        // The address must match too: at another address, a router may map the same port to the daemon.
         return !known.endpoints().contains(at) && at.getPort() == RecordExtension.kernelPort(known)
                 && known.endpoints().stream().anyMatch(own -> own.getAddress().equals(at.getAddress()));
     }
@@ -570,7 +574,7 @@ public final class Neighbour {
 
     /**
      * Returns the endpoint to which a datagram of this size may be sent, when it is meant for {@code to}. Null if that
-     * address has not answered yet and has used up its bytes. Node thread.
+     * address has not answered yet and its {@link AmplificationLimit} is used up. Node thread.
      */
     public @Nullable Endpoint wayTo(Endpoint to, int bytes) {
         // A session begins with this node's hello, before the paths know the endpoint. The tunnel knows which address

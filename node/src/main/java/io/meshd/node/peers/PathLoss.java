@@ -9,21 +9,24 @@ import io.meshd.protocol.time.Deadlines;
  * {@link #isLossy}.
  */
 public final class PathLoss {
-    /** Repeated packets hide further losses, so a report counts for this long, and for twice as long each time. */
+    /**
+     * How long the path counts as lossy after a report, because repeated packets hide further losses. Each further
+     * report within that time doubles it.
+     */
     static final long FIRST_NANOS = 30_000_000_000L;
     static final long LONGEST_NANOS = 600_000_000_000L;
     /** Reports about the previous path may arrive this long after a change. */
     static final long FORMER_NANOS = 2_000_000_000L;
-    /** Most probes that are sent on other paths while the neighbour examines their counters. */
-    private static final int OTHERS_MAX = 64;
+    /** How many excepted datagrams are remembered: as many as are sent before the neighbour reports on them. */
+    private static final int EXCEPTED_MAX = 64;
 
     private volatile long untilNanos = Deadlines.NEVER;
     private long keptNanos;
     private long changedNanos = Deadlines.NEVER;
     /** Sessions and counters of the last messages that say nothing about the path in use. */
-    private final int[] otherSessions = new int[OTHERS_MAX];
-    private final long[] otherCounters = new long[OTHERS_MAX];
-    private int others;
+    private final int[] exceptedSessions = new int[EXCEPTED_MAX];
+    private final long[] exceptedCounters = new long[EXCEPTED_MAX];
+    private int exceptedCount;
 
     /** Whether small packets are worth repeating now. Any thread. */
     public boolean isLossy(long nowNanos) {
@@ -39,14 +42,14 @@ public final class PathLoss {
 
     /** Notes a datagram that went by another path, or tests a size, so that its loss means nothing. */
     public void except(byte[] datagram) {
-        otherSessions[others % OTHERS_MAX] = TransportHeader.receiver(datagram, 0);
-        otherCounters[others % OTHERS_MAX] = TransportHeader.counter(datagram, 0);
-        others = others + 1 == 2 * OTHERS_MAX ? OTHERS_MAX : others + 1;
+        exceptedSessions[exceptedCount % EXCEPTED_MAX] = TransportHeader.receiver(datagram, 0);
+        exceptedCounters[exceptedCount % EXCEPTED_MAX] = TransportHeader.counter(datagram, 0);
+        exceptedCount = exceptedCount + 1 == 2 * EXCEPTED_MAX ? EXCEPTED_MAX : exceptedCount + 1;
     }
 
     /**
-     * Handles a report of the neighbour. Returns whether the neighbour must be told that the path loses packets, because
-     * it has found that out only now.
+     * Handles a loss report of the neighbour. Returns true if the report names lost packets and the path was not known
+     * to be lossy. The caller must then tell the neighbour that the path loses packets.
      */
     public boolean handle(long nowNanos, Frame.LossReport report) {
         boolean isFormer = changedNanos != Deadlines.NEVER && nowNanos - changedNanos < FORMER_NANOS;
@@ -62,14 +65,14 @@ public final class PathLoss {
     }
 
     private boolean isExcepted(int session, long counter) {
-        boolean isForgotten = others >= OTHERS_MAX;
-        for (int i = 0; i < Math.min(others, OTHERS_MAX); i++) {
-            if (otherSessions[i] == session && otherCounters[i] == counter) {
+        boolean isForgotten = exceptedCount >= EXCEPTED_MAX;
+        for (int i = 0; i < Math.min(exceptedCount, EXCEPTED_MAX); i++) {
+            if (exceptedSessions[i] == session && exceptedCounters[i] == counter) {
                 return true;
             }
-            isForgotten &= otherSessions[i] == session && otherCounters[i] > counter;
+            isForgotten &= exceptedSessions[i] == session && exceptedCounters[i] > counter;
         }
-        // It may be one of those that were replaced.
+        // The counter is older than all remembered ones, so it may be an exception that was overwritten.
         return isForgotten;
     }
 }

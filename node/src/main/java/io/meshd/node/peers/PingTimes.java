@@ -4,8 +4,8 @@ import io.meshd.node.PingView;
 import io.meshd.protocol.time.Deadlines;
 
 /**
- * Measures round trip and loss to one neighbour from the pings that membership sends anyway. Probes of paths cannot serve
- * for that, because a path that works is probed as seldom as twice an hour. Node thread.
+ * Measures round trip and loss to one neighbour from the pings that membership sends anyway. Probes of paths cannot
+ * serve for that, because a path that works is probed as seldom as twice an hour. Node thread.
  */
 public final class PingTimes {
     /** An answer that takes longer counts as lost. */

@@ -4,9 +4,9 @@ import io.meshd.protocol.time.Deadlines;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Counts what a peer tried and may not, by what it wanted. Any thread. */
+/** Counts the refused attempts of a peer by their target, such as a port or an address. Any thread. */
 public final class Refusals {
-    /** Limits the list to what a person reads. The others are counted together. */
+    /** Keeps the list short enough to read. Further targets are counted together. */
     private static final int KINDS_MAX = 64;
 
     private final Map<String, Long> counts = new TreeMap<>();
@@ -27,7 +27,7 @@ public final class Refusals {
         return lastNanos;
     }
 
-    /** Returns how often each was refused. Those beyond the limit are added up as {@code other}. */
+    /** Returns how often each target was refused. Targets beyond the limit are added up as {@code other}. */
     public synchronized Map<String, Long> counts() {
         Map<String, Long> all = new TreeMap<>(counts);
         if (others > 0) {

@@ -1,15 +1,15 @@
 package io.meshd.node.peers;
 
 /**
- * Limits the bytes of repeated packets to one neighbour: 2 % of what is sent to it, or a small rate if that is more. Any
- * thread.
+ * Limits the bytes of repeated packets to one neighbour: 2 % of what is sent to it, or a small rate if that is more.
+ * Any thread.
  */
 public final class RepeatBudget {
     /** One byte in this many. */
     static final double SHARE = 50;
-    /** For a line on which nothing but a call or typed keys is sent. */
+    /** The minimum rate, for a path that carries only a voice call or keystrokes. */
     static final double BYTES_PER_SECOND = 8_192;
-    /** Two seconds of that. */
+    /** The largest budget that can be saved up: two seconds at the minimum rate. */
     public static final double BYTES_MAX = 16_384;
 
     private static final double SECOND_NANOS = 1e9;

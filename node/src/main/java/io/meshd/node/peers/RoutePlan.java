@@ -54,8 +54,8 @@ public final class RoutePlan {
     }
 
     /**
-     * Returns the networks that the operator has taken from a neighbour, and that it may still claim. Once the claim ends,
-     * the addresses may be those of anybody on the internet.
+     * Returns the networks that the operator has withdrawn from a neighbour and that the neighbour may still claim. A
+     * network that is no longer claimed is left out, because its addresses may now belong to anybody on the internet.
      */
     public static List<Prefix> closed(Neighbour neighbour) {
         NodeRecord record = neighbour.record();

@@ -65,7 +65,7 @@ public final class FrameTransport {
             // The code that created the probe has already decided that it may be sent.
             byte[] datagram = seal(nowNanos, to, FrameCodec.encode(frame));
             if (datagram != null) {
-                noteOther(to, endpoint, datagram);
+                exceptIfOnOtherPath(to, endpoint, datagram);
                 outbox.transmit(endpoint, datagram, Ecn.NOT_ECT);
             }
             return;
@@ -100,7 +100,7 @@ public final class FrameTransport {
         if (trafficClass == Outbox.DONT_FRAGMENT) {
             to.loss.except(datagram);
         } else {
-            noteOther(to, endpoint, datagram);
+            exceptIfOnOtherPath(to, endpoint, datagram);
         }
         Endpoint standby = to.standby;
         Endpoint allowed = to.wayTo(endpoint, datagram.length);
@@ -116,8 +116,8 @@ public final class FrameTransport {
         return true;
     }
 
-    /** Notes a datagram whose loss would not be one of the path in use. */
-    private static void noteOther(Neighbour to, Endpoint endpoint, byte[] datagram) {
+    /** Excludes a datagram from the loss statistics if it does not take the path in use. */
+    private static void exceptIfOnOtherPath(Neighbour to, Endpoint endpoint, byte[] datagram) {
         if (!endpoint.equals(to.chosen())) {
             to.loss.except(datagram);
         }

@@ -239,14 +239,15 @@ public final class Neighbours {
         List<Routes.Route<Neighbour>> owners = new ArrayList<>();
         List<Routes.Route<Neighbour>> reachable = new ArrayList<>();
         if (routes != null) {
-            // An address of the mesh that nobody has is not on the internet, so it is none for an exit node either.
+            // An unassigned address of the mesh is not on the internet, so it must not go to an exit node.
             routes.prefixes().forEach((prefix, network) -> {
                 if (network == HostRoutes.Network.MESH && !prefix.isDefaultRoute()) {
                     reachable.add(new Routes.Route<>(prefix, null));
                 }
             });
         }
-        // An exit node forwards to the LANs that it claims. Only the grant to another gateway opens a withdrawn one.
+        // An exit node forwards to the LANs that it claims, so its default route would still reach a withdrawn LAN.
+        // Such a LAN is therefore unreachable unless it is granted to another gateway.
         all().stream().flatMap(neighbour -> RoutePlan.closed(neighbour).stream())
                 .filter(network -> plan.stream().noneMatch(view -> view.active() && !view.prefix().isDefaultRoute()
                         && Parties.contains(view.prefix(), network)))

@@ -47,7 +47,7 @@ public final class PeerDiscovery {
         this.seeds = new Seeds(nowNanos, trusted, inRandomOrder(known, random));
     }
 
-    /** Otherwise a whole crowd would call the same few peers first. */
+    /** Shuffles the peers in a crowd. Otherwise all its members would contact the same few peers first. */
     private static List<KnownPeer> inRandomOrder(List<KnownPeer> known, RandomGenerator random) {
         List<KnownPeer> ordered = new ArrayList<>(known);
         if (MeshSize.isCrowd(known.size())) {
@@ -60,13 +60,14 @@ public final class PeerDiscovery {
         membership.start(nowNanos, outbox);
     }
 
-    /** Replaces the operator's seeds, and the peers whose sessions stay. */
+    /** Replaces the operator's seeds, and the set of peers with which a session is kept even while idle. */
     public void follow(long nowNanos, NodePlan plan) {
         for (SeedSource source : OPERATORS_SEEDS) {
             seeds.replace(nowNanos, source, plan.seeds().stream().filter(seed -> seed.source() == source).toList());
         }
         seeds.domains(nowNanos, new TreeSet<>(plan.seedDomains()));
-        // A gateway's paths tell whether this host is in its LAN. A seed would be called again at once.
+        // Sessions with gateways are kept, because their paths show whether this host is in their LAN. Sessions with
+        // seeds are kept, because a seed without a session would be contacted again at once.
         Set<PublicKey> others = keys(plan,
                 grant -> grant.prefixes().stream().anyMatch(prefix -> prefix.length() < prefix.address().bits()));
         plan.seeds().stream().map(Seed::peer).filter(Objects::nonNull).forEach(others::add);

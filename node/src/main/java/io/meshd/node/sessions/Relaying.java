@@ -46,7 +46,7 @@ public final class Relaying {
     /** How long something that is not urgent waits for a session on a direct path before relays are asked. */
     private static final long PATIENCE_NANOS = 500_000_000L;
 
-    /** The same in a crowd, whose relay would else get a request for each pair of hosts.  */
+    /** The waiting time in a crowd. Otherwise its relay would get a request for each pair of hosts. */
     private static final long CROWD_PATIENCE_NANOS = 8_000_000_000L;
 
     private final OwnRecord own;
@@ -59,8 +59,8 @@ public final class Relaying {
     private final RelayClient relays;
     private final RelayServer server;
     private @Nullable NodeSettings applied;
-    /** Relays have sent frames, or fewer relays are trusted. */
-    private boolean isNews;
+    /** A frame about channels has arrived or a neighbour was removed, so the relay client must be updated. */
+    private boolean isClientUpdateDue;
 
     public Relaying(OwnRecord own, Paths paths, Neighbours neighbours, Sessions sessions, FrameTransport frameTransport,
             DataPlane dataPlane, NodeEnvironment environment, Counters counters, RandomGenerator random) {
@@ -98,7 +98,7 @@ public final class Relaying {
             case Frame.RelayClose close -> server.closed(nowNanos, key, close, outbox);
             default -> throw new IllegalArgumentException("no frame about channels: " + frame);
         }
-        isNews = true;
+        isClientUpdateDue = true;
         publishChanges();
     }
 
@@ -151,11 +151,11 @@ public final class Relaying {
         if (wrapped == null) {
             return;
         }
-        Endpoint.Direct way = hop.relay().wayTo(direct, wrapped.length) instanceof Endpoint.Direct allowed
+        Endpoint.Direct target = hop.relay().wayTo(direct, wrapped.length) instanceof Endpoint.Direct allowed
                 ? allowed
                 : hop.relay().channelStandby;
-        if (way != null) {
-            environment.transmit(way, wrapped, trafficClass);
+        if (target != null) {
+            environment.transmit(target, wrapped, trafficClass);
         }
     }
 
@@ -190,8 +190,8 @@ public final class Relaying {
                 neighbour.awaitChange(nowNanos, patienceNanos(nowNanos, neighbour.paths));
             }
         }
-        if (isNews || !changed.isEmpty() || Deadlines.isDue(relays.nextDeadlineNanos(), nowNanos)) {
-            isNews = false;
+        if (isClientUpdateDue || !changed.isEmpty() || Deadlines.isDue(relays.nextDeadlineNanos(), nowNanos)) {
+            isClientUpdateDue = false;
             relays.maintain(nowNanos, outbox);
         }
         publishChanges();
@@ -213,8 +213,9 @@ public final class Relaying {
     }
 
     /**
-     * Each member that is asked calls the peer, which is of no use while that is offline, or idle in a crowd. What this node
-     * forwards as a relay is no reason either, because it never passes a second relay.
+     * Returns whether to ask fallback relays for a channel to this neighbour. Each member that is asked contacts the
+     * neighbour, which is wasted if the neighbour is offline, or idle in a crowd. Traffic that this node forwards as a
+     * relay does not count, because it never passes a second relay.
      */
     private boolean needsFallback(long nowNanos, Neighbour neighbour) {
         return neighbour.isPresent() && !neighbour.hasCapability(Capability.NO_RELAYED)
@@ -250,7 +251,7 @@ public final class Relaying {
 
     /** Forgets a neighbour that is no longer trusted. */
     public void forget(PublicKey key, Outbox outbox) {
-        isNews = true;
+        isClientUpdateDue = true;
         relays.forget(key);
         server.forget(key, outbox);
     }
@@ -302,7 +303,11 @@ public final class Relaying {
         return relays.of(peer);
     }
 
-    /** Earlier versions also ask for channels to idle peers, so to refuse them need not harm anybody. */
+    /**
+     * Returns whether this relay's limit on peers keeps a peer out. Peers of earlier versions, which lack
+     * {@link Capability#ROUTES_SIGNALS}, do not count: they also ask for channels to idle peers, so a refusal may be
+     * harmless.
+     */
     public boolean isTooSmall(long nowNanos) {
         return server.keptOut(nowNanos).stream().map(neighbours::of)
                 .anyMatch(peer -> peer != null && peer.hasCapability(Capability.ROUTES_SIGNALS));

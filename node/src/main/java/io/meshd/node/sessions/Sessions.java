@@ -58,8 +58,8 @@ public final class Sessions {
     }
 
     /**
-     * Sends a keepalive to stock devices after this node's addresses have changed. They are no members, so no record
-     * tells them.
+     * Sends a keepalive to stock devices after this node's addresses have changed. Devices are not members, so they get
+     * no record with the new addresses.
      */
     public void notifyDevices(long nowNanos, Outbox outbox) {
         for (Neighbour neighbour : neighbours.all()) {
@@ -203,7 +203,7 @@ public final class Sessions {
         if (at != null) {
             learn(nowNanos, neighbour, at, kind, outbox);
         }
-        boolean wasBounded = isBounded(neighbour);
+        boolean wasUnproven = isEndpointUnproven(neighbour);
         updateEndpoints(neighbour);
         boolean hasSession = neighbour.tunnel.hasSession(nowNanos);
         if (at != null && !hasSession && isAbsent(neighbour)
@@ -212,7 +212,7 @@ public final class Sessions {
             return;
         }
         boolean works = hasSession && !neighbour.isLostFor(SILENT_NANOS, nowNanos);
-        if (works || (wasBounded && !isBounded(neighbour))) {
+        if (works || (wasUnproven && !isEndpointUnproven(neighbour))) {
             // No new session is needed. If the address in use has just answered, this call sends the packets that
             // waited for that.
             tunnel.connect(nowNanos, neighbour.tunnel, outbox);
@@ -226,7 +226,7 @@ public final class Sessions {
         }
     }
 
-    /** Makes the session with a peer urgent, if it would else count as background work. */
+    /** Makes the session with a peer urgent, if it would otherwise count as background work. */
     public void hurry(long nowNanos, PublicKey peer) {
         Neighbour neighbour = neighbours.of(peer);
         if (neighbour != null && neighbour.paths != null && !neighbour.tunnel.hasSession(nowNanos)
@@ -235,7 +235,9 @@ public final class Sessions {
         }
     }
 
-    /** Sends one handshake to a known endpoint of a neighbour, unless a whole attempt is under way. */
+    /**
+     * Sends a single handshake to a known endpoint of a neighbour, if the neighbour is {@linkplain #isAbsent absent}.
+     */
     public void callAbsent(long nowNanos, Neighbour neighbour, Endpoint at, Outbox outbox) {
         if (isAbsent(neighbour) && neighbour.endpointsToTry().contains(at)) {
             tunnel.call(nowNanos, neighbour.tunnel, at, outbox);
@@ -243,15 +245,16 @@ public final class Sessions {
     }
 
     /**
-     * Whether a whole attempt with copies, signals and relays has failed, and nothing waits for the neighbour. It is
-     * probably switched off, and calls by itself when it returns. Without a third host, however, some NATs open only
-     * while both ends try everything.
+     * Whether the neighbour is probably offline: a full connection attempt with repeated handshakes, signals and relays
+     * has failed, and nothing waits for a session. Single handshakes are then enough, because the neighbour connects by
+     * itself when it returns. A node that is alone still makes full attempts at its seeds: without a third host, some
+     * NATs open only while both ends do that.
      */
     private static boolean isAbsent(Neighbour neighbour) {
         return neighbour.gaveUpNanos != Deadlines.NEVER && !neighbour.isPresent() && !neighbour.wantsSession();
     }
 
-    private static boolean isBounded(Neighbour neighbour) {
+    private static boolean isEndpointUnproven(Neighbour neighbour) {
         Endpoint used = neighbour.tunnel.endpoint();
         return used != null && neighbour.tunnel.credit(used) != null;
     }
@@ -324,9 +327,9 @@ public final class Sessions {
     }
 
     /**
-     * Handles that membership considers the peer dead. A session that is silent or works in one direction only
-     * continues, but membership and seeds treat it as ended, so that they look for the peer. Accusations by others can
-     * remove a peer before its session counts as silent, so this is checked again then.
+     * Must be called when membership declares a peer dead. If the session is silent or works in one direction only, it
+     * continues, but membership and seeds treat it as ended and search for the peer. Reports of other members can
+     * declare a peer dead before its session counts as silent. In that case the session is checked again later.
      */
     public void handleDeadMember(long nowNanos, PublicKey peer, Outbox outbox) {
         Neighbour neighbour = neighbours.of(peer);
@@ -337,7 +340,10 @@ public final class Sessions {
         }
     }
 
-    /** If no session follows, the handshakes that failed while it was away must not count as a fault. */
+    /**
+     * Must be called when membership declares a peer alive. Handshakes that failed while the peer was offline must not
+     * count as a fault, even if no session is opened now.
+     */
     public void handleLiveMember(long nowNanos, PublicKey peer) {
         Neighbour neighbour = neighbours.of(peer);
         if (neighbour != null) {
@@ -356,8 +362,8 @@ public final class Sessions {
     }
 
     /**
-     * Makes a member that has not returned {@linkplain #isAbsent absent}. Its session would cause one handshake after the
-     * other until it expires, and then a whole attempt.
+     * Marks a member as {@linkplain #isAbsent absent} if it has left and not returned. Otherwise its session would
+     * cause one handshake after another until it expires, and then a full connection attempt.
      */
     private void stopWaitingFor(long nowNanos, Neighbour gone, Outbox outbox) {
         if (gone.hasLeft() && !gone.isPresent() && gone.isSilentFor(RESTART_NANOS / 2, nowNanos)
@@ -397,7 +403,7 @@ public final class Sessions {
         }
         if (neighbour == null || !neighbour.isPresent() || neighbour.paths == null
                 || !neighbour.paths.isSparing(nowNanos)) {
-            // Alerts use this number, so it leaves out idle members, for which only a part of the ways was tried.
+            // Alerts use this counter, so it leaves out idle members, for which not every method was tried.
             counters.sessionFailures.increment();
         }
         if (neighbour != null) {
@@ -449,9 +455,9 @@ public final class Sessions {
 
     /** Gives the tunnel the present endpoints, and sends the packets that waited for a proven one. */
     private void followPaths(long nowNanos, Neighbour neighbour, Outbox outbox) {
-        boolean wasBounded = isBounded(neighbour);
+        boolean wasUnproven = isEndpointUnproven(neighbour);
         updateEndpoints(neighbour);
-        if (wasBounded && !isBounded(neighbour) && neighbour.tunnel.hasSession(nowNanos)) {
+        if (wasUnproven && !isEndpointUnproven(neighbour) && neighbour.tunnel.hasSession(nowNanos)) {
             // Sends the packets that waited until the previous address would answer.
             tunnel.connect(nowNanos, neighbour.tunnel, outbox);
         }

@@ -53,7 +53,7 @@ public final class SlowPath implements OutboundSink, InboundSink {
         sendDue();
     }
 
-    /** Sends the packets that have waited for a full line. */
+    /** Sends the packets that were held back because their path was saturated. */
     public void sendDue() {
         forwarder.sendDue(nowNanos.getAsLong(), this);
     }

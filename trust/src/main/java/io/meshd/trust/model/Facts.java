@@ -65,8 +65,9 @@ public record Facts(PublicKey key, String name, List<Prefix> prefixes, boolean r
     }
 
     /**
-     * Those of its prefixes that have the host's own addresses, without the networks and devices behind it. None in a family
-     * in which it has its derived address.
+     * Returns the prefixes with the host's own addresses, without the networks and devices behind the host. This is the
+     * first prefix of each address family, apart from default routes. A family is left out if the prefixes include the
+     * host's derived address in it.
      */
     public List<Prefix> ownPrefixes(OverlayAddresses ranges) {
         List<Prefix> derived = ranges.of(key).stream().map(Prefix::host).filter(prefixes::contains).toList();

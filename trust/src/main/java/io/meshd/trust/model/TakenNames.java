@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names that hosts of a mesh have. A further host gets a name that means no other host: in DNS, where a name also
- * covers all names below it, and in commands, which accept a name or the beginning of a peer_id.
+ * The names that the hosts of a mesh have. A new host gets a name that cannot be mistaken for another host: neither in
+ * DNS, where a name also covers all names below it, nor in commands, which accept a name or the beginning of a peer_id.
  *
  * <p>This applies to hosts that come by invitation or introduction. The operator may give any name. Names are only
  * added. For one thread.
@@ -34,7 +34,7 @@ public final class TakenNames {
     /** The names of each host as they were written. */
     private final Map<PublicKey, Set<String>> names = new HashMap<>();
     /** Parent domains of these names: for db.eu, this is eu. */
-    private final Map<String, Set<PublicKey>> ends = new HashMap<>();
+    private final Map<String, Set<PublicKey>> parentDomains = new HashMap<>();
     private final TreeSet<String> peerIds = new TreeSet<>();
 
     /**
@@ -65,7 +65,7 @@ public final class TakenNames {
         owners.computeIfAbsent(plain, _ -> new HashSet<>()).add(owner);
         names.computeIfAbsent(owner, _ -> new HashSet<>()).add(name);
         for (String end = parent(plain); end != null; end = parent(end)) {
-            ends.computeIfAbsent(end, _ -> new HashSet<>()).add(owner);
+            parentDomains.computeIfAbsent(end, _ -> new HashSet<>()).add(owner);
         }
         if (key != null) {
             peerIds.add(key.peerId());
@@ -107,7 +107,7 @@ public final class TakenNames {
                 return "the name " + name + " belongs to " + end;
             }
         }
-        if (isOfAnother(ends.get(plain), key)) {
+        if (isOfAnother(parentDomains.get(plain), key)) {
             return "the name " + name + " covers names of other hosts";
         }
         boolean isOther = RESERVED.contains(plain) || plain.equals(domain) || ADDRESS.matcher(plain).matches()
@@ -128,7 +128,7 @@ public final class TakenNames {
      * Returns the wanted name if it is free, else a similar one with a number, such as {@code raspberrypi-2}.
      */
     public String numbered(String wanted, PublicKey key) {
-        String name = simple(wanted, key);
+        String name = withoutConflictingDots(wanted, key);
         if (isFree(name, key)) {
             return name;
         }
@@ -147,7 +147,7 @@ public final class TakenNames {
      * cannot use the wanted name choose the same one. Null if that is not free either.
      */
     public @Nullable String keyed(String wanted, PublicKey key) {
-        String name = simple(wanted, key);
+        String name = withoutConflictingDots(wanted, key);
         if (isFree(name, key)) {
             return name;
         }
@@ -155,7 +155,7 @@ public final class TakenNames {
         return isFree(longer, key) ? longer : null;
     }
 
-    /** Returns another name for a host whose present name also means another one. */
+    /** Returns a replacement name for a host whose present name also refers to another host. */
     public String other(String present, PublicKey key) {
         String name = plain(present).replace('.', '-');
         return owners.containsKey(name) ? withKey(name, key) : name;
@@ -172,9 +172,10 @@ public final class TakenNames {
     }
 
     /**
-     * Does the same. If the name conflicts with those above or below it, or looks like an address, removes its dots.
+     * Returns the {@link #chosen} name. If no other host has that name but it still has a {@link #conflict}, for
+     * example with a name above or below it, its dots become hyphens.
      */
-    private String simple(String wanted, PublicKey key) {
+    private String withoutConflictingDots(String wanted, PublicKey key) {
         String name = chosen(wanted, key);
         return !isUsed(name, key) && conflict(name, key) != null ? name.replace('.', '-') : name;
     }
