@@ -9,8 +9,8 @@ import java.util.List;
  * Keeps one subject of the host as it is wanted, such as its routes or the forwarding of a gateway.
  *
  * <p>A machine has no thread and no clock. Its own methods take the wanted state, and only note it. Each {@link #step}
- * then observes the host and changes it, through interfaces for which tests have a model. A {@link MachineRunner} calls
- * all methods, on one thread.
+ * then observes the host and changes it, through interfaces for which tests have a model. Once started, a
+ * {@link MachineRunner} calls the methods on one thread, unless a method says otherwise.
  */
 public interface HostMachine {
     enum Result {
@@ -32,6 +32,11 @@ public interface HostMachine {
      */
     default long nextDeadlineNanos(long nowNanos) {
         return Deadlines.NEVER;
+    }
+
+    /** How long the next step must wait after the last one, whatever input arrives. */
+    default long pauseNanos() {
+        return 0;
     }
 
     /** The warnings that hold now. */

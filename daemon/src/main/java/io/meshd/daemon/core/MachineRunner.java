@@ -4,6 +4,7 @@ import io.meshd.protocol.Warning;
 import io.meshd.protocol.status.WarningCode;
 import io.meshd.protocol.time.Deadlines;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -48,9 +49,12 @@ public final class MachineRunner<M extends HostMachine> {
     private long received;
     private long processed;
     private long deadlineNanos = Deadlines.NEVER;
+    /** New input waits until this time. */
+    private long earliestNanos;
     /** Null before {@link #start}. */
     private @Nullable Consumer<M> listener;
     private @Nullable Thread thread;
+    private boolean isStepping;
     private boolean isStopping;
     private boolean isStopped;
 
@@ -82,6 +86,7 @@ public final class MachineRunner<M extends HostMachine> {
         this.faults = faults;
         this.clockNanos = clockNanos;
         this.threads = threads;
+        this.earliestNanos = clockNanos.getAsLong();
     }
 
     /** Allows steps. {@code afterStep} reads the results of each from the machine, on its thread. */
@@ -96,6 +101,7 @@ public final class MachineRunner<M extends HostMachine> {
         if (!isStopping) {
             inputs.put(subject, input);
             received++;
+            deadlineNanos = earliestNanos;
             signal();
         }
     }
@@ -119,10 +125,10 @@ public final class MachineRunner<M extends HostMachine> {
     private boolean isDue() {
         return isStopping
                 ? !isStopped
-                : listener != null && (!inputs.isEmpty() || Deadlines.isDue(deadlineNanos, clockNanos.getAsLong()));
+                : listener != null && Deadlines.isDue(deadlineNanos, clockNanos.getAsLong());
     }
 
-    /** When the next step is due without new input. */
+    /** When the next step is due, if the runner has started. */
     synchronized long deadlineNanos() {
         return deadlineNanos;
     }
@@ -133,7 +139,7 @@ public final class MachineRunner<M extends HostMachine> {
                 boolean _ = runIfDue();
             }
         } catch (InterruptedException _) {
-            // The daemon does not wait any longer.
+            // Only steps are interrupted, by abort.
         }
     }
 
@@ -149,7 +155,7 @@ public final class MachineRunner<M extends HostMachine> {
     }
 
     /** Makes a step or stops the machine, and returns whether one of these was due. */
-    boolean runIfDue() throws InterruptedException {
+    boolean runIfDue() {
         List<Consumer<M>> taken;
         long count;
         Consumer<M> afterStep;
@@ -161,31 +167,36 @@ public final class MachineRunner<M extends HostMachine> {
             inputs.clear();
             count = received;
             afterStep = isStopping ? null : listener;
+            isStepping = afterStep != null;
         }
         taken.forEach(input -> guarded(() -> input.accept(machine)));
-        long nextNanos = Deadlines.NEVER;
         if (afterStep == null) {
             stopMachine();
-        } else {
-            nextNanos = step();
+            return true;
+        }
+        long nextNanos = step();
+        if (endStep()) {
             guarded(() -> afterStep.accept(machine));
+            guarded(this::logWarnings);
         }
-        if (Thread.interrupted()) {
-            // The warnings would only say that a program was interrupted.
-            throw new InterruptedException();
-        }
-        guarded(this::logWarnings);
         synchronized (this) {
-            deadlineNanos = nextNanos;
+            earliestNanos = clockNanos.getAsLong() + machine.pauseNanos();
+            deadlineNanos = inputs.isEmpty() && !Deadlines.isDue(nextNanos, earliestNanos) ? nextNanos : earliestNanos;
             processed = count;
-            isStopped = afterStep == null;
             notifyAll();
         }
         return true;
     }
 
+    /** Returns whether the results of the step still matter. */
+    private synchronized boolean endStep() {
+        isStepping = false;
+        boolean _ = Thread.interrupted();
+        return !isStopping;
+    }
+
     /** Returns when the next step is due. */
-    private long step() throws InterruptedException {
+    private long step() {
         failure = null;
         try {
             HostMachine.Result result;
@@ -202,6 +213,8 @@ public final class MachineRunner<M extends HostMachine> {
         } catch (IOException e) {
             guarded(() -> failure = Warning.of(WarningCode.DEFECT,
                     work + " failed and starts again: " + e.getMessage()));
+        } catch (InterruptedException _) {
+            // The machine is about to stop.
         } catch (RuntimeException | Error e) {
             faults.caught(work + " ran", e);
         }
@@ -210,13 +223,19 @@ public final class MachineRunner<M extends HostMachine> {
     }
 
     private void stopMachine() {
+        Set<Warning> before = new HashSet<>(machine.warnings());
         guarded(() -> {
             try {
                 machine.stop();
             } catch (IOException e) {
                 LOG.log(System.Logger.Level.WARNING, "cleanup failed: {0}", e.getMessage());
             }
+            machine.warnings().stream().filter(warning -> !before.contains(warning)).forEach(log::warning);
         });
+        synchronized (this) {
+            isStopped = true;
+            notifyAll();
+        }
     }
 
     private void guarded(Runnable task) {
@@ -257,7 +276,7 @@ public final class MachineRunner<M extends HostMachine> {
 
     private synchronized boolean awaitProcessed(long endNanos) throws InterruptedException {
         long count = received;
-        return await(() -> processed >= count, endNanos);
+        return await(() -> processed >= count || isStopped, endNanos);
     }
 
     private synchronized boolean await(BooleanSupplier condition, long endNanos) throws InterruptedException {
@@ -271,16 +290,30 @@ public final class MachineRunner<M extends HostMachine> {
         return true;
     }
 
+    /** Stops the machine after its present step, and does not wait for that. */
+    public synchronized void stopLater() {
+        isStopping = true;
+        signal();
+    }
+
+    /** The same, but interrupts that step. Not for a machine that writes files, which an interrupt closes. */
+    public synchronized void abort() {
+        stopLater();
+        if (isStepping && thread != null) {
+            thread.interrupt();
+        }
+    }
+
     /**
-     * Lets the present step end, and then stops the machine. Interrupts the thread if that takes longer than this time.
+     * Stops the machine after its present step, and waits for that at most this long. If it takes longer, the thread goes
+     * on for as long as the process lives.
      *
      * @return whether the machine has stopped
      */
     public synchronized boolean stop(long patienceMillis) throws InterruptedException {
-        isStopping = true;
-        signal();
+        stopLater();
         if (thread != null && !await(() -> isStopped, endOf(patienceMillis))) {
-            thread.interrupt();
+            LOG.log(System.Logger.Level.WARNING, "{0} has not stopped in time, so its changes may stay", work);
         }
         return isStopped;
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param interfaces the numbers of the mesh's interface and of the kernel's WireGuard, as far as they exist
  * @param missing    the own addresses that the host's programs cannot use
  * @param forwarded  the prefixes whose packets the daemon itself sends back into the mesh, without a route of the kernel
- * @param proxy      null unless programs use a proxy
+ * @param proxy      the proxy and the ports of a host in user space; null in other modes
  */
 public record HostStatus(Set<Integer> interfaces, RouteStatus routes, Set<IpAddress> missing, Set<Prefix> forwarded,
         NameStatus names, StatusReport.@Nullable Userspace proxy) {

@@ -217,7 +217,7 @@ public final class LinuxHost implements HostSetup {
         return MachineRunner.settle(patienceMillis, routes.runner(), routes.exitRunner(), dns.runner());
     }
 
-    /** The firewalls act on what the network check has seen, so this must come after the wait for that. */
+    /** Must follow the wait for the network check, which gives the firewalls their input. */
     @Override
     public void awaitReload() throws InterruptedException {
         if (!MachineRunner.settle(RELOAD_PATIENCE_MILLIS, routes.runner(), routes.exitRunner(), gateway.runner())) {
@@ -279,6 +279,7 @@ public final class LinuxHost implements HostSetup {
                 if (isGone && device.reopen(current)) {
                     context.log().interfaceRemoved(device.name());
                     dns.reset();
+                    dns.check();
                 }
             }
             return false;

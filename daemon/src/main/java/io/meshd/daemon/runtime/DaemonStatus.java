@@ -11,9 +11,11 @@ import io.meshd.daemon.host.HostStatus;
 import io.meshd.daemon.packets.NodeCiphers;
 import io.meshd.daemon.packets.SharedPort;
 import io.meshd.daemon.trust.TrustService;
+import io.meshd.daemon.userspace.UserspaceHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** What {@code status} says about the daemon itself. Thread-safe. */
 final class DaemonStatus implements Part {
@@ -54,7 +56,15 @@ final class DaemonStatus implements Part {
                 now.identity().publicKey().peerId(), status.routes().interfaceName(),
                 status.routes().accepted(now.overlays()).stream().map(Overlay::toString).toList(),
                 status.names().domain(),
-                status.names().isUnregistered(), port.number(), status.proxy(), trust.isEphemeral());
+                status.names().isUnregistered(), port.number(), proxy(status), trust.isEphemeral());
+    }
+
+    /** Null unless programs use a proxy. */
+    StatusReport.@Nullable Userspace proxy(HostStatus status) {
+        StatusReport.Userspace open = status.proxy();
+        return open != null && host instanceof UserspaceHost userspace
+                ? new StatusReport.Userspace(open.proxyPort(), open.forwarded(), open.exposed(), userspace.appReport())
+                : open;
     }
 
     NodeCiphers ciphers() {

@@ -97,6 +97,7 @@ final class NetworkWatch implements Part {
     public void close() throws InterruptedException {
         closed = true;
         monitor.close();
+        runner.abort();
         boolean _ = runner.stop(STOP_MILLIS);
     }
 }

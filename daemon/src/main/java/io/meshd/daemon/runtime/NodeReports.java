@@ -299,7 +299,8 @@ final class NodeReports implements Part {
     }
 
     private @Nullable String unrouted(String target) {
-        return UserspaceLimits.ofApp(host.status().proxy(), snapshot.get().config().userspace().app().routesLans(),
+        return UserspaceLimits.ofApp(daemon.proxy(host.status()),
+                snapshot.get().config().userspace().app().routesLans(),
                 target);
     }
 

@@ -1,7 +1,7 @@
 package io.meshd.daemon.userspace;
 
 import io.meshd.config.Config;
-import io.meshd.control.StatusReport;
+import io.meshd.control.services.AppReport;
 import io.meshd.daemon.app.WireGuardApp;
 import io.meshd.daemon.core.DaemonContext;
 import io.meshd.daemon.core.Part;
@@ -26,6 +26,7 @@ import io.meshd.netio.tun.PacketBatch;
 import java.io.IOException;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Ends TCP and UDP in this process, so that the host needs no interface. The WireGuard app can add one. */
 public final class UserspaceHost implements HostSetup, PacketDevice.Source {
@@ -83,10 +84,14 @@ public final class UserspaceHost implements HostSetup, PacketDevice.Source {
     public HostStatus status() {
         int index = interfaceIndex();
         Config config = daemon.snapshot().get().config();
-        StatusReport.Userspace open = ports.status();
         return new HostStatus(index == 0 ? Set.of() : Set.of(index), RouteStatus.NOT_NEEDED, app.missingAddresses(),
                 forwarded, new NameStatus(config.names().enabled() ? config.names().domain() : null, false, true),
-                new StatusReport.Userspace(open.proxyPort(), open.forwarded(), open.exposed(), app.report()));
+                ports.status());
+    }
+
+    /** No part of the {@link #status}, because it asks the system for each route of the WireGuard app. */
+    public @Nullable AppReport appReport() {
+        return app.report();
     }
 
     @Override

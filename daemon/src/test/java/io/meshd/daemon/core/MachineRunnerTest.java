@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -30,8 +29,9 @@ final class MachineRunnerTest {
         final List<Long> stepSeconds = new CopyOnWriteArrayList<>();
         final List<String> inputs = new CopyOnWriteArrayList<>();
         volatile Step step = () -> Result.DONE;
-        volatile long pauseNanos = Deadlines.NEVER;
+        volatile long intervalNanos = Deadlines.NEVER;
         volatile List<Warning> warnings = List.of();
+        volatile long leastPauseNanos;
         volatile boolean isStopped;
 
         @Override
@@ -42,7 +42,12 @@ final class MachineRunnerTest {
 
         @Override
         public long nextDeadlineNanos(long nowNanos) {
-            return pauseNanos == Deadlines.NEVER ? Deadlines.NEVER : nowNanos + pauseNanos;
+            return intervalNanos == Deadlines.NEVER ? Deadlines.NEVER : nowNanos + intervalNanos;
+        }
+
+        @Override
+        public long pauseNanos() {
+            return leastPauseNanos;
         }
 
         @Override
@@ -84,7 +89,7 @@ final class MachineRunnerTest {
 
     @Test
     void theDeadlineCountsFromTheEndOfAStep() {
-        machine.pauseNanos = 10 * SECOND;
+        machine.intervalNanos = 10 * SECOND;
         machine.step = () -> {
             clock.addAndGet(3 * SECOND);
             return HostMachine.Result.DONE;
@@ -197,22 +202,32 @@ final class MachineRunnerTest {
     }
 
     @Test
-    void theEndInterruptsAMachineThatHangs() throws InterruptedException {
+    void inputWaitsForThePauseThatAMachineAsksFor() {
+        machine.leastPauseNanos = 5 * SECOND;
+        MachineRunner<Machine> runner = started(runners, machine);
+        for (int second = 0; second < 12; second++) {
+            runner.wake();
+            runners.run(SECOND);
+        }
+
+        assertThat(machine.stepSeconds).containsExactly(0L, 5L, 10L);
+    }
+
+    @Test
+    void aMachineThatHangsIsStoppedAfterItsStep() throws InterruptedException {
         CountDownLatch begun = new CountDownLatch(1);
-        CountDownLatch interrupted = new CountDownLatch(1);
         machine.step = () -> {
-            try {
-                begun.countDown();
-                new CountDownLatch(1).await();
-                return HostMachine.Result.DONE;
-            } finally {
-                interrupted.countDown();
-            }
+            begun.countDown();
+            new CountDownLatch(1).await();
+            return HostMachine.Result.DONE;
         };
         MachineRunner<Machine> runner = started(threads(), machine);
         begun.await();
-
         assertThat(runner.stop(1)).isFalse();
-        assertThat(interrupted.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+
+        runner.abort();
+        assertThat(runner.stop(PATIENCE_MILLIS)).isTrue();
+        assertThat(machine.isStopped).isTrue();
+        assertThat(runners.log.warnings()).isEmpty();
     }
 }

@@ -72,8 +72,6 @@ public final class VirtualRunners implements MachineRunner.Factory {
         }
         try {
             return runner.runIfDue();
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
         } finally {
             busy.remove(runner);
         }

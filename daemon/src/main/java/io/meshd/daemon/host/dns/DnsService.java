@@ -102,7 +102,7 @@ public final class DnsService {
     }
 
     public void stop() throws InterruptedException {
-        boolean _ = forwarding.stop(0);
+        forwarding.stopLater();
         boolean _ = peers.stop(STOP_MILLIS);
         boolean _ = names.stop(STOP_MILLIS);
     }

@@ -84,11 +84,10 @@ final class MeshNames implements HostMachine {
         isDue = true;
     }
 
-    /** Makes the next step repeat everything, as after a reload or with a new interface. */
+    /** Makes the next {@link #want} or {@link #check} repeat everything, as after a reload or with a new interface. */
     void reset() {
         taken.clear();
         resolver.forget();
-        isDue = true;
     }
 
     @Override
@@ -141,11 +140,11 @@ final class MeshNames implements HostMachine {
         return isDone && problem == null;
     }
 
-    /** These addresses and one loopback address, as far as the daemon should answer at their port 53. */
+    /** The addresses at whose port 53 the daemon answers: its own, and one loopback address. */
     private List<IpAddress> addressesForPort53(List<IpAddress> own) {
         List<IpAddress> addresses = new ArrayList<>(own);
         if (zone != null) {
-            // If this host has the server of a forwarded domain, the daemon would else ask itself.
+            // If this host has the server of a forwarded domain, the daemon would otherwise forward queries to itself.
             addresses.removeIf(zone.forwarded()::hasServer);
         }
         // Older versions told people to enter this address in /etc/resolv.conf. Queries there must fail at once when the

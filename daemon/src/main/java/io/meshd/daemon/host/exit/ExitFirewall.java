@@ -28,7 +28,10 @@ public final class ExitFirewall implements HostMachine {
     private final ExitQueries queries;
     /** Null while no exit node is granted. */
     private @Nullable Wanted wanted;
-    /** All daemons of a host share the tables, so only one that has used an exit node removes them unconditionally. */
+    /**
+     * Whether this daemon or its last run may have loaded the tables. All daemons of a host share them, so they are otherwise
+     * removed only when no daemon uses an exit node.
+     */
     private boolean mayHaveRules;
 
     /**
@@ -66,7 +69,8 @@ public final class ExitFirewall implements HostMachine {
             warnings.set(ExitFirewall.class, null);
             return isDone ? Result.DONE : Result.FAILED;
         } catch (IOException e) {
-            warnings.set(ExitFirewall.class, WarningCode.ROUTE, "cannot set the routes of the mesh: " + e.getMessage());
+            warnings.set(ExitFirewall.class, WarningCode.EXIT_NODE,
+                    "cannot check the firewall rules for the exit node: " + e.getMessage());
             return Result.FAILED;
         }
     }

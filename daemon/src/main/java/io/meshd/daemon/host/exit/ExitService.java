@@ -51,7 +51,7 @@ public final class ExitService {
 
     /** Removes the rules unless an exit node is granted. */
     public void stop() throws InterruptedException {
-        boolean _ = probe.stop(0);
+        probe.stopLater();
         boolean _ = firewall.stop(STOP_MILLIS);
     }
 }

@@ -6,8 +6,8 @@ import io.meshd.identity.Prefix;
 
 /**
  * The state file that says that an exit node is granted, and so blocks internet traffic at boot. It is written before
- * the first route. It is deleted only after the routes and the nftables rules, which different threads remove, so that
- * the next start removes what a killed daemon has left. Thread-safe.
+ * the first route. It is deleted once the routes are removed and the removal of the nftables rules was attempted,
+ * which different threads do. So the next start removes what a killed daemon has left. Thread-safe.
  */
 public final class SavedGrant {
     private final StateFiles state;

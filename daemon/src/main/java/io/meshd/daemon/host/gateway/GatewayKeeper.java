@@ -166,7 +166,7 @@ final class GatewayKeeper implements HostMachine {
             kernel.turnOff(next, Changed.NOTHING);
             throw new IOException(fault + ": install the package nftables, or update the kernel");
         }
-        // Before the settings change, so that they are undone even if only some of them have changed.
+        // Recorded first, so that a partial change is undone too.
         changed = next;
         // Also without a change here, others may have turned off an interface.
         turnOn(next);
@@ -193,7 +193,7 @@ final class GatewayKeeper implements HostMachine {
             kernel.turnOn(next);
             isSwitching = false;
         } catch (IOException e) {
-            // If the switch has not begun, the operator may follow the advice and turn the setting on.
+            // If IPv6 forwarding is still off, nothing needs finishing. The operator may now turn it on, as advised.
             isSwitching &= !kernel.switchesV6(next);
             RoutingConfiguration routing = system.routing();
             List<String> autoconfigured = SysctlCommands.autoconfigured(routing.links(), routing.addresses(),

@@ -281,7 +281,7 @@ final class OtherFirewalls {
             LOG.log(System.Logger.Level.DEBUG, "cannot read the rules of other firewalls: {0}", e.getMessage());
         }
         readNanos = nowNanos;
-        // Up to a minute in which nothing was read may be used up later.
+        // Unused time accumulates for up to a minute, so that a burst of changes is handled at once.
         nextReadNanos = nowNanos
                 - (isNewlyWanted ? REREAD_NANOS : Math.clamp(nowNanos - nextReadNanos, 0, REREAD_NANOS));
         // What the operator has asked for must not delay the next repair.

@@ -22,7 +22,7 @@ public final class KernelFilter {
     /** Pause before the next attempt after the rules could not be loaded. */
     static final long RETRY_NANOS = 30 * SECOND;
 
-    /** Other characters could end the name in the input for nft. */
+    /** Any other character could break the quoting in the input for nft. */
     private static final Pattern PLAIN_NAME = Pattern.compile("[A-Za-z0-9_.-]+");
 
     private final Host host;

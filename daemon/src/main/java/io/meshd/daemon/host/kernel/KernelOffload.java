@@ -92,7 +92,10 @@ public final class KernelOffload implements Part {
         KernelFilter filter = new KernelFilter(new KernelFilter.Nft(nftables, mesh.newWriter()), new SecureRandom());
         MachineRunner<KernelPath> runner = context.runners().create("meshd-kernel",
                 "the control of the kernel's WireGuard", new KernelPath(kernel, filter, mesh, new LinkedNode()));
-        context.cleanup().add(() -> runner.stop(STOP_MILLIS));
+        context.cleanup().add(() -> {
+            runner.abort();
+            boolean _ = runner.stop(STOP_MILLIS);
+        });
         PortMapper mapper = new PortMapper(number, context.state().mappingSecret(), context.bootClock(),
                 context.faults(), ports -> mapped = ports.isEmpty() ? null : ports.getFirst().external());
         context.cleanup().add(mapper::close);

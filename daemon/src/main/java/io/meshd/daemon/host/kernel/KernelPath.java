@@ -12,7 +12,6 @@ import io.meshd.node.RouteView;
 import io.meshd.node.forwarding.Destinations;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.status.WarningCode;
-import io.meshd.protocol.time.Deadlines;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +35,7 @@ final class KernelPath implements HostMachine {
     private static final long PAUSE_NANOS = 10 * MILLISECOND;
     private static final long BUSY_PAUSE_NANOS = 60 * MILLISECOND;
     private static final long IDLE_PAUSE_NANOS = 260 * MILLISECOND;
+    private static final long RECREATE_PAUSE_NANOS_MAX = 5_000 * MILLISECOND;
 
     private final KernelInterface kernel;
     private final KernelFilter filter;
@@ -44,8 +44,9 @@ final class KernelPath implements HostMachine {
     private final KernelTotals totals = new KernelTotals();
     private KernelCarriers carriers = new KernelCarriers();
 
-    private long polledNanos = Deadlines.NEVER;
-    private boolean isTooEarly;
+    /** How long the next attempt to create the interface must wait. It doubles while the interface does not last. */
+    private long recreatePauseNanos;
+    private long recreatedNanos;
     private boolean isCheckDue;
     private int port;
     /** Whether the kernel checks the packets of peers. Otherwise it gets no peer, and peers are not told its port. */
@@ -97,12 +98,8 @@ final class KernelPath implements HostMachine {
 
     @Override
     public Result step(long nowNanos) throws IOException, InterruptedException {
-        isTooEarly = polledNanos != Deadlines.NEVER && nowNanos - polledNanos < PAUSE_NANOS;
-        if (isTooEarly) {
-            return Result.DONE;
-        }
         if (isGone) {
-            return recreate();
+            return recreate(nowNanos);
         }
         boolean hasFailed = true;
         try {
@@ -112,6 +109,9 @@ final class KernelPath implements HostMachine {
             isGone = kernel.isGone();
             if (!isGone) {
                 throw e;
+            }
+            if (nowNanos - recreatedNanos > 2 * RECREATE_PAUSE_NANOS_MAX) {
+                recreatePauseNanos = 0;
             }
         } finally {
             if (hasFailed) {
@@ -125,14 +125,18 @@ final class KernelPath implements HostMachine {
 
     @Override
     public long nextDeadlineNanos(long nowNanos) {
-        if (isTooEarly) {
-            return polledNanos + PAUSE_NANOS;
-        }
-        polledNanos = nowNanos;
         return nowNanos + (carriers.isBusy(nowNanos) ? BUSY_PAUSE_NANOS : IDLE_PAUSE_NANOS);
     }
 
-    private Result recreate() {
+    /** Each attempt to create the interface causes notifications, and so input. That must not cause the next attempt. */
+    @Override
+    public long pauseNanos() {
+        return isGone ? Math.max(PAUSE_NANOS, recreatePauseNanos) : PAUSE_NANOS;
+    }
+
+    private Result recreate(long nowNanos) {
+        recreatedNanos = nowNanos;
+        recreatePauseNanos = Math.clamp(2 * recreatePauseNanos, IDLE_PAUSE_NANOS, RECREATE_PAUSE_NANOS_MAX);
         String name = kernel.device().name();
         try {
             kernel.recreate();

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the interface of the mesh, its addresses and its routes as they are wanted, even if other programs change them.
- * It runs no program, so nothing but the kernel delays a route.
+ * It runs no program, so a slow nft cannot delay a route.
  */
 public final class RouteKeeper implements HostMachine {
     /** Worse than what network tools give to routes of local networks, which therefore win against a peer's prefix. */
@@ -54,7 +54,10 @@ public final class RouteKeeper implements HostMachine {
     /** Input that the next step applies; null if there is none. */
     private @Nullable ExitSettings nextExit;
     private @Nullable InterfaceSettings nextSettings;
-    /** Null until the node has said which routes it wants. The routes of a killed daemon stop leaks until then. */
+    /**
+     * Null until the node has said which routes it wants. Until then, the routes that a killed daemon has left keep packets
+     * from leaking.
+     */
     private @Nullable List<RouteView> plan;
     private List<Integer> tunnelPorts = List.of();
     private boolean isPlanDue;
@@ -153,7 +156,7 @@ public final class RouteKeeper implements HostMachine {
             LOG.log(System.Logger.Level.WARNING,
                     "another program removed addresses or routes of the mesh, which were restored");
         }
-        // The next step repeats everything.
+        // After a failure, the next step restores addresses and routes.
         isCheckDue = Stream.of(Failure.values()).anyMatch(failure -> warnings.get(failure) != null);
         return isCheckDue ? Result.FAILED : Result.DONE;
     }

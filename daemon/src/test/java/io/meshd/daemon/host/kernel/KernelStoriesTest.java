@@ -36,6 +36,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -67,6 +68,23 @@ final class KernelStoriesTest {
         new Story(seed, directory).run();
     }
 
+    /** Each attempt makes the kernel report a change, after which the daemon checks the network. */
+    @Test
+    void anInterfaceThatCannotBeCreatedAgainIsTriedSeldom(@TempDir Path directory) {
+        Story story = new Story(1, directory);
+        story.quietly(() -> {
+            story.converge();
+            story.loseInterfaceAndPort();
+            for (int i = 0; i < 1_200; i++) {
+                story.pass(LinuxModel.SECOND / 20);
+            }
+            assertThat(story.created).as("attempts in a minute").isBetween(10, 20);
+
+            story.isPortTaken = false;
+            story.converge();
+        });
+    }
+
     private static final class Story extends HostStory implements KernelPath.Node {
         private final List<Route> othersRoutes = host.routing.routes(RouteFilter.ALL);
         private List<KernelCarriers.Candidate> wanted = List.of();
@@ -75,6 +93,8 @@ final class KernelStoriesTest {
         private @Nullable Device device;
         private @Nullable MachineRunner<KernelPath> runner;
         private Set<TunnelKey> carried = Set.of();
+        private boolean isPortTaken;
+        private int created;
 
         /** Each peer sends a keepalive between two polls. */
         private final class Device implements WireGuardDevice {
@@ -101,6 +121,9 @@ final class KernelStoriesTest {
             @Override
             public void configure(TunnelPrivateKey key, int port, int mark) throws IOException {
                 request();
+                if (isPortTaken) {
+                    throw new NetlinkException("configure " + DEVICE, Errno.EADDRINUSE, "");
+                }
             }
 
             @Override
@@ -158,8 +181,14 @@ final class KernelStoriesTest {
             if (device != null) {
                 host.routing.unplug(device.index);
             }
+            created++;
             device = new Device();
             return device;
+        }
+
+        void loseInterfaceAndPort() {
+            host.routing.unplug(Objects.requireNonNull(device).index);
+            isPortTaken = true;
         }
 
         @Override
