@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records the history of a running daemon, saves it, and answers questions about it.
  *
- * <p>The node thread takes samples, and never waits for the disk: it shares only the lock of this object, which is held for
- * work in memory. The file has a lock of its own, which is taken first.
+ * <p>The node thread takes samples, and never waits for the disk: it shares only the lock of this object, which is held
+ * for work in memory. The file has a lock of its own, which is taken first.
  */
 public final class HistoryKeeper {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");

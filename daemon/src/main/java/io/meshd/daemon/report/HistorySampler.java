@@ -29,8 +29,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the state of the peers into one sample of the history, and concludes from it how this host's own uplink is. It sends
- * nothing: a line is as good as the best path that leads over it. Node thread.
+ * Turns the state of the peers into one sample of the history, and concludes from it how this host's own uplink is. It
+ * sends nothing: a line is as good as the best path that leads over it. Node thread.
  */
 final class HistorySampler {
     /** Membership pings somebody at least every 6 s. */

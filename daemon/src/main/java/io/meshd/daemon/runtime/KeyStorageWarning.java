@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the warning of {@link KeyStorage} while this host is not ephemeral. A new host learns that only after its start, so
- * the first warning waits for some seconds.
+ * Keeps the warning of {@link KeyStorage} while this host is not ephemeral. A new host learns that only after its
+ * start, so the first warning waits for some seconds.
  */
 final class KeyStorageWarning implements Part {
     private static final int SILENT_TICKS = 3;

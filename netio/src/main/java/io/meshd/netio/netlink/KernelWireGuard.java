@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Creates and configures an interface of the kernel's WireGuard by generic netlink (linux/wireguard.h,
  * linux/genetlink.h). The interface remains after the process ends, until it is removed.
  */
-public final class KernelWireGuard implements WireGuardDevice {
+public final class KernelWireGuard implements WireGuardLink {
     private static final String KIND = "wireguard";
     /** NETLINK_GENERIC. */
     private static final int PROTOCOL = 16;

@@ -287,8 +287,8 @@ final class ExitSimulation implements RoutingModel.Observer {
     }
 
     /**
-     * From now on, the host's services must stay reachable. Without addresses of its own, the mesh cannot tell answers from
-     * other packets.
+     * From now on, the host's services must stay reachable. Without addresses of its own, the mesh cannot tell answers
+     * from other packets.
      */
     private void settle(int device) {
         served.clear();

@@ -12,9 +12,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Redirects the queries of WireGuard devices from port 53 to the mesh's DNS server. Other peers still reach the program that
- * has port 53. The translation comes after {@code KernelPolicy}, and before that of Docker, which would take the queries
- * to a container. A part of {@link MeshNames}.
+ * Redirects the queries of WireGuard devices from port 53 to the mesh's DNS server. Other peers still reach the program
+ * that has port 53. The translation comes after {@code KernelPolicy}, and before that of Docker, which would take the
+ * queries to a container. A part of {@link MeshNames}.
  */
 public final class DevicePort {
     static final String NO_NAMES = "devices of this host find no names, because ";

@@ -110,8 +110,8 @@ final class ExitBypasses {
 
     /**
      * DHCP can also give routes without a gateway. So a LAN must have an address of this host, or be its router or the
-     * other end of its point-to-point link. A home's router may advertise a route for its whole IPv6 prefix. The kernel lists
-     * IPv4's default routes first.
+     * other end of its point-to-point link. A home's router may advertise a route for its whole IPv6 prefix. The kernel
+     * lists IPv4's default routes first.
      */
     private boolean isLan(Route route, Prefix prefix) {
         if (prefix.length() < (prefix.address().isV6() ? LAN_V6_LENGTH_MIN : LAN_V4_LENGTH_MIN)) {

@@ -29,8 +29,8 @@ public final class ExitFirewall implements HostMachine {
     /** Null while no exit node is granted. */
     private @Nullable Wanted wanted;
     /**
-     * Whether this daemon or its last run may have loaded the tables. All daemons of a host share them, so they are otherwise
-     * removed only when no daemon uses an exit node.
+     * Whether this daemon or its last run may have loaded the tables. All daemons of a host share them, so they are
+     * otherwise removed only when no daemon uses an exit node.
      */
     private boolean mayHaveRules;
 

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Their packets to the internet go through the exit node, which accepts only this host's address. The host's own
  * rule for NAT usually names its uplink, and no longer applies. Replies of services that this host publishes by
- * destination NAT must leave by the interface on which the request came. They have addresses that are not the host's, so only
- * connection tracking can tell them from packets for the exit node. A part of {@link ExitFirewall}.
+ * destination NAT must leave by the interface on which the request came. They have addresses that are not the host's,
+ * so only connection tracking can tell them from packets for the exit node. A part of {@link ExitFirewall}.
  */
 final class ExitForwarding {
     /** An exit node refuses these, and peers have addresses there. */

@@ -194,8 +194,8 @@ final class OtherFirewalls {
     }
 
     /**
-     * For each egress, the packets of each {@link Passage.Kind}. Those of peers may leave by any egress of their network: a
-     * mark can change the route later, and for IPv6, the {@code fib} of newer kernels ignores
+     * For each egress, the packets of each {@link Passage.Kind}. Those of peers may leave by any egress of their
+     * network: a mark can change the route later, and for IPv6, the {@code fib} of newer kernels ignores
      * {@code suppress_prefixlength}.
      */
     private List<DropMeter.Kind> kinds(GatewayPlan plan) {

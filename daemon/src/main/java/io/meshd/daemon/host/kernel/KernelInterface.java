@@ -13,7 +13,7 @@ import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.netio.netlink.RoutingConfiguration;
 import io.meshd.netio.netlink.RoutingRule;
-import io.meshd.netio.netlink.WireGuardDevice;
+import io.meshd.netio.netlink.WireGuardLink;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -33,7 +33,7 @@ public final class KernelInterface implements AutoCloseable {
     private final RoutingConfiguration routing;
     private final Identity identity;
     /** Replaced if another program removes the interface. */
-    private volatile WireGuardDevice device;
+    private volatile WireGuardLink device;
     private volatile int port;
     private volatile List<Overlay> addresses;
     private int mtu;
@@ -42,7 +42,7 @@ public final class KernelInterface implements AutoCloseable {
 
     /** Creates the interface, in place of one that a killed daemon has left. Tests have a model of it. */
     public interface Devices {
-        WireGuardDevice create(int mtu) throws IOException;
+        WireGuardLink create(int mtu) throws IOException;
     }
 
     /** {@code addresses} are those of this host in the mesh, which the packets that the kernel sends need as source. */
@@ -65,8 +65,8 @@ public final class KernelInterface implements AutoCloseable {
         return "meshd " + Files.readAttributes(home.run(), BasicFileAttributes.class).fileKey();
     }
 
-    private WireGuardDevice create() throws IOException {
-        WireGuardDevice created = devices.create(mtu);
+    private WireGuardLink create() throws IOException {
+        WireGuardLink created = devices.create(mtu);
         try {
             setPort(created, port);
             addAddresses(created, addresses);
@@ -79,7 +79,7 @@ public final class KernelInterface implements AutoCloseable {
         }
     }
 
-    private static void closeQuietly(WireGuardDevice old) {
+    private static void closeQuietly(WireGuardLink old) {
         try {
             old.close();
         } catch (IOException _) {
@@ -87,7 +87,7 @@ public final class KernelInterface implements AutoCloseable {
         }
     }
 
-    private void setPort(WireGuardDevice target, int number) throws IOException {
+    private void setPort(WireGuardLink target, int number) throws IOException {
         if (number > PORT_MAX) {
             // The kernel would take a random port, and a router would be asked for port 0: all ports (RFC 6887, 11.1).
             throw new IOException("there is no such port, so node.listen_port must be less than " + PORT_MAX);
@@ -100,7 +100,7 @@ public final class KernelInterface implements AutoCloseable {
         }
     }
 
-    private void addAddresses(WireGuardDevice target, List<Overlay> overlays) throws IOException {
+    private void addAddresses(WireGuardLink target, List<Overlay> overlays) throws IOException {
         for (Overlay overlay : overlays) {
             IpAddress address = overlay.address();
             try {
@@ -113,7 +113,7 @@ public final class KernelInterface implements AutoCloseable {
         }
     }
 
-    WireGuardDevice device() {
+    WireGuardLink device() {
         return device;
     }
 
@@ -167,7 +167,7 @@ public final class KernelInterface implements AutoCloseable {
 
     /** Creates the interface again after another program has removed it. */
     synchronized void recreate() throws IOException {
-        WireGuardDevice next = create();
+        WireGuardLink next = create();
         closeQuietly(device);
         device = next;
         routes.clear();

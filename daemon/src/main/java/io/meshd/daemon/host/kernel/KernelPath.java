@@ -7,7 +7,7 @@ import io.meshd.daemon.packets.MeshLink;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.TunnelKey;
 import io.meshd.netio.netlink.KernelPeer;
-import io.meshd.netio.netlink.WireGuardDevice;
+import io.meshd.netio.netlink.WireGuardLink;
 import io.meshd.node.RouteView;
 import io.meshd.node.forwarding.Destinations;
 import io.meshd.protocol.Warning;
@@ -156,7 +156,7 @@ final class KernelPath implements HostMachine {
             port = kernel.port();
             carriers.portChanged();
         }
-        WireGuardDevice device = kernel.device();
+        WireGuardLink device = kernel.device();
         List<KernelPeer.Traffic> traffic = device.traffic();
         bytes = totals.add(traffic);
         KernelPeers peers = node.peers();

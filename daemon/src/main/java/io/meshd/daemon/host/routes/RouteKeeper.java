@@ -55,8 +55,8 @@ public final class RouteKeeper implements HostMachine {
     private @Nullable ExitSettings nextExit;
     private @Nullable InterfaceSettings nextSettings;
     /**
-     * Null until the node has said which routes it wants. Until then, the routes that a killed daemon has left keep packets
-     * from leaking.
+     * Null until the node has said which routes it wants. Until then, the routes that a killed daemon has left keep
+     * packets from leaking.
      */
     private @Nullable List<RouteView> plan;
     private List<Integer> tunnelPorts = List.of();

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the tunnels' datagrams on the host's own routes if a peer's endpoint is in a prefix that leads into the mesh. That
- * happens between LANs that are routed without NAT. The tunnel would be routed into itself, and no decision could reach the host any more.
+ * happens between LANs that are routed without NAT. The tunnel would be routed into itself, and no decision could reach
+ * the host any more.
  *
  * <p>A table has for each such prefix the route that the host would use without the mesh. Rules choose it by the source
  * port and not by the firewall mark, because {@code rp_filter} knows the ports of an arriving datagram, which has no mark.

@@ -19,7 +19,7 @@ import io.meshd.netio.netlink.KernelWireGuard;
 import io.meshd.netio.netlink.NetlinkException;
 import io.meshd.netio.netlink.Route;
 import io.meshd.netio.netlink.RouteFilter;
-import io.meshd.netio.netlink.WireGuardDevice;
+import io.meshd.netio.netlink.WireGuardLink;
 import io.meshd.node.RouteView;
 import io.meshd.node.forwarding.NoDestinations;
 import io.meshd.testing.TestSeeds;
@@ -97,7 +97,7 @@ final class KernelStoriesTest {
         private int created;
 
         /** Each peer sends a keepalive between two polls. */
-        private final class Device implements WireGuardDevice {
+        private final class Device implements WireGuardLink {
             private final int index = host.routing.plug(DEVICE, "wireguard");
             private final Map<TunnelKey, Long> received = new HashMap<>();
 
@@ -176,7 +176,7 @@ final class KernelStoriesTest {
             return peers.stream().map(KernelCarriers.Candidate::key).toList();
         }
 
-        private WireGuardDevice create() {
+        private WireGuardLink create() {
             host.before();
             if (device != null) {
                 host.routing.unplug(device.index);

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 
 /** A WireGuard interface of the kernel. {@link KernelWireGuard} is the real one, and tests have a model. */
-public interface WireGuardDevice extends AutoCloseable {
+public interface WireGuardLink extends AutoCloseable {
     String name();
 
     int index();
