@@ -33,7 +33,7 @@ section_keys() {
 section_events() {
     heading 'Many peers'
     columns event peers 'median, µs' 'least to most'
-    program node node.EventCost 10 4000
+    program node node.core.EventCost 10 4000
 }
 
 section_membership() {

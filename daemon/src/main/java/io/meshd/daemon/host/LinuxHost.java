@@ -214,15 +214,21 @@ public final class LinuxHost implements HostSetup {
 
     @Override
     public boolean settle(long patienceMillis) throws InterruptedException {
-        return MachineRunner.settle(patienceMillis, routes.runner(), routes.exitRunner(), dns.runner());
+        return MachineRunner.settle(patienceMillis, routes.runner(), routes.exit().runner(), dns.runner());
     }
 
     /** Must follow the wait for the network check, which gives the firewalls their input. */
     @Override
     public void awaitReload() throws InterruptedException {
-        if (!MachineRunner.settle(RELOAD_PATIENCE_MILLIS, routes.runner(), routes.exitRunner(), gateway.runner())) {
+        if (!MachineRunner.settle(RELOAD_PATIENCE_MILLIS, routes.runner(), routes.exit().runner(), gateway.runner())) {
             LOG.log(System.Logger.Level.INFO, "the host's firewall takes long to change");
         }
+    }
+
+    @Override
+    public long finish() {
+        routes.exit().stopProbing();
+        return ports.finish();
     }
 
     @Override

@@ -117,11 +117,14 @@ public final class Firewall {
             failures.remove(table);
             String name = table.substring(table.indexOf(' ') + 1);
             // One by one, because the kernel may lack a family.
-            if (present.contains(name) && !nftables.load(removal(table)).isEmpty()) {
-                failed.add(name);
+            if (present.contains(name)) {
+                if (!nftables.load(removal(table)).isEmpty()) {
+                    failed.add(name);
+                }
+                present = nftables.tables();
             }
         }
-        return failed.isEmpty() || Collections.disjoint(failed, nftables.tables());
+        return Collections.disjoint(failed, present);
     }
 
     /** A table that is not there cannot be deleted, so it is created first. */

@@ -50,6 +50,9 @@ final class FirewallTest {
         assertThat(firewall.keep(0, TABLE)).isEmpty();
         assertThat(firewall.keep(SECOND, TABLE)).isEmpty();
         assertThat(attempts).hasSize(1);
+
+        assertThat(firewall.remove("inet meshd", "netdev meshd")).isTrue();
+        assertThat(attempts).hasSize(2);
     }
 
     @Test

@@ -49,9 +49,17 @@ public final class ExitService {
         return firewall;
     }
 
+    /**
+     * Must be called before the node stops. A probe would then get no answer, and the rules for DNS would be removed as
+     * if the exit node forwarded no queries.
+     */
+    public void stopProbing() {
+        probe.stopLater();
+    }
+
     /** Removes the rules unless an exit node is granted. */
     public void stop() throws InterruptedException {
-        probe.stopLater();
+        stopProbing();
         boolean _ = firewall.stop(STOP_MILLIS);
     }
 }

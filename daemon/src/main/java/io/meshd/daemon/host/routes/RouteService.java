@@ -111,8 +111,7 @@ public final class RouteService {
         return runner;
     }
 
-    /** The same for the rules of an exit node. */
-    public MachineRunner<?> exitRunner() {
-        return exit.runner();
+    public ExitService exit() {
+        return exit;
     }
 }

@@ -75,6 +75,15 @@ final class RouteStoriesTest {
         });
     }
 
+    @Test
+    void aProbeThatFailsBecauseTheDaemonStopsLeavesTheRulesForDns(@TempDir Path directory) {
+        Story story = new Story(1, directory);
+        story.quietly(() -> {
+            story.converge();
+            story.stopDuringFirstProbe();
+        });
+    }
+
     private static final class Story extends HostStory implements RouteService.Listener {
         private final List<Route> othersRoutes;
         private final List<RoutingRule> othersRules;
@@ -90,6 +99,7 @@ final class RouteStoriesTest {
         /** The destinations that must stay blocked, until the grant ends or another program deletes the kill switch. */
         private final Set<InetAddress> blocked = new HashSet<>();
         private boolean areQueriesGuarded;
+        private boolean isStoppingAtProbe;
 
         Story(long seed, Path directory) {
             super(seed, directory);
@@ -139,6 +149,11 @@ final class RouteStoriesTest {
 
         /** A name server is slow or silent as often as a program. */
         private NameServerCheck.Result ask(InetSocketAddress server) {
+            if (isStoppingAtProbe) {
+                isStoppingAtProbe = false;
+                Objects.requireNonNull(service).exit().stopProbing();
+                return NameServerCheck.Result.CLOSED;
+            }
             return host.program(server.toString(), () -> "").isEmpty()
                     ? NameServerCheck.Result.ANSWERS
                     : NameServerCheck.Result.SILENT;
@@ -313,6 +328,16 @@ final class RouteStoriesTest {
             assertThat(host.routing.rules()).isEqualTo(othersRules);
             assertThat(host.routing.link(LinuxModel.MESH)).isNull();
             assertThat(directory.resolve("exit_dns")).doesNotExist();
+        }
+
+        void stopDuringFirstProbe() {
+            isGranted = true;
+            isStoppingAtProbe = true;
+            tell();
+            pass(LinuxModel.SECOND);
+
+            assertThat(isStoppingAtProbe).isFalse();
+            assertThat(ownTables()).contains(QUERIES);
         }
 
         void revokeWhileNftHangs() {
