@@ -107,6 +107,7 @@ nav:
       - docs/developers/internals.md
       - docs/developers/protocol.md
       - docs/developers/control.md
+      - docs/developers/benchmarks.md
       - docs/schema/README.md
       - docs/examples/embed/README.md
       - CONTRIBUTING.md

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Time and memory that many trusted keys take, in trust files and in the configuration, for docs/performance.md: one
-# daemon in a network namespace, which none of the peers answers. Needs root. Usage: build/bench-keys.sh [COUNT]...
+# Time and memory that many trusted keys take, in trust files and in the configuration, for
+# docs/developers/benchmarks.md: one daemon in a network namespace, which none of the peers answers. Needs root.
+# Usage: build/bench-keys.sh [COUNT]...
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . build/lib/needs.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints the figures of docs/performance.md as Markdown.
+# Prints the figures of docs/performance.md and docs/developers/benchmarks.md as Markdown.
 set -euo pipefail
 shopt -s inherit_errexit
 cd "$(dirname "$0")/.."

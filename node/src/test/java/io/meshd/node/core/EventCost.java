@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Measures what an event costs the node thread in small and large meshes, for {@code docs/performance.md}. Alternates
- * between the meshes and prints medians in microseconds. The cost of an event includes the search for the next deadline
- * that follows it.
+ * Measures what an event costs the node thread in small and large meshes, for {@code docs/developers/benchmarks.md}.
+ * Alternates between the meshes and prints medians in microseconds. The cost of an event includes the search for the
+ * next deadline that follows it.
  */
 final class EventCost {
     private static final int ROUNDS = 15;

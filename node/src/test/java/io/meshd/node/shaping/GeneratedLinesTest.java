@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs each generated case once with the send queue and once without. The queue does harm in a few of them, so each test
- * demands the share of harmless cases that docs/performance.md promises.
+ * demands the share of harmless cases that docs/developers/benchmarks.md promises.
  */
 @Tag("long")
 @Execution(ExecutionMode.CONCURRENT)
