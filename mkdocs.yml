@@ -102,6 +102,7 @@ nav:
       - docs/reference/history.md
       - docs/monitoring/logs.md
       - docs/reference/restore.md
+      - docs/glossary.md
   - For developers:
       - docs/architecture.md
       - docs/developers/internals.md
