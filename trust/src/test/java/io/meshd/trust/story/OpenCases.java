@@ -4,7 +4,7 @@ import io.meshd.trust.story.Step.Kind;
 import java.util.List;
 import java.util.Set;
 
-/** Keeps steps out of a story that cannot be typed, or for which {@code docs/concepts/security.md} states a limit. */
+/** Keeps steps out of a story that cannot be typed, or for which {@code docs/reference/trust.md} states a limit. */
 final class OpenCases {
     private final StoryRecord story;
 
