@@ -39,33 +39,30 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
 
-    <!-- 2.7.8 and later lack their sibling artifacts. -->
-    <scalecube-cluster.version>2.7.7</scalecube-cluster.version>
-    <reactor-core.version>3.8.8</reactor-core.version>
-    <slf4j.version>2.0.18</slf4j.version>
-    <bouncycastle.version>1.86</bouncycastle.version>
-    <jna.version>5.18.1</jna.version>
-    <!-- 4.2.19 and later lack their native artifacts. -->
-    <netty.version>4.2.18.Final</netty.version>
+    <scalecube-cluster.version>2.7.10</scalecube-cluster.version>
+    <reactor-core.version>3.9.1</reactor-core.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <jna.version>5.19.1</jna.version>
+    <netty.version>4.2.22.Final</netty.version>
     <commons-cli.version>1.11.0</commons-cli.version>
     <commons-compress.version>1.28.0</commons-compress.version>
-    <commonmark.version>0.29.0</commonmark.version>
+    <commonmark.version>0.33.0</commonmark.version>
     <json-schema.version>2.0.8</json-schema.version>
     <prometheus.version>1.10.0</prometheus.version>
     <uplot.version>1.6.30</uplot.version>
-    <zxing.version>3.5.4</zxing.version>
-    <jline.version>4.4.3</jline.version>
-    <jackson.version>2.22.4</jackson.version>
+    <zxing.version>3.6.0</zxing.version>
+    <jline.version>4.7.1</jline.version>
+    <jackson.version>2.23.1</jackson.version>
     <jspecify.version>1.0.1</jspecify.version>
 
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <jazzer.version>0.30.0</jazzer.version>
 
-    <!-- 2.51 and later need an artifact that is not published. -->
-    <error-prone.version>2.50.0</error-prone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <error-prone.version>2.54.0</error-prone.version>
+    <nullaway.version>0.14.4</nullaway.version>
 
     <!-- The phase of formatter and enforcer; "none" leaves them out, and does not even fetch them. -->
     <checks.phase>process-sources</checks.phase>
@@ -293,7 +290,7 @@
       <dependency>
         <groupId>org.postgresql</groupId>
         <artifactId>postgresql</artifactId>
-        <version>42.7.8</version>
+        <version>42.7.15</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -322,7 +319,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
           <executions>
             <execution>
               <!-- Sets the property meshd.version, for `meshd version` and the Debian packages. -->
@@ -356,12 +353,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -385,7 +382,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-assembly-plugin</artifactId>
-          <version>3.7.1</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -400,7 +397,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-invoker-plugin</artifactId>
-          <version>3.10.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.moditect</groupId>
@@ -410,7 +407,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>de.dentrassi.maven</groupId>
@@ -425,7 +422,7 @@
         <plugin>
           <groupId>org.vafer</groupId>
           <artifactId>jdeb</artifactId>
-          <version>1.14</version>
+          <version>1.15</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -476,7 +473,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <groups>${unit.groups}</groups>
             <argLine>${huge.pages} ${surefire.jvm}</argLine>
@@ -491,7 +488,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <groups>${it.groups}</groups>
             <argLine>${huge.pages} ${surefire.jvm}</argLine>
@@ -506,7 +503,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -528,7 +525,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
+        <version>3.3.0</version>
         <executions>
           <execution>
             <goals>
@@ -543,7 +540,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <phase>${checks.phase}</phase>
@@ -553,7 +550,7 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <dependencyConvergence/>
               </rules>

@@ -55,7 +55,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - run: mvn -B -Punchecked,run -DskipTests package
+      - run: build/maven.sh -Punchecked,run -DskipTests package
       - uses: actions/upload-artifact@v6
         with:
           name: portable

@@ -1,5 +1,9 @@
 # Sourced by ./test, ./meshd and scripts in build/: finds a JDK, installs programs that are missing, and shows progress.
 java_version=25
+# The Maven that the scripts fetch if `mvn` is older than 3.10, and the SHA-512 of its archive.
+maven_version=3.10.3
+maven_sum=7d3df2acfb4fd2a6e0e2bd19509e336484cc7c205e6c26bdba4cf5656a6513ee64d97e8de0350eb484b8e905c9b4b0058b9a14086293fed788599b593a3c16ff
+checkout=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 # After su, root has the path of the user.
 [[ :$PATH: == *:/usr/sbin:* ]] || PATH=$PATH:/usr/sbin:/sbin
 
@@ -187,15 +191,48 @@ needs() {
     install_packages "${missing[@]}"
 }
 
-# Runs Maven on the JDK that builds meshd, so that all modules share one compiler.
-maven() {
+# run_maven PROGRAM ARGUMENT...: runs it on the JDK that builds meshd, so that all modules share one compiler.
+run_maven() {
     local settings options=() repository=~root/.m2/repository
     # The user's mirror or proxy also serves root, whose downloads stay out of the user's home.
     if ((EUID == 0)) && [[ -n ${SUDO_UID:-} && -z ${MAVEN_ARGS:-} && ! -e ~root/.m2/settings.xml ]]; then
         settings=$(getent passwd "$SUDO_UID" | cut -d: -f6)/.m2/settings.xml
         [[ ! -e $settings ]] || options=(--settings "$settings" "-Dmaven.repo.local=$repository")
     fi
-    JAVA_HOME=$(find_java bin/javac) mvn -B -Dstyle.color=never "${options[@]}" "$@"
+    JAVA_HOME=$(find_java bin/javac) "$1" -B -Dstyle.color=never "${options[@]}" "${@:2}"
+}
+
+# fetch_maven FOLDER: the older `mvn` downloads the newer one, so that the user's mirror and proxy apply.
+fetch_maven() (
+    local work archive=apache-maven-$maven_version-bin.tar.gz
+    mkdir -p "${1%/*}" && work=$(mktemp -d "$1.XXXXXX") || return
+    trap 'rm -rf "$work"' EXIT
+    cd "$work" && mkdir .mvn || return
+    run_maven mvn -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy -DoutputDirectory="$work" \
+        -Dartifact="org.apache.maven:apache-maven:$maven_version:tar.gz:bin" \
+        && sha512sum --check --quiet <<<"$maven_sum  $archive" && tar -xzf "$archive" --no-same-owner || return
+    # Another build may have been faster.
+    mv -T "apache-maven-$maven_version" "$1" 2>/dev/null || [[ -x $1/bin/mvn ]]
+)
+
+# Prints the program of Maven 3.10 or newer. Debian 13 and Ubuntu 24.04 have older ones.
+find_maven() {
+    local own=$checkout/.build/maven-$maven_version version
+    version=$(JAVA_HOME=$(find_java bin/javac) mvn -B --version 2>/dev/null \
+        | sed -nE 's/.*Apache Maven ([0-9]+)\.([0-9]+).*/\1 * 100 + \2/p')
+    if ((${version:-0} >= 310)); then
+        echo mvn
+    elif [[ -x $own/bin/mvn ]] || fetch_maven "$own" >&2; then
+        echo "$own/bin/mvn"
+    else
+        echo "error: meshd needs Maven 3.10 or newer, and the older mvn cannot fetch it: see above" >&2
+        return 1
+    fi
+}
+
+maven() {
+    local program
+    program=$(find_maven) && run_maven "$program" "$@"
 }
 
 # Makes the packages of the present sources, in daemon/target/dist.
