@@ -48,12 +48,12 @@
     <commons-cli.version>1.11.0</commons-cli.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <commonmark.version>0.33.0</commonmark.version>
-    <json-schema.version>2.0.8</json-schema.version>
+    <json-schema.version>3.0.9</json-schema.version>
     <prometheus.version>1.10.0</prometheus.version>
     <uplot.version>1.6.30</uplot.version>
     <zxing.version>3.6.0</zxing.version>
     <jline.version>4.7.1</jline.version>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <jspecify.version>1.0.1</jspecify.version>
 
     <junit.version>6.1.3</junit.version>
@@ -109,7 +109,7 @@
         <scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson</groupId>
+        <groupId>tools.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
         <type>pom</type>
@@ -266,13 +266,12 @@
         <version>${commonmark.version}</version>
       </dependency>
       <dependency>
-        <!-- Of 3.0 on it needs Jackson 3. -->
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
         <version>${json-schema.version}</version>
         <exclusions>
           <exclusion>
-            <groupId>com.fasterxml.jackson.dataformat</groupId>
+            <groupId>tools.jackson.dataformat</groupId>
             <artifactId>jackson-dataformat-yaml</artifactId>
           </exclusion>
         </exclusions>

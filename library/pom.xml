@@ -212,6 +212,10 @@
                   <shadedPattern>io.meshd.shaded.org.apache.commons.cli.</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>tools.jackson.</pattern>
+                  <shadedPattern>io.meshd.shaded.tools.jackson.</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>com.fasterxml.</pattern>
                   <shadedPattern>io.meshd.shaded.com.fasterxml.</shadedPattern>
                 </relocation>

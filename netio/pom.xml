@@ -44,7 +44,7 @@
     </dependency>
     <dependency>
       <!-- nft lists its rules as JSON. -->
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
     <dependency>

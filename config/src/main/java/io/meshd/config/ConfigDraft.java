@@ -1,6 +1,5 @@
 package io.meshd.config;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -8,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Collects errors, warnings and the origin of each value while a configuration is read. */
 final class ConfigDraft {
@@ -70,7 +70,7 @@ final class ConfigDraft {
             }
             case JsonNode node when node.isBoolean() -> node.booleanValue();
             case JsonNode node when node.isNumber() -> node.longValue();
-            case JsonNode node -> node.asText();
+            case JsonNode node -> node.asString("");
             case Boolean flag -> flag;
             case Number number -> number;
             case Collection<?> many -> many.stream().map(ConfigDraft::plain).toList();

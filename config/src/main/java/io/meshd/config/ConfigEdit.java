@@ -1,10 +1,5 @@
 package io.meshd.config;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.dataformat.toml.TomlMapper;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.PublicKeyText;
@@ -16,6 +11,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.dataformat.toml.TomlMapper;
 
 /**
  * Changes single keys of a configuration file and keeps all other lines, including comments.
@@ -85,7 +85,7 @@ public final class ConfigEdit {
      * Returns a valid configuration without the entries of a key in {@code [[allowed_peers]]}, whose lines become
      * comments. A file in another style is written anew, without its comments.
      */
-    public static String withoutAllowedPeer(String text, PublicKey key) throws IOException {
+    public static String withoutAllowedPeer(String text, PublicKey key) {
         ObjectNode expected = (ObjectNode) new TomlMapper().readTree(text);
         if (expected.path(KeySpecs.ALLOWED) instanceof ArrayNode peers) {
             for (int i = peers.size() - 1; i >= 0; i--) {
@@ -114,7 +114,7 @@ public final class ConfigEdit {
     }
 
     private static boolean hasKey(JsonNode peer, PublicKey key) {
-        return PublicKeyText.parse(peer.path("peer_id").asText()) instanceof PublicKeyText.Recognised found
+        return PublicKeyText.parse(peer.path("peer_id").asString("")) instanceof PublicKeyText.Recognised found
                 && found.key().equals(key);
     }
 
@@ -217,7 +217,7 @@ public final class ConfigEdit {
     private static @Nullable JsonNode tree(String text) {
         try {
             return new TomlMapper().readTree(text);
-        } catch (JsonProcessingException _) {
+        } catch (JacksonException _) {
             return null;
         }
     }

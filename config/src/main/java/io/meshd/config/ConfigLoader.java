@@ -1,10 +1,5 @@
 package io.meshd.config;
 
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.dataformat.toml.TomlMapper;
 import io.meshd.config.files.ArgumentFile;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.FileMode;
@@ -25,6 +20,11 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.dataformat.toml.TomlMapper;
 
 /** Reads the configuration at the start and at each reload, always from the same file and with the same options. */
 public final class ConfigLoader {
@@ -133,7 +133,7 @@ public final class ConfigLoader {
                 document = new TomlMapper().readTree(text);
                 lines = KeyLines.scan(text);
             }
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             problems.add(syntaxProblem(file, text, e));
             throw new ConfigException(problems);
         }
@@ -150,7 +150,7 @@ public final class ConfigLoader {
     /** Reads no files if the configuration has a name. */
     private String defaultName(JsonNode document) {
         JsonNode node = document.path(KeySpecs.NODE);
-        String identity = node.path(KeySpecs.IDENTITY_PATH.name()).asText(home.identity().toString());
+        String identity = node.path(KeySpecs.IDENTITY_PATH.name()).asString(home.identity().toString());
         try {
             return node.has(KeySpecs.NAME.name()) ? SystemName.read() : DefaultName.of(home, Path.of(identity.strip()));
         } catch (InvalidPathException _) {
@@ -160,10 +160,10 @@ public final class ConfigLoader {
     }
 
     /** Leaves out the line and the parser's quotations from it, because they may contain a secret. */
-    static Problem syntaxProblem(@Nullable Path file, String text, JsonProcessingException e) {
+    static Problem syntaxProblem(@Nullable Path file, String text, JacksonException e) {
         String reason = String.valueOf(e.getOriginalMessage()).lines().findFirst().orElse("");
         String what = "invalid TOML: " + QUOTED.matcher(reason).replaceAll("…");
-        JsonLocation at = e.getLocation();
+        TokenStreamLocation at = e.getLocation();
         if (at == null) {
             return new Problem(file, 0, "", what);
         }

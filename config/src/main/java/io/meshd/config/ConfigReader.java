@@ -1,6 +1,5 @@
 package io.meshd.config;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.Home;
 import io.meshd.identity.OverlayAddresses;
 import io.meshd.identity.Prefix;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Converts a parsed file to a {@link Config}, whose parts read their own tables, and checks what concerns several. */
 final class ConfigReader {

@@ -1,10 +1,5 @@
 package io.meshd.config;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.FileException;
@@ -26,6 +21,11 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Stores the invitations of this node in {@code state/invitations.json}. The file contains no secret, so its readers
@@ -134,7 +134,7 @@ public final class Invitations {
             if (document.isArray()) {
                 return document;
             }
-        } catch (JsonProcessingException _) {
+        } catch (JacksonException _) {
             // The message below says all that the operator can use.
         }
         throw new FileException(file + " is damaged: restore it from a backup and restart the daemon. If you delete it "
@@ -142,11 +142,11 @@ public final class Invitations {
     }
 
     private static @Nullable Invited invited(JsonNode entry) {
-        PublicKey guest = PublicKey.ofPeerId(entry.path("guest").asText());
-        String name = entry.path("name").asText();
+        PublicKey guest = PublicKey.ofPeerId(entry.path("guest").asString(""));
+        String name = entry.path("name").asString("");
         List<Prefix> prefixes = new ArrayList<>();
         for (JsonNode prefix : entry.path("prefixes")) {
-            prefixes.add(Prefix.parse(prefix.asText()).orNull());
+            prefixes.add(Prefix.parse(prefix.asString("")).orNull());
         }
         Instant created = time(entry.path("created"));
         Instant expires = time(entry.path("expires"));
@@ -154,19 +154,20 @@ public final class Invitations {
                 || (!name.isEmpty() && !NodeName.isValid(name))) {
             return null;
         }
-        PublicKey user = PublicKey.ofPeerId(entry.path("used_by").asText());
+        PublicKey user = PublicKey.ofPeerId(entry.path("used_by").asString(""));
         Instant usedAt = time(entry.path("used"));
         Invited.Use use = user == null || usedAt == null
                 ? null
-                : new Invited.Use(user, entry.path("used_as").asText(), usedAt);
-        return new Invited(guest, name, prefixes, entry.path("relay").asBoolean(), created, expires,
+                : new Invited.Use(user, entry.path("used_as").asString(""), usedAt);
+        return new Invited(guest, name, prefixes, entry.path("relay").asBoolean(false), created, expires,
                 time(entry.path("cancelled")), use,
-                Math.clamp(entry.path("trust_seconds").asLong(), 0, Integer.MAX_VALUE), entry.path("dht").asBoolean());
+                Math.clamp(entry.path("trust_seconds").asLong(0), 0, Integer.MAX_VALUE),
+                entry.path("dht").asBoolean(false));
     }
 
     private static @Nullable Instant time(JsonNode text) {
         try {
-            return text.isTextual() ? Instant.parse(text.textValue()) : null;
+            return text.isString() ? Instant.parse(text.stringValue()) : null;
         } catch (DateTimeException _) {
             return null;
         }

@@ -1,8 +1,5 @@
 package io.meshd.config;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.dataformat.toml.TomlMapper;
 import io.meshd.identity.Fault;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.PublicKey;
@@ -31,6 +28,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.dataformat.toml.TomlMapper;
 
 /**
  * Reads the file of {@code meshd policy apply}. Its rules and tests replace the present ones. Groups that it does not
@@ -83,7 +83,7 @@ public final class PolicyFile {
         JsonNode root;
         try {
             root = new TomlMapper().readTree(text);
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             Problem problem = ConfigLoader.syntaxProblem(null, text, e);
             return new Parsed.Invalid<>(List.of(new Fault(problem.line(), problem.message())));
         }
@@ -115,7 +115,7 @@ public final class PolicyFile {
 
     private void read(JsonNode root) {
         requireKnown(root, "", TABLES);
-        String mode = root.path("default").asText("deny").strip().toLowerCase(Locale.ROOT);
+        String mode = root.path("default").asString("deny").strip().toLowerCase(Locale.ROOT);
         if (mode.equals("deny")) {
             statements.add(new Statement.Closed());
         } else if (!mode.equals("allow")) {
@@ -244,7 +244,7 @@ public final class PolicyFile {
         List<T> values = new ArrayList<>();
         for (int i = 0; i < all.size(); i++) {
             each(path + "[" + i + "]", all.get(i).isValueNode()
-                    ? parser.apply(all.get(i).asText())
+                    ? parser.apply(all.get(i).asString(""))
                     : Parsed.invalid("expected a text, or a list of texts"), values::add);
         }
         return values;

@@ -1,17 +1,16 @@
 package io.meshd.config;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.SecretText;
 import io.meshd.identity.Suggestion;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /** Reads one table of a configuration. {@link #close} reports every key that was not read as an error. */
 final class Section {
@@ -159,8 +158,7 @@ final class Section {
 
     /** Reports an error for every key that was not read. */
     void close() {
-        for (Iterator<String> names = table.fieldNames(); names.hasNext();) {
-            String name = names.next();
+        for (String name : table.propertyNames()) {
             if (!known.contains(name)) {
                 // A key outside all tables is only in the wrong place, even if it resembles the name of a table.
                 boolean isKey = path.isEmpty() && KeySpecs.ALL.stream().anyMatch(key -> key.name().equals(name));

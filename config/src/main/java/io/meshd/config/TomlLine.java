@@ -1,11 +1,11 @@
 package io.meshd.config;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.dataformat.toml.TomlMapper;
 import io.meshd.identity.SecretText;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.dataformat.toml.TomlMapper;
 
 /**
  * Finds out what is wrong with a line that is no TOML, by trying what people usually mean: the syntax of another format,
@@ -72,7 +72,7 @@ final class TomlLine {
     private static boolean isToml(String line) {
         try {
             return !PARSER.readTree(line).isMissingNode();
-        } catch (JsonProcessingException _) {
+        } catch (JacksonException _) {
             return false;
         }
     }

@@ -120,7 +120,7 @@ final class TrustDirectory {
             throw e.getCause();
         }
         files.sort(Comparator.comparingLong(Listed::modifiedNanos).thenComparing(Listed::path));
-        return files;
+        return List.copyOf(files);
     }
 
     private static boolean isLookedAt(Path path) {

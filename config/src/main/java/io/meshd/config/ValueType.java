@@ -1,10 +1,5 @@
 package io.meshd.config;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.BooleanNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.LongNode;
 import io.meshd.identity.FileText;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.SecretText;
@@ -14,6 +9,11 @@ import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.BooleanNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.LongNode;
 
 /**
  * The type of a configuration value: what is allowed in the file, and how it is converted.
@@ -77,7 +77,7 @@ record ValueType<T>(String type, String expected, Function<JsonNode, Parsed<T>> 
     /** A text that a parser converts. */
     static <T> ValueType<T> parsed(String expected, Function<String, Parsed<T>> parser) {
         return new ValueType<>("string", expected,
-                node -> node.isTextual() ? parser.apply(FileText.strip(node.textValue())) : Parsed.invalid(""));
+                node -> node.isString() ? parser.apply(FileText.strip(node.stringValue())) : Parsed.invalid(""));
     }
 
     /**
@@ -93,7 +93,7 @@ record ValueType<T>(String type, String expected, Function<JsonNode, Parsed<T>> 
     }
 
     private static JsonNode truth(JsonNode node) {
-        return switch (node.isTextual() ? small(node) : "") {
+        return switch (node.isString() ? small(node) : "") {
             case "true", "yes", "on" -> BooleanNode.TRUE;
             case "false", "no", "off" -> BooleanNode.FALSE;
             default -> node;
@@ -101,7 +101,7 @@ record ValueType<T>(String type, String expected, Function<JsonNode, Parsed<T>> 
     }
 
     private static JsonNode wholeNumber(JsonNode node) {
-        String text = node.isTextual() ? small(node).replace("_", "") : "";
+        String text = node.isString() ? small(node).replace("_", "") : "";
         if (DIGITS.matcher(text).matches()) {
             return LongNode.valueOf(Long.parseLong(text));
         }
@@ -111,7 +111,7 @@ record ValueType<T>(String type, String expected, Function<JsonNode, Parsed<T>> 
     }
 
     private static String small(JsonNode text) {
-        return FileText.strip(text.textValue()).toLowerCase(Locale.ROOT);
+        return FileText.strip(text.stringValue()).toLowerCase(Locale.ROOT);
     }
 
     /**
@@ -121,8 +121,8 @@ record ValueType<T>(String type, String expected, Function<JsonNode, Parsed<T>> 
     ArrayNode elements(JsonNode node) {
         ArrayNode elements = JsonNodeFactory.instance.arrayNode();
         for (JsonNode element : node.isArray() ? node : List.of(node)) {
-            if (element.isTextual() && !element.textValue().isBlank()) {
-                SEPARATORS.splitAsStream(FileText.strip(element.textValue()).replaceAll(" ?= ?", "="))
+            if (element.isString() && !element.stringValue().isBlank()) {
+                SEPARATORS.splitAsStream(FileText.strip(element.stringValue()).replaceAll(" ?= ?", "="))
                         .forEach(elements::add);
             } else {
                 elements.add(element);

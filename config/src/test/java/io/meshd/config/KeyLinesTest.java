@@ -2,9 +2,9 @@ package io.meshd.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.dataformat.toml.TomlMapper;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
+import tools.jackson.dataformat.toml.TomlMapper;
 
 final class KeyLinesTest {
     @Test

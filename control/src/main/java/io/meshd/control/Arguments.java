@@ -1,6 +1,5 @@
 package io.meshd.control;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.Parsed;
 import io.meshd.identity.Prefix;
@@ -15,6 +14,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** The arguments of a request, as the client sent them. A wrong one causes an IllegalArgumentException that names it. */
 record Arguments(JsonNode object) {
@@ -26,8 +26,8 @@ record Arguments(JsonNode object) {
 
     String text(String name) {
         JsonNode value = object.path(name);
-        require(value.isTextual(), name, "must be a text");
-        return value.textValue();
+        require(value.isString(), name, "must be a text");
+        return value.stringValue();
     }
 
     /** Returns null if the argument is missing or null. */
@@ -72,7 +72,7 @@ record Arguments(JsonNode object) {
     boolean flag(String name) {
         JsonNode value = object.path(name);
         require(value.isMissingNode() || value.isBoolean(), name, "must be true or false");
-        return value.asBoolean();
+        return value.asBoolean(false);
     }
 
     /** The constant with this name in lower case. */
@@ -99,12 +99,12 @@ record Arguments(JsonNode object) {
         JsonNode values = object.path(name);
         boolean isRight = values.isMissingNode() || values.isArray();
         for (JsonNode value : values) {
-            isRight &= value.isTextual();
+            isRight &= value.isString();
         }
         require(isRight, name, "must be an array of texts");
         List<T> list = new ArrayList<>();
         for (JsonNode value : values) {
-            list.add(switch (parser.apply(value.textValue())) {
+            list.add(switch (parser.apply(value.stringValue())) {
                 case Parsed.Valid<T>(var valid) -> valid;
                 case Parsed.Invalid<T> invalid ->
                     throw new IllegalArgumentException("\"" + name + "\": " + invalid.message());

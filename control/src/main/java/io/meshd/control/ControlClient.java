@@ -1,7 +1,5 @@
 package io.meshd.control;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.FilePlatform;
 import io.meshd.config.files.MeshdGroup;
@@ -29,6 +27,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Sends requests to a running daemon. Uses the JDK's Unix sockets, because a client ends too soon to be worth an event
@@ -121,7 +120,7 @@ public final class ControlClient {
     public static <T> T read(JsonNode document, Class<T> type) throws IOException {
         try {
             return Json.read(document, type);
-        } catch (JsonProcessingException e) {
+        } catch (IOException e) {
             throw new IOException("cannot read the answer of the daemon: it may have another version, restart it", e);
         }
     }

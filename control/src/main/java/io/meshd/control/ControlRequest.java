@@ -1,7 +1,5 @@
 package io.meshd.control;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.control.ControlException.Code;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.IpAddress;
@@ -12,6 +10,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /** What a client asks of the daemon, and its form on the control socket: a command, and arguments. */
 public sealed interface ControlRequest permits AdministratorRequest, ControlRequest.Simple, ControlRequest.Admit,
@@ -306,7 +306,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
                     "this daemon speaks version " + ControlProtocol.VERSION + " of the control protocol");
         }
         JsonNode command = document.path("command");
-        if (!command.isTextual()) {
+        if (!command.isString()) {
             throw new ControlException(Code.MALFORMED, "\"command\" must be a text");
         }
         JsonNode arguments = document.path("arguments");
@@ -314,7 +314,7 @@ public sealed interface ControlRequest permits AdministratorRequest, ControlRequ
             throw new ControlException(Code.MALFORMED, "\"arguments\" must be an object");
         }
         try {
-            return read(command.textValue(), new Arguments(arguments));
+            return read(command.stringValue(), new Arguments(arguments));
         } catch (IllegalArgumentException e) {
             throw new ControlException(Code.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
         }

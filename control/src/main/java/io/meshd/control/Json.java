@@ -1,28 +1,29 @@
 package io.meshd.control;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.MapperFeature;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.cfg.EnumFeature;
-import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
-import com.fasterxml.jackson.databind.deser.std.StdScalarDeserializer;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.ser.std.StdScalarSerializer;
 import io.meshd.protocol.Warning;
 import io.meshd.protocol.status.RouteProblem;
 import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.cfg.EnumFeature;
+import tools.jackson.databind.deser.DeserializationProblemHandler;
+import tools.jackson.databind.deser.std.StdScalarDeserializer;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.ser.std.StdScalarSerializer;
 
 /**
  * Reads and writes the JSON of meshd: names in snake_case, constants in lower case, fields in the order of the record,
@@ -38,29 +39,17 @@ public final class Json {
 
     /** Writes a value as one line, without line end. */
     public static String line(Object value) {
-        try {
-            return MAPPER.writeValueAsString(value);
-        } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("no JSON form of " + value.getClass(), e);
-        }
+        return MAPPER.writeValueAsString(value);
     }
 
     /** The same in UTF-8. */
     public static byte[] lineBytes(Object value) {
-        try {
-            return MAPPER.writeValueAsBytes(value);
-        } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("no JSON form of " + value.getClass(), e);
-        }
+        return MAPPER.writeValueAsBytes(value);
     }
 
     /** Writes a value as indented text, without a final line end. */
     public static String pretty(Object value) {
-        try {
-            return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value);
-        } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("no JSON form of " + value.getClass(), e);
-        }
+        return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value);
     }
 
     /** Converts a record to a document. */
@@ -74,35 +63,43 @@ public final class Json {
      * @throws IOException if the bytes are not valid JSON
      */
     public static JsonNode parse(byte[] text) throws IOException {
-        return MAPPER.readTree(text);
+        try {
+            return MAPPER.readTree(text);
+        } catch (JacksonException e) {
+            throw new IOException(e.getOriginalMessage(), e);
+        }
     }
 
     /**
      * Converts a document to a record. Ignores fields that the record does not have, because a newer daemon may send
      * more.
      *
-     * @throws JsonProcessingException if the document does not fit the record
+     * @throws IOException if the document does not fit the record
      */
-    public static <T> T read(JsonNode document, Class<T> type) throws JsonProcessingException {
-        return MAPPER.treeToValue(document, type);
+    public static <T> T read(JsonNode document, Class<T> type) throws IOException {
+        try {
+            return MAPPER.treeToValue(document, type);
+        } catch (JacksonException e) {
+            throw new IOException("no " + type.getSimpleName(), e);
+        }
     }
 
     private static JsonMapper mapper() {
         SimpleModule times = new SimpleModule("times");
         times.addSerializer(Instant.class, new InstantWriter());
         times.addDeserializer(Instant.class, new InstantReader());
-        JsonMapper mapper = JsonMapper.builder()
+        JsonFactory factory = JsonFactory.builder()
+                .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(NESTING_MAX).build()).build();
+        return JsonMapper.builder(factory)
                 .addModule(times)
                 .addHandler(new LaterKinds())
                 .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
                 .enable(EnumFeature.WRITE_ENUMS_TO_LOWERCASE)
                 .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_ENUMS)
-                .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-                .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+                .disable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
+                .disable(EnumFeature.READ_ENUMS_USING_TO_STRING, EnumFeature.WRITE_ENUMS_USING_TO_STRING)
                 .build();
-        mapper.getFactory().setStreamReadConstraints(
-                StreamReadConstraints.builder().maxNestingDepth(NESTING_MAX).build());
-        return mapper;
     }
 
     /** A newer daemon may name kinds that this version does not know. */
@@ -120,28 +117,24 @@ public final class Json {
     }
 
     private static final class InstantWriter extends StdScalarSerializer<Instant> {
-        private static final long serialVersionUID = 1;
-
         InstantWriter() {
             super(Instant.class);
         }
 
         @Override
-        public void serialize(Instant value, JsonGenerator out, SerializerProvider provider) throws IOException {
+        public void serialize(Instant value, JsonGenerator out, SerializationContext context) {
             out.writeString(value.truncatedTo(ChronoUnit.MILLIS).toString());
         }
     }
 
     private static final class InstantReader extends StdScalarDeserializer<Instant> {
-        private static final long serialVersionUID = 1;
-
         InstantReader() {
             super(Instant.class);
         }
 
         @Override
-        public Instant deserialize(JsonParser in, DeserializationContext context) throws IOException {
-            return Instant.parse(in.getText());
+        public Instant deserialize(JsonParser in, DeserializationContext context) {
+            return Instant.parse(in.getString());
         }
     }
 }

@@ -2,13 +2,6 @@ package io.meshd.control;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.core.JsonEncoding;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamWriteFeature;
-import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
@@ -26,6 +19,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonEncoding;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.PrettyPrinter;
+import tools.jackson.core.StreamWriteFeature;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.DefaultPrettyPrinter;
 
 /**
  * Reads and writes the same JSON as {@link Json}, but as a stream and without a mapper. It is for commands: to create a
@@ -37,15 +41,15 @@ public final class JsonStream {
     private JsonStream() {}
 
     /** Writes a request of the control protocol as one line. */
-    static byte[] request(ControlRequest request) throws IOException {
+    static byte[] request(ControlRequest request) {
         StringWriter text = new StringWriter();
-        try (JsonGenerator out = new JsonFactory().createGenerator(text)) {
+        try (JsonGenerator out = new JsonFactory().createGenerator(ObjectWriteContext.empty(), text)) {
             out.writeStartObject();
-            out.writeNumberField("version", ControlProtocol.VERSION);
-            out.writeStringField("command", request.command());
-            out.writeObjectFieldStart("arguments");
+            out.writeNumberProperty("version", ControlProtocol.VERSION);
+            out.writeStringProperty("command", request.command());
+            out.writeObjectPropertyStart("arguments");
             for (Map.Entry<String, Object> argument : request.arguments().entrySet()) {
-                out.writeFieldName(argument.getKey());
+                out.writeName(argument.getKey());
                 write(argument.getValue(), out);
             }
             out.writeEndObject();
@@ -54,15 +58,18 @@ public final class JsonStream {
         return text.append('\n').toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    private static void write(Object value, JsonGenerator out) throws IOException {
-        if (value instanceof List<?> list) {
-            out.writeStartArray();
-            for (Object element : list) {
-                write(element, out);
+    private static void write(Object value, JsonGenerator out) {
+        switch (value) {
+            case List<?> list -> {
+                out.writeStartArray();
+                list.forEach(element -> write(element, out));
+                out.writeEndArray();
             }
-            out.writeEndArray();
-        } else {
-            out.writeObject(value);
+            case String text -> out.writeString(text);
+            case Boolean flag -> out.writeBoolean(flag);
+            case Integer number -> out.writeNumber(number);
+            case Long number -> out.writeNumber(number);
+            default -> throw new IllegalArgumentException("no JSON form of " + value.getClass());
         }
     }
 
@@ -76,12 +83,20 @@ public final class JsonStream {
      */
     public static void pretty(byte[] document, OutputStream to) throws IOException {
         JsonFactory factory = JsonFactory.builder().disable(StreamWriteFeature.AUTO_CLOSE_TARGET).build();
-        try (JsonParser in = factory.createParser(document);
-                JsonGenerator out = factory.createGenerator(to, JsonEncoding.UTF8)) {
-            out.setPrettyPrinter(new DefaultPrettyPrinter());
+        try (JsonParser in = factory.createParser(ObjectReadContext.empty(), document);
+                JsonGenerator out = factory.createGenerator(new Indented(), to, JsonEncoding.UTF8)) {
             while (in.nextToken() != null) {
                 out.copyCurrentEvent(in);
             }
+        } catch (JacksonException e) {
+            throw new IOException(e.getOriginalMessage(), e);
+        }
+    }
+
+    private static final class Indented extends ObjectWriteContext.Base {
+        @Override
+        public PrettyPrinter getPrettyPrinter() {
+            return new DefaultPrettyPrinter();
         }
     }
 
@@ -92,10 +107,11 @@ public final class JsonStream {
      * @throws IOException if the document does not fit the record
      */
     public static <T> T read(byte[] document, Class<T> type) throws IOException {
-        try (JsonParser in = new JsonFactory().createParser(document)) {
+        try (JsonParser in = new JsonFactory().createParser(ObjectReadContext.empty(), document)) {
             in.nextToken();
             return type.cast(record(in, type));
-        } catch (ReflectiveOperationException | IllegalArgumentException | DateTimeParseException e) {
+        } catch (JacksonException | ReflectiveOperationException | IllegalArgumentException
+                | DateTimeParseException e) {
             throw new IOException("no " + type.getSimpleName(), e);
         }
     }
@@ -147,7 +163,7 @@ public final class JsonStream {
         require(in, JsonToken.START_OBJECT);
         Map<String, Field> fields = new HashMap<>();
         Draft draft = new Draft(type, fields);
-        while (in.nextToken() == JsonToken.FIELD_NAME) {
+        while (in.nextToken() == JsonToken.PROPERTY_NAME) {
             Field field = fields.get(in.currentName());
             in.nextToken();
             if (field == null) {
@@ -214,7 +230,7 @@ public final class JsonStream {
 
     private static String text(JsonParser in) throws IOException {
         require(in, JsonToken.VALUE_STRING);
-        return in.getText();
+        return in.getString();
     }
 
     private static void require(JsonParser in, JsonToken expected) throws IOException {

@@ -3,8 +3,6 @@ package io.meshd.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.testing.Property;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,6 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 class OverlayAddressesTest {
     /** The official BLAKE3 test vectors, for the first 32 bytes of output. */
@@ -30,7 +30,7 @@ class OverlayAddressesTest {
                     input[i] = (byte) (i % 251);
                 }
                 assertThat(HexFormat.of().formatHex(Digests.blake3(input)))
-                        .as("%d bytes", input.length).isEqualTo(vector.get("hash").textValue().substring(0, 64));
+                        .as("%d bytes", input.length).isEqualTo(vector.get("hash").stringValue().substring(0, 64));
             }
         }
     }

@@ -1,12 +1,12 @@
 package io.meshd.testing;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Published test vectors from {@code /vectors/} on the class path of the module under test. */
 public final class Vectors {
@@ -32,7 +32,7 @@ public final class Vectors {
 
     /** The bytes of a hexadecimal field. */
     public static byte[] hex(JsonNode object, String field) {
-        return HexFormat.of().parseHex(object.required(field).textValue());
+        return HexFormat.of().parseHex(object.required(field).stringValue());
     }
 
     private static InputStream open(String name) throws IOException {

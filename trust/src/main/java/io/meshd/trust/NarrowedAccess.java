@@ -173,7 +173,7 @@ public final class NarrowedAccess {
             changes.add("its port rules are now "
                     + Objects.requireNonNullElse(entry.traffic().accept(), present.accept));
         }
-        return changes;
+        return List.copyOf(changes);
     }
 
     /** Whether a fact of a file is as the administrators have decided it. The daemon then keeps it up to date. */

@@ -3,7 +3,6 @@ package io.meshd.tunnel;
 import static io.meshd.tunnel.TunnelVectors.hex;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.protocol.PacketCipher;
 import io.meshd.testing.TestSeeds;
 import java.nio.ByteBuffer;
@@ -17,6 +16,7 @@ import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.bouncycastle.crypto.params.KeyParameter;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** Compares with the JDK's own construction, with Bouncy Castle's Poly1305, and with Wycheproof's vectors. */
 class JdkChaCha20Poly1305Test {
@@ -99,7 +99,7 @@ class JdkChaCha20Poly1305Test {
             byte[] expected = Blake2s.concat(hex(test, "ct"), hex(test, "tag"));
             byte[] opened = new byte[message.length];
             int length = own.open(key, nonce, associated, expected, 0, expected.length, opened, 0);
-            if (test.get("result").asText().equals("valid")) {
+            if (test.get("result").asString().equals("valid")) {
                 byte[] sealed = new byte[expected.length];
                 assertThat(own.seal(key, nonce, associated, message, 0, message.length, 0, sealed, 0))
                         .isEqualTo(sealed.length);

@@ -3,11 +3,11 @@ package io.meshd.tunnel;
 import static io.meshd.tunnel.TunnelVectors.hex;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** Runs the public Noise vectors through the classes that handshakes use. */
 class NoiseVectorsTest {
@@ -17,7 +17,7 @@ class NoiseVectorsTest {
 
     private static JsonNode vector(String protocolName) {
         for (JsonNode vector : TunnelVectors.json("noise-wireguard-relevant.json").get("vectors")) {
-            if (vector.get("protocol_name").asText().equals(protocolName)) {
+            if (vector.get("protocol_name").asString().equals(protocolName)) {
                 return vector;
             }
         }
@@ -39,7 +39,7 @@ class NoiseVectorsTest {
         byte[] initiatorStatic = hex(vector, "init_static");
         byte[] responderStatic = hex(vector, "resp_static");
         byte[] responderPublic = hex(vector, "init_remote_static");
-        byte[] psk = hex(vector.get("init_psks").get(0).asText());
+        byte[] psk = hex(vector.get("init_psks").get(0).asString());
         byte[] staticStatic = agree(initiatorStatic, responderPublic);
 
         NoiseInitiator initiator = new NoiseInitiator(curve, state(vector), hex(vector, "init_ephemeral"),
@@ -67,7 +67,7 @@ class NoiseVectorsTest {
     }
 
     private static SymmetricState state(JsonNode vector) {
-        return new SymmetricState(vector.get("protocol_name").asText(), hex(vector, "init_prologue"));
+        return new SymmetricState(vector.get("protocol_name").asString(), hex(vector, "init_prologue"));
     }
 
     private static void assertTransport(JsonNode messages, SessionKey[] initiator, SessionKey[] responder) {
@@ -93,7 +93,7 @@ class NoiseVectorsTest {
     void reproducesTheVectorsOfRelatedPatternsWithTheSameSymmetricState() {
         int reproduced = 0;
         for (JsonNode vector : TunnelVectors.json("noise-wireguard-relevant.json").get("vectors")) {
-            if (vector.get("file").asText().startsWith("noise-c")) {
+            if (vector.get("file").asString().startsWith("noise-c")) {
                 continue; // has another format and the same content as cacophony's
             }
             assertTokens(vector);
@@ -103,9 +103,9 @@ class NoiseVectorsTest {
     }
 
     private void assertTokens(JsonNode vector) {
-        String name = vector.get("protocol_name").asText();
+        String name = vector.get("protocol_name").asString();
         boolean hasPsk = name.contains("psk");
-        byte[] psk = hasPsk ? hex(vector.get("init_psks").get(0).asText()) : new byte[32];
+        byte[] psk = hasPsk ? hex(vector.get("init_psks").get(0).asString()) : new byte[32];
         byte[] s = hex(vector, "init_static");
         byte[] e = hex(vector, "init_ephemeral");
         byte[] rs = hex(vector, "init_remote_static");

@@ -3,7 +3,6 @@ package io.meshd.tunnel;
 import static io.meshd.tunnel.TunnelVectors.hex;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.protocol.TransportHeader;
 import io.meshd.testing.TestSeeds;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +13,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
 
 class PrimitivesTest {
     @Test
@@ -108,7 +108,7 @@ class PrimitivesTest {
             byte[] associated = hex(test, "aad");
             byte[] sealed = Blake2s.concat(hex(test, "ct"), hex(test, "tag"));
             byte[] opened = HandshakeCipher.open(key, nonce, associated, sealed);
-            if (test.get("result").asText().equals("valid")) {
+            if (test.get("result").asString().equals("valid")) {
                 assertThat(opened).isEqualTo(hex(test, "msg"));
                 assertThat(HandshakeCipher.seal(key, nonce, associated, hex(test, "msg"))).isEqualTo(sealed);
                 valid++;

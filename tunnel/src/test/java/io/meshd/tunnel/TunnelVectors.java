@@ -1,7 +1,5 @@
 package io.meshd.tunnel;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -10,6 +8,8 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** The public test vectors under {@code src/test/resources/vectors}. */
 final class TunnelVectors {
@@ -39,7 +39,7 @@ final class TunnelVectors {
     }
 
     static byte[] hex(JsonNode node, String field) {
-        return hex(node.get(field).asText());
+        return hex(node.get(field).asString());
     }
 
     static byte[] hex(String text) {

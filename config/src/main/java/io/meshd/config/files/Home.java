@@ -99,7 +99,7 @@ public record Home(@Nullable Path directory, @Nullable String network, Path conf
             throw e.getCause();
         }
         Collections.sort(names);
-        return names;
+        return List.copyOf(names);
     }
 
     /** The beginning of every command for this home, quoted for a shell. */

@@ -205,7 +205,7 @@ final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
     }
 
     /**
-     * Sends an answer to a client that has ended its output. Netty 4.2.18 cannot: it has removed the socket from epoll,
+     * Sends an answer to a client that has ended its output. Netty 4.2 cannot: it has removed the socket from epoll,
      * and fails when it must wait until the socket has room.
      */
     private static void sendAndClose(ChannelHandlerContext context, ByteBuffer rest, Runnable afterwards) {

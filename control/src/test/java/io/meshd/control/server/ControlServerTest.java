@@ -3,7 +3,6 @@ package io.meshd.control.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.Config;
 import io.meshd.config.files.FileException;
 import io.meshd.control.ControlClient;
@@ -46,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 final class ControlServerTest {
     @TempDir
@@ -98,7 +98,7 @@ final class ControlServerTest {
         List<String> messages = new ArrayList<>();
 
         start().follow(new LogRequest(7, Config.Level.INFO, true), line -> {
-            messages.add(line.path("message").textValue());
+            messages.add(line.path("message").stringValue());
             return messages.size() < 2;
         });
 
@@ -293,8 +293,8 @@ final class ControlServerTest {
                 + "\"}\n";
         JsonNode error = ask(line).path("error");
 
-        assertThat(error.path("code").textValue()).isEqualTo("malformed");
-        assertThat(error.path("message").textValue()).contains("at most 1048576 bytes");
+        assertThat(error.path("code").stringValue()).isEqualTo("malformed");
+        assertThat(error.path("message").stringValue()).contains("at most 1048576 bytes");
     }
 
     @Test
@@ -448,7 +448,7 @@ final class ControlServerTest {
     }
 
     private String errorOf(String line) throws IOException {
-        return ask(line).path("error").path("code").asText();
+        return ask(line).path("error").path("code").asString();
     }
 
     private JsonNode ask(String line) throws IOException {

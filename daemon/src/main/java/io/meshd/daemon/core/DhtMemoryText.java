@@ -1,10 +1,5 @@
 package io.meshd.daemon.core;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.rendezvous.DhtMemory;
@@ -15,6 +10,11 @@ import java.util.Base64;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Converts a {@link DhtMemory} to the JSON in {@code state/dht.json} and back. What cannot be understood is left out. */
 final class DhtMemoryText {
@@ -48,13 +48,13 @@ final class DhtMemoryText {
         JsonNode document;
         try {
             document = JSON.readTree(text);
-        } catch (JsonProcessingException _) {
+        } catch (JacksonException _) {
             return DhtMemory.EMPTY;
         }
         List<DhtMemory.Partner> peers = elements(document.path("peers"), DhtMemoryText::peer);
         // Without the list of those who know the inbox, a removed host might go on using it.
         boolean isWhole = document.path("peers").isArray() && peers.size() == document.path("peers").size();
-        return new DhtMemory(elements(document.path("nodes"), node -> HostPort.parseEndpoint(node.asText(""))),
+        return new DhtMemory(elements(document.path("nodes"), node -> HostPort.parseEndpoint(node.asString(""))),
                 isWhole ? secret(document.path("inbox")) : null, peers);
     }
 
@@ -70,25 +70,25 @@ final class DhtMemoryText {
     }
 
     private static DhtMemory.@Nullable Partner peer(JsonNode entry) {
-        PublicKey key = PublicKey.ofPeerId(entry.path("peer_id").asText(""));
+        PublicKey key = PublicKey.ofPeerId(entry.path("peer_id").asString(""));
         return key == null
                 ? null
                 : new DhtMemory.Partner(key, elements(entry.path("pairs"), DhtMemoryText::pair),
                         secret(entry.path("inbox")),
                         entry.path("exposed").asBoolean(true),
                         elements(entry.path("former_inboxes"), DhtMemoryText::secret),
-                        Math.max(0, entry.path("seen").asLong()));
+                        Math.max(0, entry.path("seen").asLong(0)));
     }
 
     private static DhtMemory.@Nullable Pair pair(JsonNode entry) {
-        PublicKey own = PublicKey.ofPeerId(entry.path("own").asText(""));
+        PublicKey own = PublicKey.ofPeerId(entry.path("own").asString(""));
         SlotSecret secret = secret(entry.path("secret"));
         return own == null || secret == null ? null : new DhtMemory.Pair(own, secret);
     }
 
     private static @Nullable SlotSecret secret(JsonNode text) {
         try {
-            return SlotSecret.of(Base64.getDecoder().decode(text.asText("")));
+            return SlotSecret.of(Base64.getDecoder().decode(text.asString("")));
         } catch (IllegalArgumentException _) {
             return null;
         }

@@ -41,6 +41,6 @@ final class PolicyChecks {
                     "run `meshd allow " + words.word(host)
                             + " internet all` on an administrator, or `meshd exit off` here"));
         }
-        return warnings;
+        return List.copyOf(warnings);
     }
 }

@@ -2,11 +2,6 @@ package io.meshd.daemon.core;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.config.ExitGrants;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
@@ -49,6 +44,11 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Stores what a daemon remembers over restarts, such as the number of its run, its handshake timestamps and the peers
@@ -239,27 +239,27 @@ public final class StateFiles {
                         known.add(peer);
                     }
                 }
-            } catch (JsonProcessingException _) {
+            } catch (JacksonException _) {
                 return List.of();
             }
         }
-        return known;
+        return List.copyOf(known);
     }
 
     private static @Nullable KnownPeer knownPeer(JsonNode entry) {
-        PublicKey key = PublicKey.ofPeerId(entry.path("peer_id").asText(""));
+        PublicKey key = PublicKey.ofPeerId(entry.path("peer_id").asString(""));
         if (key == null) {
             return null;
         }
         List<InetSocketAddress> addresses = new ArrayList<>();
         for (JsonNode address : entry.path("addresses")) {
             // A name may belong to another host today.
-            InetSocketAddress resolved = HostPort.parseEndpoint(address.asText(""));
+            InetSocketAddress resolved = HostPort.parseEndpoint(address.asString(""));
             if (resolved != null) {
                 addresses.add(resolved);
             }
         }
-        return new KnownPeer(key, addresses, record(entry.path("record").asText("")));
+        return new KnownPeer(key, addresses, record(entry.path("record").asString("")));
     }
 
     private static @Nullable NodeRecord record(String base64) {

@@ -17,6 +17,7 @@ import io.meshd.netio.BootClock;
 import io.meshd.protocol.Meeting;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -75,7 +76,7 @@ final class ReachabilityCheck implements Part {
 
     /** Waits until the host's addresses and routers are known. A command right after the start can come before that. */
     private void knowTheHost() throws InterruptedException {
-        boolean _ = watch.settle(TimeUnit.NANOSECONDS.toMillis(LOOK_NANOS));
+        boolean _ = watch.settle(Duration.ofNanos(LOOK_NANOS).toMillis());
     }
 
     /** The addresses at which a host behind another NAT can reach this one. */

@@ -1,6 +1,5 @@
 package io.meshd.daemon.explore;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.testing.SuccessRate;
 import io.meshd.testing.TestSeeds;
 import java.io.BufferedReader;
@@ -27,6 +26,8 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * A JVM that runs one test at a time, because the seed is a system property. It reads a seed and a method from each
@@ -74,7 +75,7 @@ final class TestProcess implements AutoCloseable {
             return line.isEmpty()
                     ? Optional.empty()
                     : Optional.of(JSON.readValue(line.get().substring(RESULT.length()), TestRun.class));
-        } catch (IOException | UncheckedIOException _) {
+        } catch (IOException | UncheckedIOException | JacksonException _) {
             return Optional.empty();
         } finally {
             killer.cancel(false);

@@ -35,7 +35,7 @@ class AdministratorIT {
     }
 
     private static Set<String> peers(MeshdHost host) {
-        return new TreeSet<>(host.json("peers").get("peers").findValuesAsText("name"));
+        return new TreeSet<>(host.json("peers").get("peers").findValuesAsString("name"));
     }
 
     private static void awaitPeers(MeshdHost host, String... names) {
@@ -44,7 +44,7 @@ class AdministratorIT {
     }
 
     private static List<String> administrators(MeshdHost host) {
-        return host.json("admin", "list").get("administrators").findValuesAsText("name");
+        return host.json("admin", "list").get("administrators").findValuesAsString("name");
     }
 
     @Test
@@ -91,7 +91,7 @@ class AdministratorIT {
         alpha.meshd("rename", "gamma", "attic").orThrow();
         awaitPeers(beta, "alpha", "attic");
         await(LIMIT, () -> gamma.host().log("state/meshd.log"),
-                () -> assertThat(gamma.json("status").get("name").asText()).isEqualTo("attic"));
+                () -> assertThat(gamma.json("status").get("name").asString()).isEqualTo("attic"));
         alpha.meshd("down").orThrow();
         alpha.up();
         awaitPeers(alpha, "attic", "beta");

@@ -2,8 +2,6 @@ package io.meshd.daemon.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.daemon.lab.DebianServer;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
@@ -26,6 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Runs the commands that {@code doctor} prints on typical hosts. Each file in {@code advice/} has a script that sets up
@@ -121,17 +121,17 @@ class AdviceIT {
         new ObjectMapper().readTree(shell("meshd --home $MESHD doctor --json || [ $? = 1 ]").orThrow().out())
                 .path("checks")
                 .forEach(faults::add);
-        faults.removeIf(check -> check.path("result").asText().equals("pass") || id(check).equals("daemon"));
+        faults.removeIf(check -> check.path("result").asString().equals("pass") || id(check).equals("daemon"));
         return faults;
     }
 
     private static String id(JsonNode check) {
-        return check.path("id").asText();
+        return check.path("id").asString();
     }
 
     /** The command in a printed remedy: the text up to the first comma. */
     private static String command(JsonNode check) {
-        return check.path("remedy").asText().split(", ", 2)[0];
+        return check.path("remedy").asString().split(", ", 2)[0];
     }
 
     private static boolean canBeTyped(JsonNode check) {
@@ -187,7 +187,7 @@ class AdviceIT {
                 List<String> now = state();
                 transcript.addAll(changes(state, now));
                 state = now;
-                assertBoots(bootFile, check.path("remedy").asText());
+                assertBoots(bootFile, check.path("remedy").asString());
             }
         }
 

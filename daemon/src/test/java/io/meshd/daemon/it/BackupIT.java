@@ -56,7 +56,7 @@ class BackupIT {
         MeshdHost nova = MeshdHost.onBareHost(mesh.lab().host("nova"));
         assertThat(nova.meshd("restore", file("tar.gz")).orThrow().out()).contains("restored alpha",
                 "connected to the mesh");
-        assertThat(nova.json("status").get("name").asText()).isEqualTo("alpha");
+        assertThat(nova.json("status").get("name").asString()).isEqualTo("alpha");
         assertThat(LabMesh.decisions(beta, "alpha")).noneMatch(decision -> decision.startsWith("rename"));
         assertThat(nova.host().run("sh", "-ec", nova.line("backup", "-") + " >$0; stat -c %a $0", file("piped"))
                 .orThrow().out()).isEqualTo("600\n");

@@ -59,7 +59,7 @@ class BlockedUdpIT {
     }
 
     private MeshdHost join(String... environment) {
-        String token = relay.json("invite", "--name", "alpha").get("token").asText();
+        String token = relay.json("invite", "--name", "alpha").get("token").asString();
         MeshdHost alpha = MeshdHost.onBareHost(inside);
         List<String> command = new ArrayList<>(List.of("env"));
         command.addAll(List.of(environment));
@@ -73,7 +73,7 @@ class BlockedUdpIT {
     }
 
     private static String verdict(MeshdHost alpha) {
-        return alpha.json("why", "relay").get("verdict").get("text").asText();
+        return alpha.json("why", "relay").get("verdict").get("text").asString();
     }
 
     @Test

@@ -4,8 +4,6 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatObject;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.testing.Needs;
 import java.io.IOException;
@@ -25,6 +23,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Drives a headless Chromium on a host of the lab by the DevTools protocol. The protocol runs over pipes, because the
@@ -71,7 +72,7 @@ final class Chromium implements AutoCloseable {
                     events.add(message);
                 }
             }
-        } catch (IOException _) {
+        } catch (JacksonException _) {
             // The browser has ended within a message.
         }
     }
@@ -95,9 +96,9 @@ final class Chromium implements AutoCloseable {
     /** Opens an address in a new window. */
     Tab open(String address) {
         String target = call("", "Target.createTarget", Map.of("url", "about:blank", "newWindow", true))
-                .at("/result/targetId").asText();
+                .at("/result/targetId").asString();
         Tab tab = new Tab(call("", "Target.attachToTarget", Map.of("targetId", target, "flatten", true))
-                .at("/result/sessionId").asText());
+                .at("/result/sessionId").asString());
         tab.send("Runtime.enable", Map.of());
         tab.send("Log.enable", Map.of());
         tab.send("Emulation.setFocusEmulationEnabled", Map.of("enabled", true));
@@ -143,7 +144,7 @@ final class Chromium implements AutoCloseable {
         /** The visible text of all elements that match. */
         String text(String selector) {
             return evaluate("[...document.querySelectorAll(%s)].filter(one => one.checkVisibility())"
-                    + ".map(one => one.innerText).join('\\n')", selector).asText();
+                    + ".map(one => one.innerText).join('\\n')", selector).asString();
         }
 
         Tab awaitText(String selector, String text) {
@@ -232,14 +233,14 @@ final class Chromium implements AutoCloseable {
 
         byte[] picture() {
             evaluate("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))");
-            return Base64.getDecoder().decode(send("Page.captureScreenshot", Map.of()).get("data").asText());
+            return Base64.getDecoder().decode(send("Page.captureScreenshot", Map.of()).get("data").asString());
         }
 
         /** Exceptions that no script has caught, and what the content security policy has refused. */
         List<String> errors() {
-            return events.stream().filter(event -> event.path("sessionId").asText().equals(session))
-                    .filter(event -> event.get("method").asText().equals("Runtime.exceptionThrown")
-                            || event.at("/params/entry/source").asText().equals("security"))
+            return events.stream().filter(event -> event.path("sessionId").asString().equals(session))
+                    .filter(event -> event.get("method").asString().equals("Runtime.exceptionThrown")
+                            || event.at("/params/entry/source").asString().equals("security"))
                     .map(JsonNode::toString).toList();
         }
 

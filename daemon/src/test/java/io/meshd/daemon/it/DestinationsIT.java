@@ -56,7 +56,7 @@ class DestinationsIT {
         StockWireGuard device = new StockWireGuard(phone, List.of(PHONE + "/32"), 51_820);
         gate.meshd("peer", "add", "phone", "--wireguard", device.publicKey(), "--prefix", PHONE + "/32").orThrow();
         gate.up();
-        device.peer(gate.json("identity", "show").get("wireguard_public_key").asText(), "0.0.0.0/1,128.0.0.0/1",
+        device.peer(gate.json("identity", "show").get("wireguard_public_key").asString(), "0.0.0.0/1,128.0.0.0/1",
                 "endpoint", gate.seed());
         await(SOON, () -> assertSucceeds(phone.ping(gate.overlay(false))));
         return phone;
@@ -106,7 +106,7 @@ class DestinationsIT {
         desk.up();
         LabHost phone = phone();
         gate.meshd("join", desk.meshd("invite").orThrow().out().strip(), "--network", "office").orThrow();
-        String atOffice = gate.json("status").get("networks").get(0).get("addresses").get(0).asText()
+        String atOffice = gate.json("status").get("networks").get(0).get("addresses").get(0).asString()
                 .replaceFirst("/.*", "");
         await(SOON, () -> assertSucceeds(gate.ping(desk.overlay(false))));
         gate.host().run("sh", "-ec", "sysctl -qw net.ipv4.ip_forward=1; nft add table ip out;"

@@ -98,7 +98,7 @@ class DeviceIT {
         assertThat(node.json("peers").toString())
                 .contains("{\"name\":\"phone\",\"peer_id\":null,\"fingerprint\":null,\"prefixes\":[\"10.42.1.2/32\"");
 
-        String v6 = node.json("peers").get("peers").get(1).get("prefixes").get(1).asText().replace("/128", "");
+        String v6 = node.json("peers").get("peers").get(1).get("prefixes").get(1).asString().replace("/128", "");
         assertThat(member.pings(v6)).as("its IPv6 address, which the member did not grant to the node").isFalse();
         member.meshd(line(added.err())).orThrow();
 

@@ -164,7 +164,7 @@ class DhtIT {
         awaitMeeting("a new key", laptop, alpha);
 
         type(alpha, "dht off").orThrow();
-        await(MEETING, () -> assertThat(laptop.json("status").at("/nat/dht/state").asText()).isEqualTo("off"));
+        await(MEETING, () -> assertThat(laptop.json("status").at("/nat/dht/state").asString()).isEqualTo("off"));
     }
 
     @Test

@@ -5,9 +5,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertFails;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.control.CountersReport;
 import io.meshd.control.StatusReport;
 import io.meshd.daemon.lab.Lab;
@@ -28,6 +25,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Sets up several real faults on one host. {@code doctor} must find each, and where its remedy is a command, that
@@ -50,11 +50,12 @@ class DoctorIT {
         try {
             List<Finding> findings = new ArrayList<>();
             JsonNode document = new ObjectMapper().readTree(result.out());
-            document.path("checks").forEach(check -> findings.add(new Finding(check.path("id").asText(),
-                    check.path("result").asText(), check.path("message").asText(), check.path("remedy").asText())));
+            document.path("checks").forEach(check -> findings.add(new Finding(check.path("id").asString(),
+                    check.path("result").asString(), check.path("message").asString(),
+                    check.path("remedy").asString())));
             assertThat(result.status()).isEqualTo(document.path("failed").asInt() == 0 ? 0 : 1);
             return findings;
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             throw new AssertionError(result.toString(), e);
         }
     }

@@ -169,7 +169,7 @@ class DocumentsIT {
 
         typed.patiently(PATIENCE).follow(Page.guide("backup"));
 
-        assertThat(typed.host("nova").json("status").get("name").asText()).isEqualTo("alpha");
+        assertThat(typed.host("nova").json("status").get("name").asString()).isEqualTo("alpha");
         assertThat(typed.type("nova", "meshd doctor").out()).containsPattern("PASS +backup +the last backup");
         assertThat(typed.type("nova", "meshd invite").err()).doesNotContain("backup");
     }

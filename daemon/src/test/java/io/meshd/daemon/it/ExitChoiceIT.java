@@ -4,7 +4,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -17,6 +16,7 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** One command on each side sends a host's internet traffic through a peer, until one command ends it. */
 @NeedsLab
@@ -117,7 +117,7 @@ class ExitChoiceIT {
 
         a.meshd("trust", gate.publicKeyLine(), "--name", "way", "--add").orThrow();
         await(SOON, () -> {
-            assertThat(exit().get("name").asText()).isEqualTo("way");
+            assertThat(exit().get("name").asString()).isEqualTo("way");
             assertThroughGate();
         });
         a.meshd("down").orThrow();

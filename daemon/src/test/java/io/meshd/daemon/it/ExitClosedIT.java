@@ -92,7 +92,7 @@ class ExitClosedIT {
     }
 
     private void terminate() {
-        String pid = a.json("status").get("pid").asText();
+        String pid = a.json("status").get("pid").asString();
         a.host().run("kill", pid).orThrow();
         await(SOON, () -> assertThat(a.look("status", Object.class)).isNull());
         await(SOON, () -> assertThat(a.host().home().resolve("run/meshd.pid")).doesNotExist());

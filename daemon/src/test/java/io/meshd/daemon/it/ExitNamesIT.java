@@ -4,7 +4,6 @@ import static io.meshd.daemon.lab.Waits.assertStays;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -20,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** With an exit node, no DNS query of the host leaves beside it, or {@code status} says so. */
 @NeedsLab
@@ -148,12 +148,12 @@ class ExitNamesIT {
         assertThat(finds(BY_EXIT)).isFalse();
 
         JsonNode found = a.check("firewall");
-        assertThat(found.get("message").asText()).startsWith("programs of this host find no names");
-        a.host().run("sh", "-ec", found.get("remedy").asText().split(", ", 2)[0]).orThrow();
+        assertThat(found.get("message").asString()).startsWith("programs of this host find no names");
+        a.host().run("sh", "-ec", found.get("remedy").asString().split(", ", 2)[0]).orThrow();
 
         assertThat(dig("bank.example")).isEqualTo(BY_EXIT);
         assertThat(dig("+tcp", "bank.example")).isEqualTo(BY_EXIT);
-        assertThat(a.check("firewall").get("result").asText()).isEqualTo("pass");
+        assertThat(a.check("firewall").get("result").asString()).isEqualTo("pass");
     }
 
     @Test

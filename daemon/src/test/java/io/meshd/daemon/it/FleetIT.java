@@ -4,7 +4,6 @@ import static io.meshd.daemon.it.LabMesh.LIMIT;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.Walkthrough;
@@ -20,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** Hosts join by reusable invitations. {@code -Dmeshd.fleet.hosts=20} lets twenty of them come at once. */
 @NeedsLab
@@ -31,7 +31,7 @@ class FleetIT {
     private final LabMesh mesh = new LabMesh();
 
     private static List<String> peers(MeshdHost host) {
-        return host.json("peers").get("peers").valueStream().map(peer -> peer.get("name").asText()).toList();
+        return host.json("peers").get("peers").valueStream().map(peer -> peer.get("name").asString()).toList();
     }
 
     @Test
@@ -90,7 +90,7 @@ class FleetIT {
     void anOperatorCanRefuseAnEphemeralHostButAFileDoesNotFreeItFromThePolicy() {
         MeshdHost alpha = mesh.found("alpha");
         MeshdHost web = mesh.join(alpha, "web");
-        String token = alpha.json("invite", "--uses", "any", "--ephemeral", "--group", "ci").get("token").asText();
+        String token = alpha.json("invite", "--uses", "any", "--ephemeral", "--group", "ci").get("token").asString();
         alpha.meshd("allow", "alpha", "web", "icmp", "--yes").orThrow();
         assertThat(alpha.meshd("allow", "ci", "web", "tcp/22").out())
                 .containsPattern("a new host of ci gains tcp/22 on web");
@@ -102,8 +102,8 @@ class FleetIT {
         await(LIMIT, () -> assertThat(peers(web)).containsOnly("alpha"));
         assertThat(peers(alpha)).contains("job");
 
-        web.meshd("trust", job.json("status").get("peer_id").asText(), "--name", "job").orThrow();
-        String address = web.json("status").get("addresses").get(0).asText().replaceFirst("/.*", "");
+        web.meshd("trust", job.json("status").get("peer_id").asString(), "--name", "job").orThrow();
+        String address = web.json("status").get("addresses").get(0).asString().replaceFirst("/.*", "");
         IntSupplier ping = () -> job.host().run("ping", "-c1", "-W1", address).status();
         assertThat(alpha.meshd("allow", "ci", "web", "icmp").err()).contains("job");
         await(LIMIT, () -> assertThat(ping.getAsInt()).isZero());
@@ -114,7 +114,7 @@ class FleetIT {
     @Test
     void aStartRepeatsAJoinAfterWhichNoDaemonHasRun() {
         MeshdHost alpha = mesh.found("alpha");
-        String token = alpha.json("invite", "--uses", "2").get("token").asText();
+        String token = alpha.json("invite", "--uses", "2").get("token").asString();
         MeshdHost web = new MeshdHost(mesh.lab().host("web"), "");
         web.meshd("up", "--detach", "--join", token).orThrow();
         web.meshd("down").orThrow();
@@ -124,7 +124,8 @@ class FleetIT {
         assertThat(alpha.meshd("invite", "list").out()).contains("1 of 2");
 
         alpha.meshd("untrust", "web").orThrow();
-        assertThat(web.meshd("join", alpha.json("invite", "--uses", "any", "--ephemeral").get("token").asText()).err())
+        assertThat(
+                web.meshd("join", alpha.json("invite", "--uses", "any", "--ephemeral").get("token").asString()).err())
                 .contains("needs a key that is new to the mesh");
     }
 
@@ -132,7 +133,7 @@ class FleetIT {
     @Test
     void theSameLineStartsAHostThatHasRenewedItsKey() {
         MeshdHost alpha = mesh.found("alpha");
-        String token = alpha.json("invite", "--uses", "2").get("token").asText();
+        String token = alpha.json("invite", "--uses", "2").get("token").asString();
         MeshdHost web = new MeshdHost(mesh.lab().host("web"), "");
         web.meshd("up", "--detach", "--join", token).orThrow();
         String decisions = web.host().home().resolve("state/decisions").toString();
@@ -156,14 +157,14 @@ class FleetIT {
         MeshdHost beta = mesh.join(alpha, "beta");
         mesh.addSecondAdministrator(alpha, beta);
         JsonNode invitation = alpha.json("invite", "--uses", String.valueOf(USES), "--group", "servers");
-        String later = alpha.json("invite", "--uses", "any").get("token").asText();
+        String later = alpha.json("invite", "--uses", "any").get("token").asString();
         Map<MeshdHost, List<String>> lines = new LinkedHashMap<>();
         for (int i = 0; i <= USES; i++) {
             MeshdHost host = new MeshdHost(mesh.lab().host("h" + i), "");
             LabHost hidden = (i % 2 == 0 ? alpha : beta).host();
             host.host().run("ip", "route", "add", "blackhole", hidden.address()).orThrow();
             host.host().run("ip", "route", "add", "blackhole", hidden.address6()).orThrow();
-            lines.put(host, host.command("up", "--detach", "--join", invitation.get("token").asText()));
+            lines.put(host, host.command("up", "--detach", "--join", invitation.get("token").asString()));
         }
         Map<MeshdHost, CompletableFuture<SystemCommands.Result>> starts = new LinkedHashMap<>();
         lines.forEach((host, line) -> starts.put(host, CompletableFuture.supplyAsync(
@@ -178,7 +179,7 @@ class FleetIT {
         MeshdHost last = new MeshdHost(mesh.lab().host("last"), "");
         assertThat(last.host().run(Duration.ofMinutes(2), last.command("join", later).toArray(String[]::new)).orThrow()
                 .out()).contains("beta has answered");
-        beta.meshd("invite", "cancel", invitation.get("id").asText(), "--remove-hosts").orThrow();
+        beta.meshd("invite", "cancel", invitation.get("id").asString(), "--remove-hosts").orThrow();
         alpha.up();
         mesh.awaitMembers("after the invitation was cancelled with its hosts", alpha, beta, mesh.add(last));
     }

@@ -5,8 +5,8 @@ import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.ObjectMapper;
 import io.meshd.control.PeersReport;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MemberFlood;
@@ -108,7 +108,7 @@ class FloodIT {
                 "2", "-J");
         try {
             return new ObjectMapper().readTree(result.out()).at("/end/sum_received/bits_per_second").asDouble() / 1e6;
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             throw new IllegalStateException(result.toString(), e);
         }
     }

@@ -4,8 +4,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -21,6 +19,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Pings overtake an upload on a slow line with a large buffer. {@code LineTest} has the figures, in virtual time. */
 @NeedsLab
@@ -61,7 +61,7 @@ class FullLineIT {
     private void awaitShaped(String name, LabHost peer, boolean v6) {
         await(PATIENCE, () -> {
             JsonNode queue = home.json("why", name).path("queue");
-            assertThat(queue.path("state").asText()).as(queue.toString()).isEqualTo("shaped");
+            assertThat(queue.path("state").asString()).as(queue.toString()).isEqualTo("shaped");
             assertThat(queue.path("bits_per_second").asLong()).isBetween(1_500_000L, 2_500_000L);
             assertThat(queue.path("dropped").asLong() + queue.path("marked").asLong()).isPositive();
             assertThat(leastPingMillis(peer, v6)).isLessThan(BUFFER_MILLIS / 10.0);
@@ -113,7 +113,7 @@ class FullLineIT {
         StockWireGuard device = new StockWireGuard(lab.host("device"), List.of("10.77.0.2/24", "fd77::2/64"), 51_820);
         home.meshd("peer", "add", "device", "--wireguard", device.publicKey(), "--prefix", address + length).orThrow();
         home.up();
-        device.peer(home.json("identity", "show").get("wireguard_public_key").asText(), home.overlay(v6) + length,
+        device.peer(home.json("identity", "show").get("wireguard_public_key").asString(), home.overlay(v6) + length,
                 "endpoint", home.seed());
         await(PATIENCE, () -> assertSucceeds(device.host().ping(home.overlay(v6))));
         upload(device.host(), address);

@@ -163,8 +163,8 @@ class GatewayBlocksIT extends GatewayLab {
 
         assertThat(alpha.pings(PRINTER)).isFalse();
         assertThat(shell("iptables -S DOCKER-USER").out()).doesNotContain("meshd");
-        String advice = office.json("status").at("/warnings/0").asText();
-        assertThat(office.check("forward-filter").get("remedy").asText()).contains(command(advice));
+        String advice = office.json("status").at("/warnings/0").asString();
+        assertThat(office.check("forward-filter").get("remedy").asString()).contains(command(advice));
         shell(command(advice)).orThrow();
         awaitOnlyThePrinter();
         await(SOON, () -> assertThat(warnings()).isEqualTo("[]"));
@@ -186,7 +186,7 @@ class GatewayBlocksIT extends GatewayLab {
         set("firewall = \"off\"");
         await(SOON, () -> assertThat(shell(tables).out()).isEqualTo(untouched));
         await(SOON, () -> assertThat(warnings()).contains("inet own forward", "inet filter forward"));
-        shell(command(office.json("status").at("/warnings/0").asText())).orThrow();
+        shell(command(office.json("status").at("/warnings/0").asString())).orThrow();
         await(SOON, this::state, () -> assertSucceeds(alpha.ping(PRINTER)));
     }
 

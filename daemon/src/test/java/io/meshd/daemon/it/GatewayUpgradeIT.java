@@ -6,7 +6,6 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.ReleasedMeshd;
 import io.meshd.testing.Needs;
 import java.io.IOException;
@@ -17,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
 
 /** A gateway of version 0.3.0 is upgraded beside each firewall with which that version was tested. */
 @NeedsLab
@@ -170,6 +170,6 @@ class GatewayUpgradeIT extends GatewayLab {
     }
 
     private String notes() {
-        return String.join("\n", office.json("status").get("notes").valueStream().map(JsonNode::asText).toList());
+        return String.join("\n", office.json("status").get("notes").valueStream().map(JsonNode::asString).toList());
     }
 }

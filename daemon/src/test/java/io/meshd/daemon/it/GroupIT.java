@@ -128,7 +128,7 @@ class GroupIT {
                     .startsWith("{\"error\":{\"code\":\"forbidden\"");
         }
         assertThat(files()).isEqualTo(before);
-        assertThat(node.json("status").get("phase").asText()).isEqualTo("running");
+        assertThat(node.json("status").get("phase").asString()).isEqualTo("running");
     }
 
     @Test

@@ -4,7 +4,6 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatObject;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.Home;
 import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
@@ -30,6 +29,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** The history of real daemons stays readable, and names what happened to them. HistoryTest has the longer times. */
 @NeedsLab
@@ -80,7 +80,7 @@ class HistoryIT {
         awaitHistory(alpha, "beta", report -> has(report, "direct_seconds") && has(report, "rtt_ms"));
 
         router.impairment().cut(NetworkImpairment.Way.BOTH);
-        awaitHistory(alpha, "beta", report -> report.at("/outages/0/cause").asText().equals("line"));
+        awaitHistory(alpha, "beta", report -> report.at("/outages/0/cause").asString().equals("line"));
         alpha.host().run("sh", "-c", "nft 'add table arp off;"
                 + " add chain arp off input { type filter hook input priority 0; policy drop; }' && ip neigh flush dev eth0")
                 .orThrow();
@@ -92,7 +92,7 @@ class HistoryIT {
 
         JsonNode stored = history(alpha, "beta");
         assertThat(has(stored, "silent_seconds") && has(stored, "no_network_seconds")).isTrue();
-        assertThat(stored.findValuesAsText("reason")).containsExactly("not_recorded", "stopped");
+        assertThat(stored.findValuesAsString("reason")).containsExactly("not_recorded", "stopped");
     }
 
     @Test
@@ -131,7 +131,8 @@ class HistoryIT {
             alpha.startWithClock(clock);
 
             awaitHistory(alpha, "beta",
-                    report -> report.findValuesAsText("reason").equals(List.of("not_recorded", "stopped", "crashed")));
+                    report -> report.findValuesAsString("reason")
+                            .equals(List.of("not_recorded", "stopped", "crashed")));
             assertThat(history(alpha, "beta").get("clock_changes")).hasSize(1);
             alpha.kill9();
         } finally {

@@ -4,7 +4,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Attack;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
@@ -26,6 +25,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import tools.jackson.databind.JsonNode;
 
 /** Packets from strangers and misbehaving peers must change nothing except counters. */
 @NeedsLab
@@ -68,7 +68,7 @@ class HostileNetworkIT {
     }
 
     private static long residentKilobytes(MeshdHost node) throws IOException {
-        Path status = Path.of("/proc", node.json("status").get("pid").asText(), "status");
+        Path status = Path.of("/proc", node.json("status").get("pid").asString(), "status");
         return Files.readAllLines(status).stream().filter(line -> line.startsWith("VmRSS:"))
                 .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", ""))).findFirst().orElseThrow();
     }
@@ -107,7 +107,7 @@ class HostileNetworkIT {
     void keyThatIsNotAuthorizedGetsSilence() {
         long before = target.json("counters").get("rejected_handshakes").asLong();
         StockWireGuard stranger = new StockWireGuard(lab.host("stranger"), List.of("10.77.0.9/24"), 51820);
-        String key = target.json("identity", "show").get("wireguard_public_key").asText();
+        String key = target.json("identity", "show").get("wireguard_public_key").asString();
 
         stranger.peer(key, "10.99.0.0/16", "endpoint", target.seed(), "persistent-keepalive", "1");
 
@@ -139,7 +139,7 @@ class HostileNetworkIT {
 
         await(Duration.ofSeconds(5), () -> assertThat(count("rejected_claims", "wrong_prefix")).isGreaterThan(before));
         for (JsonNode route : target.json("routes").get("routes")) {
-            assertThat(route.get("prefix").asText()).isNotEqualTo("10.42.9.0/24");
+            assertThat(route.get("prefix").asString()).isNotEqualTo("10.42.9.0/24");
         }
         assertThat(target.host().run("ip", "route").out()).doesNotContain("10.42.9.");
     }
@@ -151,6 +151,6 @@ class HostileNetworkIT {
 
         await(Duration.ofSeconds(5), () -> assertThat(count("rejected_claims", "wrong_network")).isGreaterThan(before));
         JsonNode identity = foreigner.json("identity", "show");
-        assertThat(target.pings(identity.get("addresses").get(0).asText())).isFalse();
+        assertThat(target.pings(identity.get("addresses").get(0).asString())).isFalse();
     }
 }

@@ -4,7 +4,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.daemon.lab.JdkAlone;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
@@ -24,6 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.ObjectMapper;
 
 /** A host without native access, /proc and POSIX permissions is a whole member. */
 @NeedsLab
@@ -67,7 +67,7 @@ class JdkAloneIT {
         beta.trust(relay, "--relay", "--introducer", "--seed", relay.seed());
         relay.up();
         beta.up();
-        assertSucceeds(meshd("join", relay.json("invite", "--name", "alpha").get("token").asText(), "--userspace"));
+        assertSucceeds(meshd("join", relay.json("invite", "--name", "alpha").get("token").asString(), "--userspace"));
         await(SOON, this::log,
                 () -> assertThat(beta.pathTo(MeshdHost.onBareHost(alpha)).pathClass())
                         .isEqualTo(PathClass.SIGNALING_THEN_DIRECT));
@@ -113,7 +113,7 @@ class JdkAloneIT {
         assertSucceeds(meshd("forward", "8081", "beta:8080", "--all-users"));
         assertThat(fetch(alpha, "localhost:8081").out()).isEqualTo(hash);
         assertSucceeds(meshd("expose", "8080"));
-        String address = new ObjectMapper().readTree(meshd("status", "--json").out()).at("/addresses/0").asText();
+        String address = new ObjectMapper().readTree(meshd("status", "--json").out()).at("/addresses/0").asString();
         assertThat(fetch(beta.host(), address.replaceFirst("/.*", ":8080")).out()).isEqualTo(hash);
     }
 

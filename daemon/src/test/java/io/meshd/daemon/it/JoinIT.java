@@ -5,7 +5,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MappingRouter;
@@ -26,6 +25,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** Builds a network with a few commands: {@code up} and {@code invite} on one host, {@code join} on another. */
 @NeedsLab
@@ -85,9 +85,9 @@ class JoinIT {
         joinAndPing(beta, alpha, token);
 
         JsonNode listed = alpha.json("invite", "list").get("invitations").get(0);
-        assertThat(listed.get("state").asText()).isEqualTo("used");
-        assertThat(listed.get("peer").asText()).isEqualTo("beta");
-        assertThat(listed.get("trust_line").asText()).startsWith("meshd trust 'ssh-ed25519 ").endsWith(" beta'");
+        assertThat(listed.get("state").asString()).isEqualTo("used");
+        assertThat(listed.get("peer").asString()).isEqualTo("beta");
+        assertThat(listed.get("trust_line").asString()).startsWith("meshd trust 'ssh-ed25519 ").endsWith(" beta'");
         assertThat(alpha.pings(beta.overlay(false))).isTrue();
         assertThat(alpha.pings(beta.overlay(true))).isTrue();
         assertThat(text(alpha.host().home().resolve("state/invitations.json"))).doesNotContain(secretOf(token));
@@ -112,7 +112,7 @@ class JoinIT {
     }
 
     private static List<String> states(MeshdHost inviter) {
-        return inviter.json("invite", "list").get("invitations").findValuesAsText("state");
+        return inviter.json("invite", "list").get("invitations").findValuesAsString("state");
     }
 
     private static String refused(MeshdHost host, String token, String... options) {
@@ -186,14 +186,14 @@ class JoinIT {
 
         assertThat(joined.out()).contains("joined default as alpha-2");
         assertThat(joined.err()).contains(", not alpha, so that is its name in the mesh");
-        assertThat(clone.json("status").get("name").asText()).isEqualTo("alpha-2");
+        assertThat(clone.json("status").get("name").asString()).isEqualTo("alpha-2");
         await(LIMIT, () -> names(beta) + " " + names(guest), () -> assertThat(List.of(names(beta), names(guest)))
                 .isEqualTo(List.of(List.of("alpha", "alpha-2", "wiki"), List.of("alpha", "alpha-2", "beta"))));
         assertThat(names(clone)).containsExactly("alpha", "beta", "wiki");
     }
 
     private static List<String> names(MeshdHost host) {
-        return host.json("peers").get("peers").findValuesAsText("name").stream().sorted().toList();
+        return host.json("peers").get("peers").findValuesAsString("name").stream().sorted().toList();
     }
 
     @Test
@@ -279,7 +279,7 @@ class JoinIT {
         JsonNode invitation = alpha.json("invite");
         Schemas.requireValid("invite", invitation.toString());
         assertThat(invitation.get("endpoints").toString()).contains(router.address() + ":51821");
-        joinAndPing(beta, alpha, invitation.get("token").asText());
+        joinAndPing(beta, alpha, invitation.get("token").asString());
     }
 
     @Test

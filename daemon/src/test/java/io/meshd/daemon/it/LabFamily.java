@@ -59,7 +59,7 @@ final class LabFamily implements AutoCloseable {
             case FOUNDS, STARTS -> start(host, step.clockBehindSeconds());
             case JOINS -> join(administrator, host, step);
             case SLEEPS ->
-                signal("-STOP", host, sleeping.computeIfAbsent(host, _ -> host.json("status").get("pid").asText()));
+                signal("-STOP", host, sleeping.computeIfAbsent(host, _ -> host.json("status").get("pid").asString()));
             case WAKES -> signal("-CONT", host, sleeping.remove(host));
             case CRASHES -> host.kill9();
             case STOPS -> type(host, "down").orThrow();

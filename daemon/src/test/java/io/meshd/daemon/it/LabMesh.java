@@ -2,7 +2,6 @@ package io.meshd.daemon.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.Waits;
@@ -29,6 +28,7 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The hosts of a story about trust: what their owners type, and who then trusts and reaches whom.
@@ -81,7 +81,7 @@ final class LabMesh implements AutoCloseable {
 
     /** Makes the second administrator, and returns the recovery key. */
     String addSecondAdministrator(MeshdHost first, MeshdHost second) {
-        String line = first.json("admin", "add", nameOn(first, second)).path("recovery").asText();
+        String line = first.json("admin", "add", nameOn(first, second)).path("recovery").asString();
         assertThat(line).as("the recovery key").matches(RECOVERY_LINE);
         awaitAdministrators(List.of(first, second), first, second);
         return line;
@@ -216,7 +216,7 @@ final class LabMesh implements AutoCloseable {
     }
 
     private static String peerId(MeshdHost host) {
-        return host.json("status").get("peer_id").asText();
+        return host.json("status").get("peer_id").asString();
     }
 
     /** Waits until {@code admin list} on each of the hosts shows exactly these administrators. */
@@ -225,7 +225,7 @@ final class LabMesh implements AutoCloseable {
         for (MeshdHost host : hosts) {
             await(host.name() + " lists the administrators " + namesOf(List.of(administrators)), LIMIT,
                     () -> host.json("admin", "list"),
-                    list -> ids.equals(Set.copyOf(list.get("administrators").findValuesAsText("peer_id"))));
+                    list -> ids.equals(Set.copyOf(list.get("administrators").findValuesAsString("peer_id"))));
         }
     }
 
@@ -239,14 +239,14 @@ final class LabMesh implements AutoCloseable {
 
     /** The warnings of {@code status} that contain this text. */
     static List<String> warnings(MeshdHost host, String text) {
-        return host.json("status").get("warnings").valueStream().map(JsonNode::asText)
+        return host.json("status").get("warnings").valueStream().map(JsonNode::asString)
                 .filter(warning -> warning.contains(text)).toList();
     }
 
     /** What {@code meshd decisions NAME} lists, each as its kind and its author: "remove by alpha". */
     static List<String> decisions(MeshdHost host, String name) {
         return host.json("decisions", name).get("decisions").valueStream()
-                .map(decision -> decision.get("kind").asText() + " by " + decision.get("by").asText()).toList();
+                .map(decision -> decision.get("kind").asString() + " by " + decision.get("by").asString()).toList();
     }
 
     /** Waits until what {@code look} sees is right. */

@@ -113,8 +113,8 @@ final class LabOffice implements AutoCloseable {
 
     /** Waits until two hosts have the same decisions. */
     static void awaitSameLog(MeshdHost one, MeshdHost other) {
-        await(LIMIT, () -> assertThat(one.json("decisions").findValuesAsText("id"))
-                .containsExactlyInAnyOrderElementsOf(other.json("decisions").findValuesAsText("id")));
+        await(LIMIT, () -> assertThat(one.json("decisions").findValuesAsString("id"))
+                .containsExactlyInAnyOrderElementsOf(other.json("decisions").findValuesAsString("id")));
     }
 
     @Override

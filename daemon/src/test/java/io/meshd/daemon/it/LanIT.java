@@ -4,7 +4,6 @@ import static io.meshd.daemon.lab.Waits.assertWithin;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -13,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** Hosts on one switch that know only each other's keys find each other: without seed, DNS or routes. */
 @NeedsLab
@@ -39,8 +39,8 @@ class LanIT {
     /** A derived address, which is known before any daemon runs. So no time is spent on finding the address. */
     private static String overlay(MeshdHost host, boolean v6) {
         for (JsonNode address : host.json("identity", "show").get("addresses")) {
-            if (address.asText().contains(":") == v6) {
-                return address.asText();
+            if (address.asString().contains(":") == v6) {
+                return address.asString();
             }
         }
         throw new IllegalStateException(host.name() + " has no such address");
@@ -56,7 +56,7 @@ class LanIT {
     }
 
     private static List<String> kinds(MeshdHost host) {
-        return host.json("sessions").get("sessions").findValuesAsText("kind");
+        return host.json("sessions").get("sessions").findValuesAsString("kind");
     }
 
     @Test

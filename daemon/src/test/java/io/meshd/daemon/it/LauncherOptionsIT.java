@@ -59,7 +59,7 @@ class LauncherOptionsIT {
     /** The launcher tells Java to ignore unknown options, which would hide a misspelt one. */
     @Test
     void javaKnowsEveryOption() throws IOException {
-        String line = Files.readString(Path.of("/proc", alpha.json("status").get("pid").asText(), "cmdline"));
+        String line = Files.readString(Path.of("/proc", alpha.json("status").get("pid").asString(), "cmdline"));
         assertThat(line).doesNotContain("TieredStopAtLevel");
 
         String strict = line.substring(0, line.indexOf("io.meshd.daemon.Main"))

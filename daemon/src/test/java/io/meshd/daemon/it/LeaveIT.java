@@ -3,7 +3,6 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.Schemas;
@@ -14,6 +13,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** Tests {@code leave} on hosts that joined by invitation. */
 @NeedsLab
@@ -98,6 +98,6 @@ class LeaveIT {
         join(beta, delta, "--network", "office");
         JsonNode networks = beta.json("status").get("networks");
         assertThat(networks).hasSize(1);
-        assertThat(networks.get(0).get("network").asText()).isEqualTo("office");
+        assertThat(networks.get(0).get("network").asString()).isEqualTo("office");
     }
 }

@@ -100,7 +100,7 @@ class MeetIT {
         assertThat(line(alpha, "invite.log", "connected ")).isEqualTo("connected to beta");
         assertThat(line(beta, "join.log", "joined ")).contains("alpha has answered");
         assertThat(beta.pings(alpha.overlay(true))).isTrue();
-        assertThat(alpha.json("invite", "list").get("invitations").get(0).get("state").asText()).isEqualTo("used");
+        assertThat(alpha.json("invite", "list").get("invitations").get(0).get("state").asString()).isEqualTo("used");
     }
 
     @Test

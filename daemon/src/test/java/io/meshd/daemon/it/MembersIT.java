@@ -5,10 +5,10 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.meshd.daemon.lab.LabHost;
 import io.meshd.control.Json;
 import io.meshd.control.members.MembersReport;
 import io.meshd.daemon.lab.Lab;
+import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.ReleasedMeshd;
 import io.meshd.daemon.lab.StockWireGuard;
@@ -124,7 +124,7 @@ class MembersIT {
     @Test
     @Order(2)
     void faultsOfFilesAndClocksComeAndGo() {
-        String filler = "/proc/" + nas.json("status").get("pid").asText() + "/root" + state() + "/filler";
+        String filler = "/proc/" + nas.json("status").get("pid").asString() + "/root" + state() + "/filler";
         plant(nas, WarningCode.DISK_FULL, "head -c 30M /dev/zero >" + filler, "rm " + filler);
         plant(pc, WarningCode.CLOCK, "echo +3600 >" + clock, "echo +0 >" + clock);
         configure(box, WarningCode.CONFIG_INVALID, "echo 'not toml' >>meshd.toml", ":");

@@ -106,7 +106,7 @@ class MeshNamesIT {
     }
 
     private void kill9() {
-        run("kill", "-9", alpha.json("status").get("pid").asText()).orThrow();
+        run("kill", "-9", alpha.json("status").get("pid").asString()).orThrow();
         await(EFFECT, () -> assertFails(run("ip", "link", "show", "mesh0")));
     }
 
@@ -120,7 +120,7 @@ class MeshNamesIT {
     }
 
     private String betaAddress() {
-        return alpha.json("peers").get("peers").get(0).get("addresses").get(0).asText();
+        return alpha.json("peers").get("peers").get(0).get("addresses").get(0).asString();
     }
 
     private String dig(String... question) {

@@ -7,7 +7,7 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatObject;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.meshd.control.PeersReport;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
@@ -73,8 +73,9 @@ class MultiHostIT {
         Set<String> routes = new TreeSet<>();
         for (MeshdHost host : network.hosts()) {
             for (JsonNode route : host.json("routes").get("routes")) {
-                routes.add(host.name() + ": " + route.get("prefix").asText() + " " + route.get("peer").asText() + " "
-                        + route.get("installed").asBoolean());
+                routes.add(
+                        host.name() + ": " + route.get("prefix").asString() + " " + route.get("peer").asString() + " "
+                                + route.get("installed").asBoolean());
             }
         }
         return routes;

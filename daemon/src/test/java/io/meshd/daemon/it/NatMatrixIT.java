@@ -3,7 +3,6 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -21,6 +20,7 @@ import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A mesh of hosts behind different kinds of routers. All pairs must reach each other, and directly where it is enough
@@ -131,8 +131,8 @@ class NatMatrixIT {
             List<String> indirect = new ArrayList<>();
             for (MeshdHost from : hosts) {
                 for (JsonNode peer : from.json("peers").get("peers")) {
-                    String name = peer.get("name").asText();
-                    String by = peer.get("path").get("class").asText();
+                    String name = peer.get("name").asString();
+                    String by = peer.get("path").get("class").asString();
                     if (mustBeDirect(from.name(), name) && !DIRECT.contains(by)) {
                         indirect.add(from.name() + " to " + name + ": " + by);
                     }

@@ -5,7 +5,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.Schemas;
@@ -20,6 +19,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** A host in two networks that derive addresses from the same ranges, with one daemon and one port. */
 @NeedsLab
@@ -56,9 +56,9 @@ class NetworksIT {
         JsonNode status = alpha.json("status");
         Schemas.requireValid("status", status.toString());
         JsonNode office = status.get("networks").get(0);
-        assertThat(office.get("network").asText()).isEqualTo("office");
-        assertThat(office.get("interface").asText()).isEqualTo("mesh-office");
-        assertThat(office.get("domain").asText()).isEqualTo("office.mesh");
+        assertThat(office.get("network").asString()).isEqualTo("office");
+        assertThat(office.get("interface").asString()).isEqualTo("mesh-office");
+        assertThat(office.get("domain").asString()).isEqualTo("office.mesh");
         assertThat(office.get("listen_port")).isEqualTo(status.get("listen_port"));
         assertThat(office.get("pid")).isEqualTo(status.get("pid"));
         assertThat(office.get("peer_id")).isNotEqualTo(status.get("peer_id"));
@@ -68,7 +68,7 @@ class NetworksIT {
             assertSucceeds(alpha.ping(inDesk));
         });
         // A host that has just joined accepts nothing until it has the decisions.
-        String inOffice = office.get("addresses").get(0).asText().replaceFirst("/.*", "");
+        String inOffice = office.get("addresses").get(0).asString().replaceFirst("/.*", "");
         await(SOON, () -> log(alpha), () -> assertSucceeds(desk.ping(inOffice)));
         assertThat(nas.pings(inDesk)).as("alpha is no router").isFalse();
 
@@ -87,7 +87,7 @@ class NetworksIT {
         assertThat(alpha.meshd("down", OFFICE).err()).contains("the network office is not running");
         assertThat(alpha.json("status").get("networks")).isEmpty();
         assertThat(alpha.host().run("ip", "link", "show", "mesh-office").status()).isNotZero();
-        assertThat(desk.json("peers").get("peers").get(0).get("state").asText()).isEqualTo("left");
+        assertThat(desk.json("peers").get("peers").get(0).get("state").asString()).isEqualTo("left");
         assertThat(alpha.meshd("up", OFFICE).orThrow().out()).contains("mesh-office");
         await(SOON, () -> log(alpha), () -> assertSucceeds(alpha.ping(inDesk)));
         // Ping's own summary would count the request that is under way at its end as lost.
@@ -142,7 +142,7 @@ class NetworksIT {
         alpha.meshd("up", "--network", "lab").orThrow();
 
         Files.writeString(config, "[tun]\nmtu = 7\n");
-        alpha.host().run("kill", "-HUP", alpha.json("status").get("pid").asText()).orThrow();
+        alpha.host().run("kill", "-HUP", alpha.json("status").get("pid").asString()).orThrow();
 
         await(SOON, () -> assertThat(log(alpha)).contains("lab: not reloaded: "));
     }

@@ -113,7 +113,7 @@ class OfficeIT {
     private Thread scanWhileJoining(String name) {
         typed.type(name, "meshd identity init");
         String newcomer = OverlayAddresses.DEFAULT
-                .v4Of(PublicKey.ofPeerId(host(name).json("identity", "show").get("peer_id").asText())).toString();
+                .v4Of(PublicKey.ofPeerId(host(name).json("identity", "show").get("peer_id").asString())).toString();
         String inviter = host("hq").overlay(false);
         LabHost here = lab.host(name);
         LabHost hq = lab.host("hq");

@@ -4,7 +4,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -19,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Eight hosts behind different routers: each change of the mesh takes one command, and reaches all hosts, also one that
@@ -66,15 +66,15 @@ class OneCommandIT {
     /** The peer_id of a peer; empty if there is no such peer. */
     private static String key(MeshdHost host, String name) {
         for (JsonNode peer : host.json("peers").get("peers")) {
-            if (peer.get("name").asText().equals(name)) {
-                return peer.get("peer_id").asText();
+            if (peer.get("name").asString().equals(name)) {
+                return peer.get("peer_id").asString();
             }
         }
         return "";
     }
 
     private static List<String> peers(MeshdHost host) {
-        return host.json("peers").get("peers").findValuesAsText("name");
+        return host.json("peers").get("peers").findValuesAsString("name");
     }
 
     private void connectPrinter() {
@@ -114,7 +114,7 @@ class OneCommandIT {
         gate.meshd("claim", "0.0.0.0/0").orThrow();
         alpha.meshd("approve", "gate").orThrow();
         shows("offer an exit",
-                () -> assertThat(laptop.json("exit").get("exits").findValuesAsText("name")).contains("gate"));
+                () -> assertThat(laptop.json("exit").get("exits").findValuesAsString("name")).contains("gate"));
         laptop.meshd("exit", "gate").orThrow();
         shows("exit gate", () -> assertWay(laptop, "mesh0"));
         gate.meshd("identity", "renew").orThrow();
@@ -129,7 +129,7 @@ class OneCommandIT {
         shows("rename raspberrypi attic", () -> List.of(alpha, beta, office, gate, laptop, nas)
                 .forEach(host -> assertThat(peers(host)).contains("attic")));
 
-        String key = nas.json("identity", "renew").get("peer_id").asText();
+        String key = nas.json("identity", "renew").get("peer_id").asString();
         shows("identity renew", () -> List.of(alpha, beta, office, gate, raspberry, laptop).forEach(host -> {
             assertThat(key(host, "nas")).isEqualTo(key);
             assertSucceeds(host.ping(ofNas));
@@ -141,7 +141,7 @@ class OneCommandIT {
             assertThat(peers(away)).contains("attic");
             assertSucceeds(away.ping(ofPhone));
             assertSucceeds(away.ping(PRINTER));
-            assertThat(away.json("exit").get("exits").findValuesAsText("name")).contains("gate");
+            assertThat(away.json("exit").get("exits").findValuesAsString("name")).contains("gate");
             assertThat(key(away, "nas")).isEqualTo(key);
             assertSucceeds(away.ping(ofNas));
         });
@@ -163,7 +163,7 @@ class OneCommandIT {
     }
 
     private static List<String> administrators(MeshdHost host) {
-        return host.json("admin", "list").get("administrators").findValuesAsText("name");
+        return host.json("admin", "list").get("administrators").findValuesAsString("name");
     }
 
     /** Asserts that a host reaches the internet through this interface. */

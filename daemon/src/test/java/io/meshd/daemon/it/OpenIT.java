@@ -4,7 +4,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import java.io.IOException;
@@ -16,6 +15,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** Tests {@code up --open}: the node admits everybody who proves a key, under a free name that the newcomer keeps. */
 @NeedsLab
@@ -29,7 +29,7 @@ class OpenIT {
     private final MeshdHost beta = new MeshdHost(lab.host("beta"), "");
 
     private static String peerId(MeshdHost host) {
-        return host.json("identity", "show").get("peer_id").asText();
+        return host.json("identity", "show").get("peer_id").asString();
     }
 
     private static String status(MeshdHost host) {
@@ -64,9 +64,9 @@ class OpenIT {
 
         awaitPings(open, beta);
         JsonNode peer = open.json("peers").get("peers").get(0);
-        assertThat(peer.get("name").asText()).isEqualTo("beta");
-        assertThat(peer.get("source").asText()).isEqualTo("open");
-        assertThat(beta.json("peers").get("peers").get(0).get("name").asText()).isEqualTo("open");
+        assertThat(peer.get("name").asString()).isEqualTo("beta");
+        assertThat(peer.get("source").asString()).isEqualTo("open");
+        assertThat(beta.json("peers").get("peers").get(0).get("name").asString()).isEqualTo("open");
         assertThat(known()).hasContent("beta " + peerId(beta) + "\n");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(known()))).isEqualTo("rw-------");
 

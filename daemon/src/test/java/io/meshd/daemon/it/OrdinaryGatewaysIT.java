@@ -133,7 +133,7 @@ class OrdinaryGatewaysIT extends GatewayLab {
         restartUnder("prlimit --rttime=200000:200000");
 
         assertSucceeds(alpha.host().run("ping", "-q", "-f", "-c", "2000", office.overlay(false)));
-        assertThat(host.run("ps", "-L", "-o", "cls=", "-p", office.json("status").get("pid").asText()).out())
+        assertThat(host.run("ps", "-L", "-o", "cls=", "-p", office.json("status").get("pid").asString()).out())
                 .contains("TS").doesNotContain("RR");
     }
 

@@ -4,7 +4,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -18,6 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** When another VPN connects the same hosts, meshd must use the path outside of it. */
 @NeedsLab
@@ -76,8 +76,8 @@ class OtherTunnelIT {
         await(Duration.ofSeconds(10), () -> assertSucceeds(alpha.ping(beta.overlay(false))));
         for (MeshdHost host : List.of(alpha, beta)) {
             JsonNode session = host.json("sessions").get("sessions").get(0);
-            assertThat(session.get("endpoint").asText()).doesNotStartWith(INSIDE);
-            assertThat(session.get("candidates").findValuesAsText("endpoint")).isNotEmpty()
+            assertThat(session.get("endpoint").asString()).doesNotStartWith(INSIDE);
+            assertThat(session.get("candidates").findValuesAsString("endpoint")).isNotEmpty()
                     .noneMatch(endpoint -> endpoint.startsWith(INSIDE));
             assertThat(host.json("netcheck").get("families").get(0).get("addresses").toString())
                     .contains(host.host().address()).doesNotContain(INSIDE);

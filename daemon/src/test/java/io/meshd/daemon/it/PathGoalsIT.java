@@ -9,7 +9,7 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.meshd.control.PeersReport;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
@@ -352,9 +352,9 @@ class PathGoalsIT {
 
     private long relayCandidates() {
         return alpha.json("sessions").get("sessions").valueStream()
-                .filter(session -> session.get("peer").asText().equals("beta"))
+                .filter(session -> session.get("peer").asString().equals("beta"))
                 .flatMap(session -> session.get("candidates").valueStream())
-                .filter(candidate -> candidate.get("kind").asText().equals("relay")
+                .filter(candidate -> candidate.get("kind").asString().equals("relay")
                         && !candidate.get("rtt_ms").isNull())
                 .count();
     }

@@ -83,7 +83,7 @@ class PolicyIT {
         type(bob, "claim 192.168.70.0/24");
         await(LabOffice.LIMIT, () -> assertThat(type(hq, "status").out()).contains("192.168.70.0/24"));
         type(hq, "approve bob");
-        String leaked = hq.json("invite", "--uses", "5").get("id").asText();
+        String leaked = hq.json("invite", "--uses", "5").get("id").asString();
         LabOffice.awaitSameLog(hq, nas);
         Instant since = LabOffice.theft();
         type(hq, "invite cancel " + leaked);
@@ -98,7 +98,7 @@ class PolicyIT {
         assertThat(type(nas, "trust list --json").out()).doesNotContain("192.168.70.0/24");
         assertThat(scan(bob, nas)).isEmpty();
         assertThat(type(nas, "policy show").out()).doesNotContain("bob", "phone");
-        assertThat(nas.json("invite", "list").findValuesAsText("state")).containsExactly("cancelled");
+        assertThat(nas.json("invite", "list").findValuesAsString("state")).containsExactly("cancelled");
     }
 
     @Test
@@ -170,7 +170,7 @@ class PolicyIT {
         type(nas, "down");
         assertThat(nas.meshd("join", token).err()).contains("kid (", "is not an administrator", "--yes");
         assertThat(type(nas, "up --detach --join " + token).err()).contains("without the invitation", "kid (");
-        assertThat(kid.json("invite", "list").at("/invitations/0/state").asText()).isEqualTo("open");
+        assertThat(kid.json("invite", "list").at("/invitations/0/state").asString()).isEqualTo("open");
         assertThat(type(nas, "status").out()).doesNotContain("admit", "outside the policy");
 
         assertThat(type(nas, "join --yes " + token).err()).contains("can also admit hosts here: kid.");
@@ -183,7 +183,7 @@ class PolicyIT {
         }
         assertThat(nas.meshd("why", "friend", "tcp/22").err()).contains("friend is outside the policy");
 
-        type(nas, nas.json("status").at("/exceptions/other_administrators/0/command").asText().replace("meshd ", ""));
+        type(nas, nas.json("status").at("/exceptions/other_administrators/0/command").asString().replace("meshd ", ""));
         awaitOpen(friend, nas);
         awaitOpen(kid, nas, "tcp/443");
         assertThat(type(nas, "admin list").out()).isEqualTo("administrators: hq\n");
@@ -236,7 +236,7 @@ class PolicyIT {
         office.invite("--name carl");
 
         assertThat(type(hq, "untrust --group contractors --yes").err()).doesNotContain("another administrator");
-        assertThat(hq.json("invite", "list").findValuesAsText("state")).containsExactly("used", "cancelled",
+        assertThat(hq.json("invite", "list").findValuesAsString("state")).containsExactly("used", "cancelled",
                 "cancelled");
     }
 
@@ -258,7 +258,7 @@ class PolicyIT {
         type(hq, "allow carl hq tcp/22");
         MeshdHost carl = office.member("carl", "--for", "7d", "--group", "contractor");
         assertThat(scan(carl, hq)).containsOnly("tcp/22");
-        assertThat(hq.json("invite", "list").findValuesAsText("state")).doesNotContain("open");
+        assertThat(hq.json("invite", "list").findValuesAsString("state")).doesNotContain("open");
 
         type(hq, "trust carl --add --expires 2s");
         awaitOpen(carl, hq);

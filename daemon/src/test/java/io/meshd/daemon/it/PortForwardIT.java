@@ -88,9 +88,9 @@ class PortForwardIT {
         await(SOON, () -> {
             assertSucceeds(beta.ping(gamma.overlay(false)));
             assertThat(beta.meshd("why", "alpha").out()).contains("its router must forward UDP port " + PORT);
-            assertThat(beta.check("seeds").get("result").asText()).isEqualTo("warn");
+            assertThat(beta.check("seeds").get("result").asString()).isEqualTo("warn");
         });
-        assertThat(beta.check("one-sided-trust").get("result").asText()).isEqualTo("pass");
+        assertThat(beta.check("one-sided-trust").get("result").asString()).isEqualTo("pass");
     }
 
     @Test
@@ -101,16 +101,16 @@ class PortForwardIT {
         beta.up();
         on(lab.host("gamma")).meshd("join", LabMesh.invite(beta, "gamma")).orThrow();
         alpha.meshd("join", LabMesh.invite(beta, "alpha")).orThrow();
-        await(SOON, () -> assertThat(alpha.check("nat").path("remedy").asText()).contains(forwardTo(alpha)));
+        await(SOON, () -> assertThat(alpha.check("nat").path("remedy").asString()).contains(forwardTo(alpha)));
         home.forward(PORT, alpha.host(), PORT);
         String file = alpha.json("peer", "add", "phone", "--node-endpoint", home.address() + ":" + PORT).get("config")
-                .asText();
+                .asString();
 
         connect(lab.host("phone"), file, alpha);
 
         await(SOON, () -> assertThat(alpha.meshd("doctor").out()).doesNotContain("forward UDP"));
         assertThat(alpha.meshd("peer", "add", "tablet").orThrow().err()).doesNotContain("forward UDP", "forwards UDP");
-        assertThat(alpha.check("cloned-key").get("result").asText()).isEqualTo("pass");
+        assertThat(alpha.check("cloned-key").get("result").asString()).isEqualTo("pass");
 
         alpha.host().renumber();
         await(SOON, () -> assertThat(alpha.meshd("status").out()).contains("its former address", forwardTo(alpha)));
@@ -123,7 +123,7 @@ class PortForwardIT {
         await(SOON.multipliedBy(2), () -> assertThat(alpha.meshd("status").out())
                 .contains("two devices seem to use the key of phone"));
         assertThat(alpha.meshd("why", "phone").out()).contains("two devices");
-        assertThat(alpha.check("cloned-key").get("result").asText()).isEqualTo("fail");
+        assertThat(alpha.check("cloned-key").get("result").asString()).isEqualTo("fail");
     }
 
     private static void connect(LabHost phone, String configuration, MeshdHost to) {

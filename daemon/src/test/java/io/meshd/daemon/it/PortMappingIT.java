@@ -5,7 +5,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MappingRouter;
@@ -20,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /** Tests port mapping with a router that runs miniupnpd, an independent implementation. */
 @NeedsLab
@@ -97,7 +97,7 @@ class PortMappingIT {
                 () -> assertThat(node.json("status").get("nat").toString()).contains("\"port_mapped\":true"));
         assertThat(texts(node.json("status").get("public_endpoints"))).contains(router.address() + ":" + PORT);
         JsonNode path = peer.json("peers").get("peers").get(0).get("path");
-        assertThat(path.get("endpoint").asText()).isEqualTo(router.address() + ":" + PORT);
+        assertThat(path.get("endpoint").asString()).isEqualTo(router.address() + ":" + PORT);
     }
 
     @Test
@@ -120,7 +120,7 @@ class PortMappingIT {
 
     private static List<String> texts(JsonNode array) {
         List<String> texts = new ArrayList<>();
-        array.forEach(element -> texts.add(element.asText()));
+        array.forEach(element -> texts.add(element.asString()));
         return texts;
     }
 

@@ -6,7 +6,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.demo.SystemCommands;
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import tools.jackson.databind.JsonNode;
 
 /** The local trust decides who owns a prefix, whatever the owner's configuration claims and however it changes. */
 @NeedsLab
@@ -65,7 +65,7 @@ class PrefixIT {
 
     private JsonNode route(String prefix) {
         for (JsonNode route : a.json("routes").get("routes")) {
-            if (route.get("prefix").asText().equals(prefix)) {
+            if (route.get("prefix").asString().equals(prefix)) {
                 return route;
             }
         }
@@ -74,12 +74,12 @@ class PrefixIT {
 
     @Test
     void changedByReloadItIsRoutedOnlyWhenTrustSaysSo() {
-        String peerId = b.json("status").get("peer_id").asText();
+        String peerId = b.json("status").get("peer_id").asString();
         b.configure(TUN);
 
         b.meshd("reload").orThrow();
 
-        assertThat(b.json("status").get("peer_id").asText()).isEqualTo(peerId);
+        assertThat(b.json("status").get("peer_id").asString()).isEqualTo(peerId);
         assertThat(a.pings(ADDRESS)).as("before trust says so").isFalse();
 
         grantPrefix();
@@ -90,13 +90,13 @@ class PrefixIT {
 
     @Test
     void changedByRestartItIsRoutedOnlyWhenTrustSaysSo() {
-        String peerId = b.json("status").get("peer_id").asText();
+        String peerId = b.json("status").get("peer_id").asString();
         b.meshd("down").orThrow();
         b.configure(TUN);
 
         b.up("--seed", a.seed());
 
-        assertThat(b.json("status").get("peer_id").asText()).isEqualTo(peerId);
+        assertThat(b.json("status").get("peer_id").asString()).isEqualTo(peerId);
         await(Duration.ofSeconds(5), () -> assertThat(a.stateOf(b)).isEqualTo("alive"));
         assertThat(a.pings(ADDRESS)).as("before trust says so").isFalse();
 
@@ -122,7 +122,7 @@ class PrefixIT {
         SystemCommands.Result ping = a.host().ping(ADDRESS);
         assertThat(ping.status()).isNotZero();
         assertThat(route(PREFIX).get("installed").asBoolean()).isFalse();
-        assertThat(route(PREFIX).get("reason").asText()).isNotEmpty();
+        assertThat(route(PREFIX).get("reason").asString()).isNotEmpty();
 
         b.up("--seed", a.seed());
 

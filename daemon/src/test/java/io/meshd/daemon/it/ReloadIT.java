@@ -7,8 +7,6 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatObject;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.config.KeySpec;
 import io.meshd.config.KeySpecs;
 import io.meshd.config.files.Home;
@@ -49,6 +47,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * Changes every configuration key of a running daemon. All keys that can change without a restart must take effect, and
@@ -98,7 +98,7 @@ class ReloadIT {
         await(START, () -> assertThat(alpha.look("status", JsonNode.class)).isNotNull());
         beta.startUp("--seed", alpha.seed());
         gamma.up("--seed", alpha.seed());
-        phone.peer(alpha.json("identity", "show").get("wireguard_public_key").asText(), alpha.overlay(false) + "/32",
+        phone.peer(alpha.json("identity", "show").get("wireguard_public_key").asString(), alpha.overlay(false) + "/32",
                 "endpoint", alpha.seed());
         await(START, () -> assertEchoes(beta, gamma));
     }
@@ -146,7 +146,7 @@ class ReloadIT {
 
     private static JsonNode peer(MeshdHost host, String name) throws IOException, ControlException {
         for (JsonNode peer : control(host).report("peers").get("peers")) {
-            if (peer.get("name").asText().equals(name)) {
+            if (peer.get("name").asString().equals(name)) {
                 return peer;
             }
         }
@@ -158,20 +158,20 @@ class ReloadIT {
     }
 
     private Map<String, Change> changes() throws IOException, ControlException {
-        String fingerprint = beta.json("identity", "show").get("fingerprint").asText();
+        String fingerprint = beta.json("identity", "show").get("fingerprint").asString();
         String node = base(beta);
         String stranger = node + "[[allowed_peers]]\npeer_id = \"" + STRANGER + "\"\n";
         String named = stranger + "name = \"delta\"\n";
         Map<String, Change> all = new HashMap<>();
         all.put("node.name", new Change(beta, "[node]\nname = \"bet\"\n",
-                () -> assertThat(status(beta).get("name").asText()).isEqualTo("bet")));
+                () -> assertThat(status(beta).get("name").asString()).isEqualTo("bet")));
         all.put("node.fingerprint", new Change(beta, node + "fingerprint = \"" + fingerprint + "\"\n",
                 () -> assertThat(beta.meshd("config", "show").out()).contains(fingerprint)));
         all.put("node.listen_port", new Change(beta, node + "listen_port = 51899\n",
                 () -> {
                     assertThat(status(beta).get("listen_port").asInt()).isEqualTo(51_899);
                     assertEchoes(beta, alpha);
-                    assertThat(peer(alpha, "beta").get("path").get("endpoint").asText()).endsWith(":51899");
+                    assertThat(peer(alpha, "beta").get("path").get("endpoint").asString()).endsWith(":51899");
                 }));
         all.put("node.prefixes", new Change(beta, node + "prefixes = [\"10.42.5.0/24\"]\n", () -> {
             assertThat(control(alpha).report("routes").toString())
@@ -212,7 +212,7 @@ class ReloadIT {
         all.put("gateway.wg_quick_bypass", new Change(beta, node + "[gateway]\nwg_quick_bypass = false\n",
                 () -> assertThat(log(beta)).contains("gateway.wg_quick_bypass: true -> false")));
         all.put("gateway.exit", new Change(beta,
-                node + "[gateway]\nexit = \"" + gamma.json("identity", "show").get("peer_id").asText() + "\"\n",
+                node + "[gateway]\nexit = \"" + gamma.json("identity", "show").get("peer_id").asString() + "\"\n",
                 () -> assertThat(status(beta).get("overview").get("exit_node").toString()).contains("gamma")));
         all.put("bootstrap_peers.address", new Change(beta,
                 node + "[[bootstrap_peers]]\naddress = \"udp://198.18.0.77:7\"\n",
@@ -247,7 +247,7 @@ class ReloadIT {
         all.put("policy.allow_relay", new Change(beta, node + "[policy]\nallow_relay = false\n",
                 () -> {
                     assertThat(beta.echo(gamma)).as("the round trip time").isNull();
-                    assertThat(peer(beta, "gamma").get("path").get("class").asText()).isEqualTo("none");
+                    assertThat(peer(beta, "gamma").get("path").get("class").asString()).isEqualTo("none");
                 }));
         all.put("policy.allow_signaling_upgrade", new Change(beta, node + "[policy]\nallow_signaling_upgrade = false\n",
                 () -> {
@@ -306,7 +306,7 @@ class ReloadIT {
                     assertThat(log(beta)).doesNotContain("a:secret");
                 }));
         all.put("tunnel.cipher", new Change(beta, node + "[tunnel]\ncipher = \"chacha20\"\n",
-                () -> assertThat(status(beta).get("ciphers").findValuesAsText("name"))
+                () -> assertThat(status(beta).get("ciphers").findValuesAsString("name"))
                         .isEqualTo(List.of("chacha20-poly1305"))));
         all.put("tunnel.repeat", new Change(beta, node + "[tunnel]\nrepeat = false\n",
                 () -> assertThat(log(beta)).contains("tunnel.repeat: true -> false")));
@@ -318,7 +318,7 @@ class ReloadIT {
                     assertThatObject(status(beta).get("domain")).matches(JsonNode::isNull, "null");
                 }));
         all.put("names.domain", new Change(beta, node + "[names]\ndomain = \"Example.Net\"\n",
-                () -> assertThat(status(beta).get("domain").asText()).isEqualTo("example.net")));
+                () -> assertThat(status(beta).get("domain").asString()).isEqualTo("example.net")));
         all.put("names.through_exit", new Change(beta, node + "[names]\nthrough_exit = false\n",
                 () -> assertThat(log(beta)).contains("names.through_exit: true -> false")));
         all.put("log.level", new Change(beta, node + "[log]\nlevel = \"error\"\n",
@@ -350,16 +350,16 @@ class ReloadIT {
     }
 
     private String accepts(String peer) throws IOException, ControlException {
-        return control(beta).report(new ControlRequest.Why(peer)).get("services").get("accept").asText();
+        return control(beta).report(new ControlRequest.Why(peer)).get("services").get("accept").asString();
     }
 
     private String verdict() throws IOException, ControlException {
-        return control(beta).report(new ControlRequest.Why("gamma")).get("verdict").get("text").asText();
+        return control(beta).report(new ControlRequest.Why("gamma")).get("verdict").get("text").asString();
     }
 
     private JsonNode routeOf(String prefix) throws IOException, ControlException {
         for (JsonNode route : control(alpha).report("routes").get("routes")) {
-            if (route.get("prefix").asText().equals(prefix)) {
+            if (route.get("prefix").asString().equals(prefix)) {
                 return route;
             }
         }
@@ -399,7 +399,7 @@ class ReloadIT {
                 assertThat(refused.applied()).as(key).isFalse();
                 assertThat(refused.needsRestart()).containsExactly(key);
                 assertThat(Files.exists(Path.of("/nowhere/identity"))).isFalse();
-                assertThat(status(beta).get("network_id").asText()).isEqualTo("default");
+                assertThat(status(beta).get("network_id").asString()).isEqualTo("default");
                 assertThat(reload(beta, base(beta)).changes()).as("nothing of " + key + " was applied").isEmpty();
             } else {
                 await(EFFECT, "before " + key, () -> assertEchoes(beta, gamma));
@@ -549,7 +549,7 @@ class ReloadIT {
     void signalDoesWhatReloadDoesAndTellsTheLog() throws Exception {
         write(alpha, base(alpha) + "[tun]\nmtu = 1400\n");
 
-        alpha.host().run("kill", "-HUP", alpha.json("status").get("pid").asText()).orThrow();
+        alpha.host().run("kill", "-HUP", alpha.json("status").get("pid").asString()).orThrow();
 
         await(EFFECT, () -> assertThat(log(alpha)).contains("tun.mtu: 1420 -> 1400"));
         await(EFFECT, () -> assertThat(alpha.host().run("ip", "link", "show", "mesh0").out()).contains("mtu 1400"));
@@ -565,7 +565,7 @@ class ReloadIT {
 
         await(START, () -> assertThat(log(other)).contains("SIGHUP is ignored"));
         assertThat(log(alpha)).doesNotContain("SIGHUP is ignored");
-        other.host().run("kill", "-HUP", other.json("status").get("pid").asText()).orThrow();
+        other.host().run("kill", "-HUP", other.json("status").get("pid").asString()).orThrow();
         assertThat(other.meshd("reload").orThrow().out()).isEqualTo("nothing changed\n");
     }
 

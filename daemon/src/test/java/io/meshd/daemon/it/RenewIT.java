@@ -4,8 +4,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import java.time.Duration;
@@ -13,6 +11,8 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /** A host gets a new key by one command, and remains the same host for all others. */
 @NeedsLab
@@ -34,7 +34,7 @@ class RenewIT {
 
     private static JsonNode peer(MeshdHost host, String name) {
         for (JsonNode peer : host.json("peers").get("peers")) {
-            if (peer.get("name").asText().equals(name)) {
+            if (peer.get("name").asString().equals(name)) {
                 return peer;
             }
         }
@@ -43,10 +43,10 @@ class RenewIT {
 
     private static void awaitNewKey(MeshdHost host, String name, String peerId, List<String> addresses) {
         await(LIMIT, () -> host.host().log("state/meshd.log"), () -> {
-            assertThat(peer(host, name).path("peer_id").asText()).isEqualTo(peerId);
+            assertThat(peer(host, name).path("peer_id").asString()).isEqualTo(peerId);
             addresses.forEach(address -> assertSucceeds(host.ping(address)));
         });
-        assertThat(host.json("peers").get("peers").findValuesAsText("name")).doesNotHaveDuplicates()
+        assertThat(host.json("peers").get("peers").findValuesAsString("name")).doesNotHaveDuplicates()
                 .noneMatch(other -> other.startsWith(name + "-"));
     }
 
@@ -79,8 +79,8 @@ class RenewIT {
         JsonNode renewed = beta.json("identity", "renew");
 
         assertThat(renewed.get("told")).hasSize(2);
-        assertThat(renewed.get("away").get(0).asText()).isEqualTo("delta");
-        String peerId = renewed.get("peer_id").asText();
+        assertThat(renewed.get("away").get(0).asString()).isEqualTo("delta");
+        String peerId = renewed.get("peer_id").asString();
         assertThat(addresses(beta)).isEqualTo(addresses);
         awaitNewKey(alpha, "beta", peerId, addresses);
         awaitNewKey(gamma, "beta", peerId, List.of());
@@ -100,7 +100,7 @@ class RenewIT {
         List<String> addresses = addresses(alpha);
         await(LIMIT, () -> assertSucceeds(gamma.ping(addresses(beta).getFirst())));
 
-        String peerId = alpha.json("identity", "renew").get("peer_id").asText();
+        String peerId = alpha.json("identity", "renew").get("peer_id").asString();
 
         awaitNewKey(beta, "alpha", peerId, addresses);
         awaitNewKey(gamma, "alpha", peerId, addresses);
@@ -130,7 +130,7 @@ class RenewIT {
         });
         alpha.kill9();
 
-        String peerId = gamma.json("identity", "renew").get("peer_id").asText();
+        String peerId = gamma.json("identity", "renew").get("peer_id").asString();
 
         awaitNewKey(delta, "gamma", peerId, addresses);
         awaitNewKey(beta, "gamma", peerId, addresses);
@@ -153,16 +153,17 @@ class RenewIT {
         beta.meshd("admin", "remove", "alpha").orThrow();
         await(LIMIT, () -> assertThat(alpha.json("admin", "list").get("proposals")).hasSize(1));
         alpha.meshd("admin", "remove", "alpha").orThrow();
-        await(LIMIT, () -> assertThat(gamma.json("admin", "list").get("administrators").findValuesAsText("name"))
+        await(LIMIT, () -> assertThat(gamma.json("admin", "list").get("administrators").findValuesAsString("name"))
                 .isEqualTo(List.of("beta")));
 
-        String peerId = alpha.json("identity", "renew").get("peer_id").asText();
+        String peerId = alpha.json("identity", "renew").get("peer_id").asString();
 
         awaitNewKey(gamma, "alpha", peerId, addresses);
         MeshdHost delta = joined(beta, "delta");
         await(LIMIT, () -> gamma.host().log("state/meshd.log"),
                 () -> assertSucceeds(gamma.ping(addresses(delta).getFirst())));
-        assertThat(gamma.json("admin", "list").get("administrators").findValuesAsText("name")).containsExactly("beta");
+        assertThat(gamma.json("admin", "list").get("administrators").findValuesAsString("name"))
+                .containsExactly("beta");
     }
 
     /** The host that gets a new key has no configuration file. */
@@ -183,7 +184,7 @@ class RenewIT {
         });
         all.get(2).meshd("down").orThrow();
 
-        String peerId = all.get(1).json("identity", "renew").get("peer_id").asText();
+        String peerId = all.get(1).json("identity", "renew").get("peer_id").asString();
 
         awaitNewKey(all.get(0), "beta", peerId, addresses);
         all.get(2).up();
@@ -202,7 +203,7 @@ class RenewIT {
 
         JsonNode report = beta.json("identity", "renew");
 
-        assertThat(report.get("told")).map(JsonNode::asText).containsExactly("guest");
-        assertThat(report.get("away")).map(JsonNode::asText).containsExactly("alpha");
+        assertThat(report.get("told")).map(JsonNode::asString).containsExactly("guest");
+        assertThat(report.get("away")).map(JsonNode::asString).containsExactly("alpha");
     }
 }

@@ -110,7 +110,8 @@ class ReportSchemaIT {
         lines.put("peer config", "peer config phone");
         lines.put("plan", "plan");
         lines.put("untrust", "untrust phone");
-        lines.put("trust", "trust " + relay.json("identity", "show").get("peer_id").asText() + " --name relay --relay");
+        lines.put("trust",
+                "trust " + relay.json("identity", "show").get("peer_id").asString() + " --name relay --relay");
         lines.put("identity init", "identity init --force");
         return lines;
     }

@@ -5,7 +5,6 @@ import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatObject;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -23,6 +22,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The host's routes must match the mesh: when owners, trust or the host's network change, and after crashes. Each test
@@ -88,7 +88,7 @@ class RoutesIT {
 
     private JsonNode route(String prefix) {
         for (JsonNode route : a.json("routes").get("routes")) {
-            if (route.get("prefix").asText().equals(prefix)) {
+            if (route.get("prefix").asString().equals(prefix)) {
                 return route;
             }
         }
@@ -199,7 +199,7 @@ class RoutesIT {
 
         await(SOON, () -> assertThatObject(route(PREFIX)).matches(json -> !json.get("installed").asBoolean(),
                 "not installed"));
-        assertThat(route(PREFIX).get("reason").asText()).contains(PREFIX);
+        assertThat(route(PREFIX).get("reason").asString()).contains(PREFIX);
         assertThat(warnings()).contains(PREFIX);
 
         a.host().run("ip", "route", "del", PREFIX, "dev", "eth0").orThrow();
@@ -320,7 +320,7 @@ class RoutesIT {
         a.up();
         meet();
 
-        await(SOON, () -> assertThat(route(network).get("reason").asText()).contains("eth0"));
+        await(SOON, () -> assertThat(route(network).get("reason").asString()).contains("eth0"));
         assertThat(way(gateway)).contains("eth0");
         assertThat(route(network).get("installed").asBoolean()).isFalse();
         await(SOON, "the peer is in that network too", () -> assertThat(warnings()).doesNotContain(network));
@@ -380,7 +380,7 @@ class RoutesIT {
         awaitWay(ADDRESS, "mesh0");
         assertThat(warnings()).contains("no IPv6 address in the mesh").doesNotContain("is not installed");
         assertThat(a.meshd("doctor").out()).doesNotContain("is not installed");
-        String missing = b.json("routes").get("routes").findValuesAsText("prefix").stream()
+        String missing = b.json("routes").get("routes").findValuesAsString("prefix").stream()
                 .filter(one -> one.contains(":"))
                 .findFirst().orElseThrow().replace("/128", "");
         await(SOON, () -> assertThat(b.host().run("timeout", "2", "bash", "-c", "</dev/tcp/" + missing + "/80").err())

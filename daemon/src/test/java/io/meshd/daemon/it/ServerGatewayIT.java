@@ -9,7 +9,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.DebianServer;
 import io.meshd.testing.Needs;
 import java.util.List;
@@ -22,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A gateway and exit node beside the real Docker, Podman, ufw and firewalld of Debian 13. The tests connect by TCP, because
@@ -217,7 +217,7 @@ class ServerGatewayIT extends GatewayLab {
             assertFails(call(alpha.host(), PRINTER));
             assertThat(warnings()).contains(LAN, ADVICE);
         });
-        office.json("status").get("warnings").valueStream().map(JsonNode::asText)
+        office.json("status").get("warnings").valueStream().map(JsonNode::asString)
                 .filter(warning -> warning.contains(ADVICE))
                 .map(GatewayLab::command)
                 .distinct().forEach(advice -> shell(advice).orThrow());

@@ -121,7 +121,7 @@ class ServiceOwnersIT {
         type(alpha, "mkdir -p " + flatpak + "; certutil -N --empty-password -d " + flatpak);
         type(alpha, "meshd cert --root | certutil -A -a -n 'by hand' -t ,, -d " + flatpak);
         assertThat(type(alpha, "meshd cert --trust; test ! -e .pki")).contains(flatpak);
-        String recovery = alpha.json("admin", "add", "lost").path("recovery").asText();
+        String recovery = alpha.json("admin", "add", "lost").path("recovery").asString();
         assertThat(LabMesh.warnings(alpha, "new-root")).isEmpty();
 
         assertThat(LabMesh.type(alpha, recovery, "admin", "remove", "lost", "--recovery").orThrow().err())

@@ -125,7 +125,7 @@ class ServicesIT {
                 .isEqualTo("hello laptop [staff] " + laptop.overlay(false)));
         await(SOON, () -> assertThat(LabMesh.warnings(nas, "wiki gets no certificate")).hasSize(1));
 
-        String recovery = alpha.json("admin", "add", "nas").path("recovery").asText();
+        String recovery = alpha.json("admin", "add", "nas").path("recovery").asString();
         await(SOON, () -> assertThat(nas.json("admin", "list").get("administrators")).hasSize(2));
         assertThat(LabMesh.type(nas, recovery, "untrust", "alpha", "--since", "now", "--recovery").orThrow().err())
                 .contains("replaces the root");

@@ -41,10 +41,10 @@ class StartFailuresIT {
     @Test
     void secondDaemonSaysWhichProcessRuns() {
         node.up();
-        String pid = node.json("status").get("pid").asText();
+        String pid = node.json("status").get("pid").asString();
 
         refuses(node.meshd("up", "--detach"), 1, "already running", pid);
-        assertThat(node.json("status").get("phase").asText()).isEqualTo("running");
+        assertThat(node.json("status").get("phase").asString()).isEqualTo("running");
     }
 
     /** As after {@code docker compose up -d}, which returns before the daemon answers. */
@@ -119,7 +119,7 @@ class StartFailuresIT {
 
         node.up();
 
-        assertThat(node.json("status").get("phase").asText()).isEqualTo("running");
+        assertThat(node.json("status").get("phase").asString()).isEqualTo("running");
         node.meshd("down").orThrow();
         assertThat(node.meshd("status").status()).isEqualTo(1);
     }
@@ -131,7 +131,7 @@ class StartFailuresIT {
             await(Duration.ofSeconds(20), () -> assertRunning(node));
             assertThat(node.meshd("daemon", "status").status()).isZero();
 
-            node.host().run("kill", "-" + signal, node.json("status").get("pid").asText()).orThrow();
+            node.host().run("kill", "-" + signal, node.json("status").get("pid").asString()).orThrow();
 
             assertThat(daemon.waitFor(10, TimeUnit.SECONDS)).as(signal).isTrue();
             assertThat(daemon.exitValue()).as(signal).isZero();
@@ -177,6 +177,6 @@ class StartFailuresIT {
 
         node.host().run(words.toArray(String[]::new)).orThrow();
 
-        assertThat(node.json("status").get("phase").asText()).isEqualTo("running");
+        assertThat(node.json("status").get("phase").asString()).isEqualTo("running");
     }
 }

@@ -5,7 +5,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Attack;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
@@ -26,6 +25,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import tools.jackson.databind.JsonNode;
 
 /** A stock WireGuard device is a full peer. It is configured only with the key that {@code identity show} prints. */
 @NeedsLab
@@ -57,9 +57,9 @@ class StockWireGuardIT {
         device = new StockWireGuard(lab.host("device"), List.of(DEVICE_V4 + "/24", DEVICE_V6 + "/64"),
                 DEVICE_PORT);
         JsonNode identity = node.json("identity", "show");
-        nodeKey = identity.get("wireguard_public_key").asText();
-        nodeV4 = identity.get("addresses").get(0).asText();
-        nodeV6 = identity.get("addresses").get(1).asText();
+        nodeKey = identity.get("wireguard_public_key").asString();
+        nodeV4 = identity.get("addresses").get(0).asString();
+        nodeV6 = identity.get("addresses").get(1).asString();
         node.up();
     }
 
@@ -279,9 +279,9 @@ class StockWireGuardIT {
 
     private String endpointOfDevice() {
         for (JsonNode peer : node.json("peers").get("peers")) {
-            if (peer.get("name").asText().equals("device")) {
+            if (peer.get("name").asString().equals("device")) {
                 assertThat(peer.get("peer_id").isNull()).isTrue();
-                return peer.get("path").get("endpoint").asText();
+                return peer.get("path").get("endpoint").asString();
             }
         }
         return "";

@@ -3,7 +3,6 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Coturn;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** A node asks coturn for its external address, through the kernel's NAT, and reports the result correctly. */
 @NeedsLab
@@ -60,13 +60,13 @@ class StunIT {
     }
 
     private static String mapping(MeshdHost node) {
-        return node.json("status").get("nat").get("mapping").asText();
+        return node.json("status").get("nat").get("mapping").asString();
     }
 
     private static List<String> publicEndpoints(MeshdHost node) {
         List<String> endpoints = new ArrayList<>();
         for (JsonNode endpoint : node.json("status").get("public_endpoints")) {
-            endpoints.add(endpoint.asText());
+            endpoints.add(endpoint.asString());
         }
         return endpoints;
     }

@@ -6,7 +6,6 @@ import static io.meshd.daemon.it.LabOffice.type;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.LabAssertions;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.PortScan;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** The only administrator loses its files, and nobody has a backup. */
 @NeedsLab
@@ -69,7 +69,7 @@ class TakeoverIT {
         assertThat(refusal(nas, "admin takeover")).contains("hq, phone", "--yes");
         JsonNode takeover = nas.json("admin", "takeover", "--yes");
         Schemas.requireValid("admin takeover", takeover.toString());
-        String join = "join " + takeover.get("token").asText();
+        String join = "join " + takeover.get("token").asString();
 
         sold.up();
         anna.up();

@@ -68,7 +68,7 @@ class TakeoverUpgradeIT {
         awaitPhoneReaches(nas, configuration);
         ReleasedHome.requireAllOf(decisions, nas.json("decisions").toString());
         String warnings = String.join("\n", nas.json("status").get("warnings").valueStream()
-                .map(warning -> warning.asText()).toList());
+                .map(warning -> warning.asString()).toList());
         assertThat(warnings).doesNotContain("router reaches nothing").containsPattern(ADVICE);
         hq.meshd(ADVICE.matcher(warnings).results().findFirst().orElseThrow().group(1).split(" ", -1));
         hq.meshd("allow", "phone", "nas", "tcp/631", "--yes");

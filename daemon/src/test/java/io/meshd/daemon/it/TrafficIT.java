@@ -51,7 +51,7 @@ class TrafficIT {
     }
 
     private Instant established() {
-        return Instant.parse(alpha.json("sessions").get("sessions").get(0).get("established_at").asText());
+        return Instant.parse(alpha.json("sessions").get("sessions").get(0).get("established_at").asString());
     }
 
     @Test

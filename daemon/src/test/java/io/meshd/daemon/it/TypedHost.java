@@ -1,6 +1,5 @@
 package io.meshd.daemon.it;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.control.StatusReport;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -21,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** One machine of {@link TypedHosts}: its files, its clock and its daemon. */
 final class TypedHost {
@@ -135,7 +135,7 @@ final class TypedHost {
         daemon = null;
         if (meshd.look("status", StatusReport.class) != null) {
             JsonNode status = meshd.json("status");
-            key = status.get("peer_id").asText();
+            key = status.get("peer_id").asString();
             if (!keys.contains(key)) {
                 keys.add(key);
             }

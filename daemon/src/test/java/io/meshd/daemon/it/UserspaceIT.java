@@ -121,7 +121,7 @@ class UserspaceIT {
     }
 
     private SystemCommands.Result fetchOnDb(int port) {
-        String address = db.json("peers").at("/peers/0/addresses/0").asText();
+        String address = db.json("peers").at("/peers/0/addresses/0").asString();
         return db.host().run("sh", "-c",
                 "curl -fsS -m 60 --noproxy '*' http://" + address + ":" + port + "/file | sha256sum");
     }

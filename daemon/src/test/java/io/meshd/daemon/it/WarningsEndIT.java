@@ -3,7 +3,6 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
@@ -17,6 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /** Each fault of the laboratory ends, and with it all that {@code status} and {@code doctor} say about it. */
 @NeedsLab
@@ -70,7 +70,7 @@ class WarningsEndIT {
     }
 
     private static List<String> complaints(MeshdHost host) {
-        return Stream.concat(host.json("status").get("warnings").valueStream().map(JsonNode::asText),
+        return Stream.concat(host.json("status").get("warnings").valueStream().map(JsonNode::asString),
                 host.meshd("doctor").out().lines().filter(line -> line.matches(".* (WARN|FAIL) .*"))).toList();
     }
 }

@@ -6,7 +6,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.google.zxing.BinaryBitmap;
 import com.google.zxing.DecodeHintType;
 import com.google.zxing.RGBLuminanceSource;
@@ -43,6 +42,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Uses the page of {@code meshd web} in Chromium, on a host with peers of each kind. Leaves pictures of it in
@@ -161,8 +161,8 @@ class WebIT {
         page.press("Enter").awaitText("#details h2:focus", "nas").awaitText(".verdict", "vps");
 
         assertThat(page.send("Accessibility.getFullAXTree", Map.of()).get("nodes")).filteredOn(
-                node -> List.of("link", "button", "searchbox").contains(node.at("/role/value").asText()))
-                .extracting(node -> node.at("/name/value").asText()).doesNotContain("")
+                node -> List.of("link", "button", "searchbox").contains(node.at("/role/value").asString()))
+                .extracting(node -> node.at("/name/value").asString()).doesNotContain("")
                 .anyMatch(name -> name.startsWith("nas, relay vps"));
         page.press("Escape").awaitText(".node:focus", "nas");
         page.evaluate("document.querySelector('.node.self').focus()");
@@ -266,7 +266,7 @@ class WebIT {
         assertThat(page.evaluate("document.querySelectorAll('img, #checks b, #notices b').length").asInt(-1)).isZero();
         page.send("Browser.grantPermissions", Map.of("permissions", List.of("clipboardReadWrite")));
         page.click(".findings .copyable button", "Copy").awaitText(".findings button", "Copied");
-        assertThat(page.evaluate("navigator.clipboard.readText()").asText())
+        assertThat(page.evaluate("navigator.clipboard.readText()").asString())
                 .isEqualTo(page.text(".findings .copyable code").lines().findFirst().orElseThrow())
                 .doesNotContain(", ");
         Files.delete(file);
@@ -281,7 +281,7 @@ class WebIT {
                 while (my $c = $s->accept) { next if fork; while (<$c>) { last if /^\\r$/ }
                   print $c "HTTP/1.0 200 OK\\r\\nContent-Type: text/html\\r\\n\\r\\n<p>site</p>"; exit }""");
         await(SOON, () -> assertSucceeds(laptop.host().run("curl", "-s", "http://127.0.0.1:8899/")));
-        String secret = page.evaluate("sessionStorage.getItem('meshd-session')").asText();
+        String secret = page.evaluate("sessionStorage.getItem('meshd-session')").asString();
         for (String origin : List.of("http://evil.example:8899/", "http://127.0.0.1:8899/")) {
             try (Chromium.Tab site = browser.open(origin).awaitText("p", "site")) {
                 assertThat(site.evaluate(
@@ -291,12 +291,12 @@ class WebIT {
                                   fetch(%s, { method: 'POST', credentials: 'include', ...options,
                                     body: '{"action":"untrust","name":"nas"}' }).then(() => 'read', () => 'refused')))""",
                         secret,
-                        PAGE + "/api/action")).extracting(JsonNode::asText)
+                        PAGE + "/api/action")).extracting(JsonNode::asString)
                         .containsExactly("refused", "refused", "refused");
                 site.evaluate("document.body.append(Object.assign(document.createElement('iframe'), { src: %s }))",
                         PAGE);
                 await(SOON, () -> assertThat(site.errors().toString()).contains("frame-ancestors"));
-                assertThat(site.evaluate("document.cookie + sessionStorage.length + localStorage.length").asText())
+                assertThat(site.evaluate("document.cookie + sessionStorage.length + localStorage.length").asString())
                         .isEqualTo("00");
             }
         }

@@ -45,7 +45,7 @@ class WebOfficeIT {
     @BeforeAll
     void start() throws IOException {
         hq.up();
-        anna.meshd("join", hq.json("invite", "--name", "anna", "--for", "30d").get("token").asText()).orThrow();
+        anna.meshd("join", hq.json("invite", "--name", "anna", "--for", "30d").get("token").asString()).orThrow();
         browser = new Chromium(hq.host(), lab.folder());
         page = open(hq, Map.of("SSH_CONNECTION", anna.overlay(false) + " 50000 " + hq.overlay(false) + " 22"));
     }
@@ -244,7 +244,7 @@ class WebOfficeIT {
         page.awaitText("#exceptions", "trust anna --add --no-introducer").awaitText("#exceptions", "untrust friend")
                 .look("exceptions");
         assertThat(page.evaluate("""
-                import('./api.js').then(api => new Promise(api.watch)).then(JSON.stringify)""").asText())
+                import('./api.js').then(api => new Promise(api.watch)).then(JSON.stringify)""").asString())
                 .as("the report that peers get too").doesNotContain("outside_policy");
 
         hq.meshd("trust", "anna", "--add", "--no-introducer").orThrow();
@@ -268,7 +268,7 @@ class WebOfficeIT {
         page.awaitText(row + "th", "device").awaitText(row + ".chip", "staff").awaitText(row + ".expiry", ":")
                 .look("members");
         assertThat(page.evaluate("""
-                import('./api.js').then(api => new Promise(api.watch)).then(JSON.stringify)""").asText())
+                import('./api.js').then(api => new Promise(api.watch)).then(JSON.stringify)""").asString())
                 .as("the report that peers get too").contains("phone").doesNotContain("staff");
         page.click("#hosts a", "phone").awaitText("#details", "History").look("member").press("Escape");
         hq.meshd("peer", "add", "phone", "--expires", "2s").orThrow();

@@ -5,7 +5,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.LabHost;
 import io.meshd.daemon.lab.MeshdHost;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** A host sends all its packets to another VPN's server by wg-quick. The manual's and the doctor's advice must work. */
 @NeedsLab
@@ -106,13 +106,14 @@ class WgQuickIT {
     /** Returns the lines that the remedy has for wg-quick's configuration. */
     private String cure(String id, String message) throws IOException {
         JsonNode check = a.check(id);
-        assertThat(check.get("message").asText()).contains(message);
+        assertThat(check.get("message").asString()).contains(message);
         try (OwnEtc _ = new OwnEtc(a.host())) {
-            shell(a.host(), check.get("remedy").asText().split(", ", 2)[0]);
+            shell(a.host(), check.get("remedy").asString().split(", ", 2)[0]);
         }
         awaitMesh();
-        assertThat(a.check(id).get("result").asText()).isEqualTo("pass");
-        return Stream.of(check.get("remedy").asText().split("`")).filter(part -> part.matches("(PostUp|PreDown) = .*"))
+        assertThat(a.check(id).get("result").asString()).isEqualTo("pass");
+        return Stream.of(check.get("remedy").asString().split("`"))
+                .filter(part -> part.matches("(PostUp|PreDown) = .*"))
                 .collect(Collectors.joining("\n"));
     }
 
@@ -207,12 +208,12 @@ class WgQuickIT {
         shell(a.host(), strict);
         startVpn("");
         awaitMesh();
-        assertThat(a.check("reverse-path").get("result").asText()).isEqualTo("pass");
+        assertThat(a.check("reverse-path").get("result").asString()).isEqualTo("pass");
 
         String hooks = cure("default-route", "has taken the default route");
         stopVpn();
         startVpn(hooks);
-        assertThat(a.check("default-route").get("result").asText()).isEqualTo("pass");
+        assertThat(a.check("default-route").get("result").asString()).isEqualTo("pass");
 
         shell(a.host(), strict);
         assertFails(a.ping(gate.overlay(false)));

@@ -4,7 +4,6 @@ import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.lab.Lab;
 import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.daemon.lab.NatKind;
@@ -17,6 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import tools.jackson.databind.JsonNode;
 
 /** Hosts behind real routers report why they reach each other as they do, and what would change it. */
 @NeedsLab
@@ -61,7 +61,7 @@ class WhyIT {
     }
 
     private static String cause(MeshdHost host, String peer) {
-        return host.json("why", peer).get("verdict").get("cause").asText();
+        return host.json("why", peer).get("verdict").get("cause").asString();
     }
 
     /** Sends packets until {@code why} reports this cause. */
@@ -80,18 +80,18 @@ class WhyIT {
         awaitCause(alpha, beta, overlay, "hard_nats");
 
         JsonNode why = alpha.json("why", "beta");
-        assertThat(why.get("class").asText()).isEqualTo("relay");
-        assertThat(why.get("relay").asText()).startsWith("relay");
+        assertThat(why.get("class").asString()).isEqualTo("relay");
+        assertThat(why.get("relay").asString()).startsWith("relay");
         assertThat(why.get("nat").toString()).isEqualTo("{\"here\":\"address_and_port_dependent\","
                 + "\"there\":\"address_and_port_dependent\"}");
-        assertThat(why.get("verdict").get("remedy").asText()).contains("on one of the routers");
-        assertThat(why.get("candidates").findValuesAsText("kind")).contains("relay", "reflexive");
+        assertThat(why.get("verdict").get("remedy").asString()).contains("on one of the routers");
+        assertThat(why.get("candidates").findValuesAsString("kind")).contains("relay", "reflexive");
         // Either host may be the first to ask.
-        assertThat(why.get("decisions").findValuesAsText("reason")).contains("a relay is ready")
+        assertThat(why.get("decisions").findValuesAsString("reason")).contains("a relay is ready")
                 .containsAnyOf("asked for hole punching", "the peer asks for hole punching");
         assertThat(alpha.meshd("why", "beta").orThrow().out()).contains("beta is reached by the relay",
                 "Both NATs use another port for each destination", "for hole punching");
-        assertThat(alpha.json("why", why.get("peer_id").asText().substring(0, 8)).get("peer").asText())
+        assertThat(alpha.json("why", why.get("peer_id").asString().substring(0, 8)).get("peer").asString())
                 .isEqualTo("beta");
         assertThat(alpha.json("peers").toString()).contains("\"why\":\"Both NATs");
         assertThat(alpha.meshd("doctor").out()).contains("beta is reached only by the relay relay");
@@ -120,14 +120,14 @@ class WhyIT {
         awaitCause(alpha, zeta, overlay, "untrusted_there");
 
         JsonNode verdict = alpha.json("why", "zeta").get("verdict");
-        assertThat(verdict.get("text").asText()).startsWith("zeta is not reached now.");
-        assertThat(verdict.get("remedy").asText()).contains(" run there: meshd trust ").endsWith(" --name alpha");
+        assertThat(verdict.get("text").asString()).startsWith("zeta is not reached now.");
+        assertThat(verdict.get("remedy").asString()).contains(" run there: meshd trust ").endsWith(" --name alpha");
     }
 
     @Test
     void netcheckTellsOfTheNatWithoutAnyStunServer() {
         await(FORMATION,
-                () -> assertThat(alpha.json("netcheck").get("families").get(0).get("nat").get("mapping").asText())
+                () -> assertThat(alpha.json("netcheck").get("families").get(0).get("nat").get("mapping").asString())
                         .isEqualTo("address_and_port_dependent"));
 
         JsonNode look = alpha.json("netcheck");
@@ -136,16 +136,16 @@ class WhyIT {
         assertThat(v4.get("usable").asBoolean()).isTrue();
         assertThat(v4.get("addresses").toString()).isEqualTo("[\"" + alpha.host().address() + "\"]");
         assertThat(v4.get("default_route").asBoolean()).isTrue();
-        assertThat(v4.get("router").asText()).startsWith("192.168.");
-        assertThat(v4.get("source").asText()).isEqualTo(alpha.host().address());
-        assertThat(v4.get("nat").get("meaning").asText()).contains("uses another port for each destination");
+        assertThat(v4.get("router").asString()).startsWith("192.168.");
+        assertThat(v4.get("source").asString()).isEqualTo(alpha.host().address());
+        assertThat(v4.get("nat").get("meaning").asString()).contains("uses another port for each destination");
         assertThat(look.get("families").get(1).get("usable").asBoolean()).isFalse();
-        assertThat(look.get("public_endpoints").findValuesAsText("name")).contains("relay1", "relay2");
+        assertThat(look.get("public_endpoints").findValuesAsString("name")).contains("relay1", "relay2");
         look.get("public_endpoints").forEach(
                 endpoint -> assertThat(endpoint.get("age_seconds").asInt()).isLessThanOrEqualTo(5));
-        assertThat(look.get("relays").findValuesAsText("usable")).containsOnly("true");
-        assertThat(look.get("paths").findValuesAsText("peer")).contains("relay1", "relay2");
-        assertThat(look.get("port_mapping").get("attempts").findValuesAsText("protocol")).contains("pcp", "upnp-igd");
+        assertThat(look.get("relays").findValuesAsString("usable")).containsOnly("true");
+        assertThat(look.get("paths").findValuesAsString("peer")).contains("relay1", "relay2");
+        assertThat(look.get("port_mapping").get("attempts").findValuesAsString("protocol")).contains("pcp", "upnp-igd");
         assertThat(alpha.meshd("netcheck").orThrow().out()).contains("IPv4  usable, default route via 192.168.",
                 "by relay1", "none configured: peers tell where they see this host");
     }
@@ -156,8 +156,8 @@ class WhyIT {
 
         JsonNode why = alpha.json("why", "relay1");
 
-        assertThat(why.get("verdict").get("cause").asText()).isEqualTo("direct");
-        assertThat(why.get("verdict").get("text").asText())
+        assertThat(why.get("verdict").get("cause").asString()).isEqualTo("direct");
+        assertThat(why.get("verdict").get("text").asString())
                 .startsWith("relay1 is reached directly at " + relays.getFirst().seed());
         assertThat(why.get("verdict").get("remedy").isNull()).isTrue();
     }

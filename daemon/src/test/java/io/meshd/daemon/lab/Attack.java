@@ -52,7 +52,7 @@ public final class Attack {
 
     /** The command line of an attack on another address of the node. */
     public static String[] command(MeshdHost target, String address, String kind, int count) {
-        String key = target.json("identity", "show").get("wireguard_public_key").asText();
+        String key = target.json("identity", "show").get("wireguard_public_key").asString();
         return new String[]{Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp",
                 System.getProperty("java.class.path"), "-XX:+UseSerialGC", "-Xmx64m", Attack.class.getName(),
                 address, "51821", key, Integer.toString(count), kind};

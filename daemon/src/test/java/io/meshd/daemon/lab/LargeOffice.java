@@ -2,7 +2,6 @@ package io.meshd.daemon.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.control.Overview;
 import io.meshd.control.StatusReport;
 import io.meshd.operator.demo.NamespaceCall;
@@ -28,6 +27,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 
 /** An {@link OfficePlan} with real daemons. The relay founds the mesh, and so is a second administrator. */
 public final class LargeOffice implements MeasuredOffice, AutoCloseable {
@@ -103,8 +103,8 @@ public final class LargeOffice implements MeasuredOffice, AutoCloseable {
         JsonNode list = hosts.getFirst().json("members");
         Duration took = since(begun);
         return new Attempt(took, list.get("members").valueStream()
-                .filter(one -> !Set.of("ok", "earlier_version").contains(one.at("/health/answer").asText()))
-                .map(one -> one.get("name").asText() + ": " + one.get("health")).collect(Collectors.joining(", ")));
+                .filter(one -> !Set.of("ok", "earlier_version").contains(one.at("/health/answer").asString()))
+                .map(one -> one.get("name").asString() + ": " + one.get("health")).collect(Collectors.joining(", ")));
     }
 
     private Stream<MeshdHost> all() {

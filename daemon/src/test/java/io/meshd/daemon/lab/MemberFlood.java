@@ -100,7 +100,7 @@ public final class MemberFlood extends TunnelOutbox {
                 "--enable-native-access=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow", MemberFlood.class.getName(),
                 member.host().home().resolve("identity").toString(), target.host().address(),
-                target.json("identity", "show").get("peer_id").asText(), Integer.toString(datagramsPerSecond),
+                target.json("identity", "show").get("peer_id").asString(), Integer.toString(datagramsPerSecond),
                 Integer.toString(requestsInEach)};
     }
 

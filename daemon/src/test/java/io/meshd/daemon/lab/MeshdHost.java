@@ -2,9 +2,6 @@ package io.meshd.daemon.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.ShellText;
@@ -29,6 +26,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** A host that runs meshd. Tests and the demo control it only through the command line, as an operator would. */
 public final class MeshdHost {
@@ -139,7 +139,7 @@ public final class MeshdHost {
         SystemCommands.Result result = meshd(withFormat.toArray(String[]::new)).orThrow();
         try {
             return JSON.readTree(result.out());
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             throw new IllegalStateException("no JSON: " + result, e);
         }
     }
@@ -147,7 +147,7 @@ public final class MeshdHost {
     /** Returns the first finding of {@code doctor} with this id. */
     public JsonNode check(String id) throws IOException {
         return JSON.readTree(meshd("doctor", "--json").out()).get("checks").valueStream()
-                .filter(check -> check.get("id").asText().equals(id)).findFirst().orElseThrow();
+                .filter(check -> check.get("id").asString().equals(id)).findFirst().orElseThrow();
     }
 
     /** Returns the public key as the line that other hosts trust. */
@@ -181,7 +181,7 @@ public final class MeshdHost {
     /** Ends the trust in all peers that a running daemon knows, and waits until it has followed. */
     public void untrustAll() {
         for (JsonNode peer : json("peers").get("peers")) {
-            meshd("untrust", peer.get("name").asText()).orThrow();
+            meshd("untrust", peer.get("name").asString()).orThrow();
         }
         Waits.await(Duration.ofSeconds(5), () -> assertThat(json("peers").get("peers")).isEmpty());
     }
@@ -239,7 +239,7 @@ public final class MeshdHost {
 
     /** Kills the daemon with SIGKILL, as the OOM killer does. */
     public void kill9() {
-        String pid = json("status").get("pid").asText();
+        String pid = json("status").get("pid").asString();
         host.run("kill", "-9", pid).orThrow();
         Waits.await(Duration.ofSeconds(5), () -> assertThat(pid).matches(this::hasEnded, "has ended"));
     }
@@ -267,7 +267,7 @@ public final class MeshdHost {
      */
     public String overlay(boolean v6) {
         for (JsonNode address : json("status").get("addresses")) {
-            String text = address.asText();
+            String text = address.asString();
             if (text.contains(":") == v6) {
                 return text.substring(0, text.indexOf('/'));
             }
@@ -315,8 +315,8 @@ public final class MeshdHost {
     /** The state of a peer according to {@code meshd peers}, in lower case. */
     public String stateOf(MeshdHost peer) {
         for (JsonNode entry : json("peers").get("peers")) {
-            if (entry.get("name").asText().equals(peer.name())) {
-                return entry.get("state").asText().toLowerCase(Locale.ROOT);
+            if (entry.get("name").asString().equals(peer.name())) {
+                return entry.get("state").asString().toLowerCase(Locale.ROOT);
             }
         }
         return "absent";

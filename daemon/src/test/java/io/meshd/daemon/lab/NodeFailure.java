@@ -33,7 +33,7 @@ public final class NodeFailure {
             out.putNextEntry(new JarEntry(file));
             in.transferTo(out);
         }
-        VirtualMachine daemon = VirtualMachine.attach(host.json("status").get("pid").asText());
+        VirtualMachine daemon = VirtualMachine.attach(host.json("status").get("pid").asString());
         try {
             daemon.loadAgent(jar.toString());
         } finally {

@@ -2,8 +2,6 @@ package io.meshd.daemon.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.config.Config;
 import io.meshd.control.LogLine;
 import io.meshd.control.LogRequest;
@@ -23,6 +21,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 @Isolated("sets up the log of the process")
 final class LoggingTest {
@@ -78,8 +78,8 @@ final class LoggingTest {
         JsonNode line = new ObjectMapper().readTree(lines().getFirst());
         assertThat(line.properties().stream().map(Map.Entry::getKey)).containsExactly("time", "level", "component",
                 "message", "peer", "state", "port");
-        assertThat(line.path("level").textValue()).isEqualTo("warn");
-        assertThat(line.path("message").textValue()).isEqualTo("beta is dead");
+        assertThat(line.path("level").stringValue()).isEqualTo("warn");
+        assertThat(line.path("message").stringValue()).isEqualTo("beta is dead");
         assertThat(line.path("port").intValue()).isEqualTo(51821);
     }
 

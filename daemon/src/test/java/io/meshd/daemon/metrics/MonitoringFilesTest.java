@@ -2,8 +2,6 @@ package io.meshd.daemon.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.control.FakeNode;
 import io.meshd.testing.Needs;
 import io.prometheus.metrics.expositionformats.ExpositionFormats;
@@ -26,6 +24,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Checks what docs/monitoring/ says about the metrics. If Prometheus' own tool is installed, it tests the rules. */
 final class MonitoringFilesTest {
@@ -75,12 +75,12 @@ final class MonitoringFilesTest {
         List<Integer> ids = new ArrayList<>();
         for (JsonNode panel : dashboard.path("panels")) {
             ids.add(panel.path("id").intValue());
-            assertThat(panel.path("title").asText()).isNotBlank();
-            boolean isRow = panel.path("type").asText().equals("row");
-            assertThat(panel.path("targets").isEmpty()).as(panel.path("title").asText()).isEqualTo(isRow);
+            assertThat(panel.path("title").asString()).isNotBlank();
+            boolean isRow = panel.path("type").asString().equals("row");
+            assertThat(panel.path("targets").isEmpty()).as(panel.path("title").asString()).isEqualTo(isRow);
         }
         assertThat(ids).hasSizeGreaterThan(20).doesNotHaveDuplicates();
-        assertThat(dashboard.path("title").asText()).isEqualTo("meshd");
+        assertThat(dashboard.path("title").asString()).isEqualTo("meshd");
     }
 
     @Test
@@ -109,9 +109,9 @@ final class MonitoringFilesTest {
         StringBuilder rules = new StringBuilder("groups:\n  - name: dashboard\n    rules:\n");
         Set<String> seen = new HashSet<>();
         for (JsonNode expression : dashboard.findValues("expr")) {
-            if (seen.add(expression.asText())) {
+            if (seen.add(expression.asString())) {
                 rules.append("      - record: panel_").append(seen.size()).append("\n        expr: '")
-                        .append(expression.asText().replace("$__rate_interval", "5m")).append("'\n");
+                        .append(expression.asString().replace("$__rate_interval", "5m")).append("'\n");
             }
         }
         Path file = directory.resolve("dashboard.yml");

@@ -239,21 +239,21 @@ class DaemonTest {
                 """);
         ControlClient first = new ControlClient(alpha.home.socket());
         ControlClient second = new ControlClient(office.socket());
-        assertThat(first.report(new ControlRequest.StartNetwork("office")).path("ready").asText()).isNotEmpty();
+        assertThat(first.report(new ControlRequest.StartNetwork("office")).path("ready").asString()).isNotEmpty();
         second.report("stop");
         while (isUp(second)) {
             // The daemon begins to stop after it has answered. The next start must come before it has ended.
             RealTime.pass(Duration.ofMillis(1));
         }
 
-        assertThat(first.report(new ControlRequest.StartNetwork("office")).path("ready").asText()).isNotEmpty();
+        assertThat(first.report(new ControlRequest.StartNetwork("office")).path("ready").asString()).isNotEmpty();
 
         assertThat(isUp(second)).isTrue();
     }
 
     private static boolean isUp(ControlClient network) {
         try {
-            return !network.report("status").path("phase").asText().equals("stopping");
+            return !network.report("status").path("phase").asString().equals("stopping");
         } catch (IOException | ControlException _) {
             return false;
         }

@@ -13,13 +13,13 @@ import org.apache.hc.client5.http.DnsResolver;
 import org.apache.hc.client5.http.SchemePortResolver;
 import org.apache.hc.client5.http.SystemDefaultDnsResolver;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
-import org.apache.hc.client5.http.impl.classic.BasicHttpClientResponseHandler;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.apache.hc.client5.http.impl.io.DefaultHttpClientConnectionOperator;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.apache.hc.client5.http.io.HttpClientConnectionOperator;
 import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
+import org.apache.hc.core5.http.io.entity.EntityUtils;
 
 /** Fetches a page with two libraries, uploads, and exits without closing its host. Its argument is a directory. */
 final class HttpClientsProgram {
@@ -36,7 +36,8 @@ final class HttpClientsProgram {
                 CloseableHttpClient apache = apache(mesh);
                 Socket printer = mesh.connect("web", 9100)) {
             System.out.println(response.body().string());
-            System.out.println(apache.execute(new HttpGet(PAGE), new BasicHttpClientResponseHandler()));
+            System.out
+                    .println(apache.execute(new HttpGet(PAGE), response -> EntityUtils.toString(response.getEntity())));
             printer.getOutputStream().write(new byte[200_000]);
         }
     }

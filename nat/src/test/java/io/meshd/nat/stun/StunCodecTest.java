@@ -2,7 +2,6 @@ package io.meshd.nat.stun;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.IpAddress;
 import io.meshd.nat.stun.StunAttribute.Credential;
@@ -17,6 +16,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 class StunCodecTest {
     private static final TransactionId ID = new TransactionId(0xb7e7a701, 0xbc34d686fa87dfaeL);
@@ -53,14 +53,14 @@ class StunCodecTest {
             for (int i = 0; i < message.attributes().size(); i++) {
                 JsonNode expected = vector.get("attributes").get(i);
                 StunAttribute attribute = message.attributes().get(i);
-                assertThat(attribute.type()).isEqualTo(Integer.decode(expected.get("type").asText()));
+                assertThat(attribute.type()).isEqualTo(Integer.decode(expected.get("type").asString()));
                 assertThat(value(attribute, message.transaction())).isEqualTo(Vectors.hex(expected, "value"));
             }
             if (vector.has("xor_mapped")) {
                 addresses++;
                 assertThat(message.kind()).isEqualTo(StunMessage.Kind.SUCCESS);
                 assertThat(message.transaction()).isEqualTo(ID);
-                assertThat(message.mapped()).isEqualTo(vector.get("xor_mapped").asText().startsWith("[") ? V6 : V4);
+                assertThat(message.mapped()).isEqualTo(vector.get("xor_mapped").asString().startsWith("[") ? V6 : V4);
             }
         }
         assertThat(addresses).isEqualTo(2);

@@ -1,13 +1,13 @@
 package io.meshd.netio.firewall;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * The rules of the packet filter as programs print them.
@@ -36,14 +36,14 @@ public record FirewallListing(String nft, String tables, String tables6) {
         try {
             for (JsonNode one : JSON.readTree(nft).path("nftables")) {
                 JsonNode rule = one.path("rule");
-                String table = rule.path("family").asText() + " " + rule.path("table").asText();
-                if (rule.path("comment").asText().equals(comment) && !listed.contains(table)) {
-                    commands.add(List.of("nft", "delete", "rule", rule.path("family").asText(),
-                            rule.path("table").asText(), rule.path("chain").asText(), "handle",
-                            rule.path("handle").asText()));
+                String table = rule.path("family").asString("") + " " + rule.path("table").asString("");
+                if (rule.path("comment").asString("").equals(comment) && !listed.contains(table)) {
+                    commands.add(List.of("nft", "delete", "rule", rule.path("family").asString(""),
+                            rule.path("table").asString(""), rule.path("chain").asString(""), "handle",
+                            rule.path("handle").asString("")));
                 }
             }
-        } catch (JsonProcessingException _) {
+        } catch (JacksonException _) {
             // nft is missing, and so are such rules.
         }
         return commands;

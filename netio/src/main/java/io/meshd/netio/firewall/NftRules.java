@@ -1,11 +1,5 @@
 package io.meshd.netio.firewall;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.identity.Prefix;
 import io.meshd.netio.firewall.Ruleset.Chain;
 import io.meshd.netio.firewall.Ruleset.Program;
@@ -21,6 +15,12 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Parses rules as {@code nft -j list ruleset} prints them (libnftables-json(5)). */
 final class NftRules {
@@ -35,17 +35,18 @@ final class NftRules {
         JsonNode all;
         try {
             all = new ObjectMapper().readTree(json).path("nftables");
-        } catch (JsonProcessingException _) {
+        } catch (JacksonException _) {
             return List.of();
         }
         Map<String, Chain> chains = new LinkedHashMap<>();
         for (JsonNode one : all) {
             JsonNode chain = one.path("chain");
             // Chains of type nat decide where a packet goes, not whether it passes.
-            if (FAMILIES.contains(chain.path("family").asText()) && !chain.path("type").asText().equals("nat")) {
-                Chain read = new Chain(Program.NFT, chain.path("family").asText(), chain.path("table").asText(),
-                        chain.path("name").asText(), chain.path("hook").asText(), chain.path("prio").asInt(),
-                        chain.path("policy").asText().equals("drop"), new ArrayList<>());
+            if (FAMILIES.contains(chain.path("family").asString(""))
+                    && !chain.path("type").asString("").equals("nat")) {
+                Chain read = new Chain(Program.NFT, chain.path("family").asString(""), chain.path("table").asString(""),
+                        chain.path("name").asString(""), chain.path("hook").asString(""), chain.path("prio").asInt(0),
+                        chain.path("policy").asString("").equals("drop"), new ArrayList<>());
                 chains.put(read.path(), read);
             }
         }
@@ -53,39 +54,39 @@ final class NftRules {
         for (JsonNode one : all) {
             JsonNode set = one.has("map") ? one.path("map") : one.path("set");
             if (set.isObject()) {
-                sets.put(table(set) + " @" + set.path("name").asText(),
+                sets.put(table(set) + " @" + set.path("name").asString(""),
                         set.has("elem") ? set.path("elem") : JsonNodeFactory.instance.arrayNode());
             }
         }
         for (JsonNode one : all) {
             JsonNode rule = one.path("rule");
-            Chain chain = chains.get(table(rule) + " " + rule.path("chain").asText());
+            Chain chain = chains.get(table(rule) + " " + rule.path("chain").asString(""));
             if (chain != null) {
                 JsonNode expression = rule.path("expr");
                 String text = expression.valueStream().filter(part -> !isPassive(part)).map(JsonNode::toString)
                         .collect(Collectors.joining());
                 insertSets(expression, table(rule), sets);
-                withoutMap(expression).forEach(plain -> chain.rules().add(new Rule(rule.path("handle").asLong(),
+                withoutMap(expression).forEach(plain -> chain.rules().add(new Rule(rule.path("handle").asLong(0),
                         packet -> judge(plain, packet), packet -> mayMatch(plain, packet),
                         verdict(plain.path(plain.size() - 1)),
-                        isPlain(plain), scope(plain, chain.family()), rule.path("comment").asText(), text)));
+                        isPlain(plain), scope(plain, chain.family()), rule.path("comment").asString(""), text)));
             }
         }
         return List.copyOf(chains.values());
     }
 
     private static String table(JsonNode of) {
-        return of.path("family").asText() + " " + of.path("table").asText();
+        return of.path("family").asString("") + " " + of.path("table").asString("");
     }
 
     /** Replaces names of sets and maps, such as "@ports", by the elements. */
     private static void insertSets(JsonNode expression, String table, Map<String, JsonNode> sets) {
         for (JsonNode part : expression) {
-            JsonNode elements = sets.get(table + " " + part.path("match").path("right").asText());
+            JsonNode elements = sets.get(table + " " + part.path("match").path("right").asString(""));
             if (elements != null && part.path("match") instanceof ObjectNode match) {
                 match.replace("right", elements);
             }
-            JsonNode pairs = sets.get(table + " " + part.path("vmap").path("data").asText());
+            JsonNode pairs = sets.get(table + " " + part.path("vmap").path("data").asString(""));
             if (pairs != null && part.path("vmap") instanceof ObjectNode map) {
                 map.putObject("data").set("set", pairs);
             }
@@ -121,7 +122,7 @@ final class NftRules {
             return Scope.SOME;
         }
         // nft does not list the condition that such a rejection implies.
-        return switch (last.path("reject").path("type").asText()) {
+        return switch (last.path("reject").path("type").asString("")) {
             case "tcp reset" -> Scope.SOME;
             case "icmp" -> family.equals("inet") ? Scope.IPV4 : Scope.ALL;
             case "icmpv6" -> family.equals("inet") ? Scope.IPV6 : Scope.ALL;
@@ -135,8 +136,8 @@ final class NftRules {
         }
         return expression.valueStream().limit(expression.size() - 1).allMatch(part -> {
             JsonNode left = part.path("match").path("left");
-            return isPassive(part) || left.path("meta").path("key").asText().equals("l4proto")
-                    || left.path("payload").path("field").asText().equals("protocol");
+            return isPassive(part) || left.path("meta").path("key").asString("").equals("l4proto")
+                    || left.path("payload").path("field").asString("").equals("protocol");
         });
     }
 
@@ -148,7 +149,7 @@ final class NftRules {
 
     /** False for a rejection that implies another family or protocol. */
     private static boolean rejects(JsonNode statement, InspectedPacket packet) {
-        return switch (statement.path("reject").path("type").asText()) {
+        return switch (statement.path("reject").path("type").asString("")) {
             case "tcp reset" -> packet.protocol().equals("tcp");
             case "icmp" -> !packet.isV6();
             case "icmpv6" -> packet.isV6();
@@ -166,10 +167,10 @@ final class NftRules {
             } else if (part.has("xt")) {
                 // A module of iptables, which is no longer installed. nft does not show the conditions of such a
                 // module.
-                return Set.of("REJECT", "DROP").contains(part.path("xt").path("name").asText())
+                return Set.of("REJECT", "DROP").contains(part.path("xt").path("name").asString(""))
                         ? Verdict.Simple.STOP
                         : null;
-            } else if (part.path("limit").path("inv").asBoolean()) {
+            } else if (part.path("limit").path("inv").asBoolean(false)) {
                 // The rule applies only to packets above the limit.
                 return null;
             } else {
@@ -193,10 +194,10 @@ final class NftRules {
             return Verdict.Simple.RETURN;
         }
         if (statement.has("jump")) {
-            return new Verdict.Jump(statement.path("jump").path("target").asText(), true);
+            return new Verdict.Jump(statement.path("jump").path("target").asString(""), true);
         }
         return statement.has("goto")
-                ? new Verdict.Jump(statement.path("goto").path("target").asText(), false)
+                ? new Verdict.Jump(statement.path("goto").path("target").asString(""), false)
                 : null;
     }
 
@@ -204,13 +205,13 @@ final class NftRules {
     private static @Nullable Boolean holds(JsonNode match, InspectedPacket packet) {
         JsonNode left = match.path("left");
         JsonNode right = match.path("right");
-        String operator = match.path("op").asText();
-        if (left.path("meta").path("key").asText().equals("mark")) {
-            return (operator.equals("!=") && right.isIntegralNumber() && packet.lacksMark(right.asLong()))
+        String operator = match.path("op").asString("");
+        if (left.path("meta").path("key").asString("").equals("mark")) {
+            return (operator.equals("!=") && right.isIntegralNumber() && packet.lacksMark(right.asLong(0)))
                     ? Boolean.TRUE
                     : null;
         }
-        if (lacksHeader(left.path("payload").path("protocol").asText(), packet)) {
+        if (lacksHeader(left.path("payload").path("protocol").asString(""), packet)) {
             return false;
         }
         Boolean isIn = List.of("==", "!=", "in").contains(operator) ? isIn(left, right, packet) : null;
@@ -228,11 +229,11 @@ final class NftRules {
     }
 
     private static @Nullable Boolean isIn(JsonNode left, JsonNode right, InspectedPacket packet) {
-        if (right.isTextual() && right.asText().startsWith("@")) {
+        if (right.isString() && right.asString("").startsWith("@")) {
             return null;
         }
-        String header = left.path("payload").path("protocol").asText();
-        String field = left.path("payload").path("field").asText();
+        String header = left.path("payload").path("protocol").asString("");
+        String field = left.path("payload").path("field").asString("");
         if (header.startsWith("ip") && field.endsWith("addr")) {
             Prefix range = field.equals("saddr") ? packet.from() : packet.to();
             return isIn(right, element -> InspectedPacket.isWithin(range, addresses(element)));
@@ -243,21 +244,21 @@ final class NftRules {
 
     /** The packet's value for the left side of a condition; null if it is unknown or the packet has none. */
     private static @Nullable String value(JsonNode left, InspectedPacket packet) {
-        if (left.path("ct").path("key").asText().equals("state")) {
+        if (left.path("ct").path("key").asString("").equals("state")) {
             return packet.state();
         }
-        if (left.path("ct").path("key").asText().equals("status")) {
+        if (left.path("ct").path("key").asString("").equals("status")) {
             return packet.isRedirected() ? "dnat" : null;
         }
         if (left.has("fib")) {
             // Version 1.1.4 prints a single flag without the array.
-            boolean isType = left.path("fib").path("result").asText().equals("type")
+            boolean isType = left.path("fib").path("result").asString("").equals("type")
                     && Set.of("[\"daddr\"]", "\"daddr\"").contains(left.path("fib").path("flags").toString());
             return isType ? packet.destinationType() : null;
         }
-        String meta = left.path("meta").path("key").asText();
+        String meta = left.path("meta").path("key").asString("");
         JsonNode payload = left.path("payload");
-        String field = payload.path("protocol").asText() + " " + payload.path("field").asText();
+        String field = payload.path("protocol").asString("") + " " + payload.path("field").asString("");
         return switch (meta.isEmpty() ? field : meta) {
             case "iifname", "iif" -> packet.knownIn();
             case "oifname", "oif" -> packet.knownOut();
@@ -310,18 +311,18 @@ final class NftRules {
         JsonNode prefix = element.path("prefix");
         JsonNode range = element.path("range");
         if (prefix.isObject()) {
-            return prefix.path("addr").asText() + "/" + prefix.path("len").asText();
+            return prefix.path("addr").asString("") + "/" + prefix.path("len").asString("");
         }
-        return range.size() == 2 ? range.get(0).asText() + "-" + range.get(1).asText() : element.asText();
+        return range.size() == 2 ? range.get(0).asString("") + "-" + range.get(1).asString("") : element.asString("");
     }
 
     private static boolean isEqual(String value, JsonNode element) {
         JsonNode range = element.path("range");
         if (range.size() == 2) {
-            return value.matches("\\d{1,9}") && Integer.parseInt(value) >= range.get(0).asInt()
-                    && Integer.parseInt(value) <= range.get(1).asInt();
+            return value.matches("\\d{1,9}") && Integer.parseInt(value) >= range.get(0).asInt(0)
+                    && Integer.parseInt(value) <= range.get(1).asInt(0);
         }
-        String text = element.asText();
+        String text = element.asString("");
         return text.endsWith("*") ? value.startsWith(text.substring(0, text.length() - 1)) : value.equals(text);
     }
 }

@@ -321,7 +321,7 @@ class CoalescerTest {
         for (int i = 0; i < batch.count(); i++) {
             packets.add(TestPackets.completed(batch.packet(i)));
         }
-        return packets;
+        return List.copyOf(packets);
     }
 
     private static Map<String, List<String>> byFlow(List<byte[]> packets) {

@@ -62,12 +62,13 @@ final class EventDispatcher {
 
     private void memberChanged(long nowNanos, PublicKey peer, MemberState to, Outbox outbox) {
         records.memberChanged(peer, to);
-        if (to == MemberState.DEAD) {
-            sessions.handleDeadMember(nowNanos, peer, outbox);
-        } else if (to == MemberState.LEFT) {
-            sessions.handleLeftMember(nowNanos, peer);
-        } else if (to == MemberState.ALIVE) {
-            sessions.handleLiveMember(nowNanos, peer);
+        switch (to) {
+            case DEAD -> sessions.handleDeadMember(nowNanos, peer, outbox);
+            case LEFT -> sessions.handleLeftMember(nowNanos, peer);
+            case ALIVE -> sessions.handleLiveMember(nowNanos, peer);
+            default -> {
+                // The session stays as it is.
+            }
         }
     }
 

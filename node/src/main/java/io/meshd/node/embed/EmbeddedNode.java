@@ -26,6 +26,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -183,7 +184,7 @@ public final class EmbeddedNode implements AutoCloseable {
         sockets.wakeUp();
         if (!thread.equals(Thread.currentThread())) {
             try {
-                thread.join(TimeUnit.NANOSECONDS.toMillis(LEAVE_NANOS + SECOND_NANOS));
+                boolean _ = thread.join(Duration.ofNanos(LEAVE_NANOS + SECOND_NANOS));
             } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
             }

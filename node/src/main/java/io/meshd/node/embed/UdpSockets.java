@@ -70,7 +70,7 @@ final class UdpSockets implements Closeable {
                         .forEach(own -> endpoints.add(new InetSocketAddress(own, address.getPort())));
             }
         }
-        return endpoints;
+        return List.copyOf(endpoints);
     }
 
     /** Opens an extra IPv4 socket. If there is no room for it, datagrams sent by it are lost. */

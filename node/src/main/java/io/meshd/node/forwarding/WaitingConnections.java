@@ -88,7 +88,7 @@ public final class WaitingConnections {
                 entry.setValue(new Waiting(one.packet, one.sinceNanos, one.copies + 1));
             }
         }
-        return routable;
+        return List.copyOf(routable);
     }
 
     public long nextDeadlineNanos() {

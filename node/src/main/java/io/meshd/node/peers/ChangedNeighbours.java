@@ -41,7 +41,7 @@ public final class ChangedNeighbours {
         }
         List<Neighbour> taken = new ArrayList<>(changed);
         changed.clear();
-        return taken;
+        return List.copyOf(taken);
     }
 
     /** Returns the neighbours that have changed since the last {@link #take}. */

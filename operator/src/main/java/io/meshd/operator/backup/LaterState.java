@@ -1,8 +1,5 @@
 package io.meshd.operator.backup;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.config.files.FileException;
 import io.meshd.control.history.HistoryFile;
 import io.meshd.identity.Identity;
@@ -18,6 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Adds to the backup of one network what the same host has learned since. Members would send the later decisions too,
@@ -125,8 +125,9 @@ final class LaterState {
         Map<String, JsonNode> entries = new LinkedHashMap<>();
         for (HostFiles host : List.of(backup, present)) {
             try {
-                json.readTree(host.state(network, name)).forEach(entry -> entries.put(entry.path(id).asText(), entry));
-            } catch (JsonProcessingException _) {
+                json.readTree(host.state(network, name))
+                        .forEach(entry -> entries.put(entry.path(id).asString(""), entry));
+            } catch (JacksonException _) {
                 // A damaged file may be the reason for the restore.
             }
         }

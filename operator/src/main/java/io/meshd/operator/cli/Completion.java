@@ -74,7 +74,7 @@ final class Completion {
         if (!places.isEmpty() && (arguments < places.size() || place.open())) {
             offered.addAll(values(places.get(Math.min(arguments, places.size() - 1)), last));
         }
-        return offered;
+        return List.copyOf(offered);
     }
 
     /** Processes a word before the last one. */

@@ -1,6 +1,5 @@
 package io.meshd.operator.demo;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.Home;
 import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
@@ -18,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A host or router of the demo.

@@ -1,6 +1,5 @@
 package io.meshd.operator.demo;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.protocol.PathClass;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,6 +9,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
 
 /** Runs the steps of the demo and records their results. */
 final class DemoScript {

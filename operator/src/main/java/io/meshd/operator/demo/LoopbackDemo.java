@@ -104,8 +104,8 @@ final class LoopbackDemo {
             throws IOException, ControlException, InterruptedException {
         long begunNanos = System.nanoTime();
         while (hosts.report(host, "routes").path("routes").valueStream().anyMatch(
-                route -> route.path("peer").asText().equals(peer) && !route.hasNonNull("reason")
-                        && !route.required("path_class").asText().equals("none")) != isActive) {
+                route -> route.path("peer").asString().equals(peer) && !route.hasNonNull("reason")
+                        && !route.required("path_class").asString().equals("none")) != isActive) {
             if (System.nanoTime() - begunNanos > PATIENCE.toNanos()) {
                 throw new IOException(host + (isActive ? " has no route to " : " still has a route to ") + peer);
             }

@@ -1,6 +1,5 @@
 package io.meshd.operator.demo;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.Home;
 import io.meshd.control.ControlClient;
@@ -13,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 
 /** Hosts in user space with their folder, which end together. Thread-safe. */
 final class LoopbackHosts implements AutoCloseable {

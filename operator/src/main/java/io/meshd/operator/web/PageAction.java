@@ -1,6 +1,5 @@
 package io.meshd.operator.web;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.NodeName;
 import io.meshd.identity.Parsed;
@@ -10,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
 
 /** The changes that the page can make. Each is one command, whose arguments are checked here. */
 enum PageAction {
@@ -59,11 +59,11 @@ enum PageAction {
     }
 
     private static String text(JsonNode wanted, String field) {
-        return wanted.path(field).asText("");
+        return wanted.path(field).asString("");
     }
 
     private static List<String> texts(JsonNode wanted, String field) {
-        return wanted.path(field).valueStream().map(JsonNode::asText).toList();
+        return wanted.path(field).valueStream().map(JsonNode::asString).toList();
     }
 
     private static String name(JsonNode wanted) throws PageRefusal {
@@ -103,7 +103,7 @@ enum PageAction {
     }
 
     private static List<String> flag(JsonNode wanted, String name) {
-        return wanted.path(name).booleanValue() ? List.of("--" + name) : List.of();
+        return wanted.path(name).booleanValue(false) ? List.of("--" + name) : List.of();
     }
 
     private static String networks(List<String> offered) throws PageRefusal {

@@ -1,6 +1,5 @@
 package io.meshd.operator.web;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.ShellText;
 import io.meshd.control.AdministratorRequest;
 import io.meshd.control.ControlClient;
@@ -25,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Answers what the page asks below {@code /api/}. Any thread. */
 final class PageApi {
@@ -208,27 +208,27 @@ final class PageApi {
         PageAction action;
         try {
             wanted = Json.parse(body.getBytes(StandardCharsets.UTF_8));
-            action = PageAction.valueOf(wanted.path("action").asText().toUpperCase(Locale.ROOT));
+            action = PageAction.valueOf(wanted.path("action").asString("").toUpperCase(Locale.ROOT));
         } catch (IOException | IllegalArgumentException _) {
             throw new PageRefusal(HttpResponseStatus.BAD_REQUEST, "There is no such action.");
         }
         List<String> arguments = action.arguments(wanted);
         if (action == PageAction.PHONE) {
-            requireFreeName(wanted.path("name").asText());
+            requireFreeName(wanted.path("name").asString(""));
         }
         PageCommands.Outcome outcome = run(arguments);
         JsonNode report = outcome.out().isBlank() ? null : Json.parse(outcome.out().getBytes(StandardCharsets.UTF_8));
         return new Done(
                 commands.program() + " " + arguments.stream().map(ShellText::word).collect(Collectors.joining(" ")),
                 outcome.status() == 0, report, outcome.err().strip(),
-                report != null && report.has("config") ? commands.code(report.path("config").asText()) : List.of());
+                report != null && report.has("config") ? commands.code(report.path("config").asString("")) : List.of());
     }
 
     /** For a device that exists, the command would give its former key these groups and this time. */
     private void requireFreeName(String name) throws PageRefusal, IOException {
         try {
             for (ControlRequest request : List.of(DeviceRequest.LIST, ControlRequest.Simple.PEERS)) {
-                if (Json.parse(daemon.document(request)).findValuesAsText("name").contains(name)) {
+                if (Json.parse(daemon.document(request)).findValuesAsString("name").contains(name)) {
                     throw new PageRefusal(HttpResponseStatus.CONFLICT,
                             name + " exists already. Remove it under Members, or choose another name.");
                 }

@@ -2,7 +2,6 @@ package io.meshd.operator.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 final class ConfigCommandTest {
     private final Path directory;
@@ -32,9 +32,9 @@ final class ConfigCommandTest {
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file()))).isEqualTo("rw-r--r--");
         shell.run("config", "validate").done();
         JsonNode settings = shell.run("config", "show", "--json").done().json().path("settings");
-        assertThat(setting(settings, "node.name").path("value").asText()).isEqualTo("alpha");
-        assertThat(setting(settings, "node.network_id").path("value").asText()).isEqualTo("home-net");
-        assertThat(setting(settings, "tun.address").path("value").asText()).isEqualTo("10.42.0.1");
+        assertThat(setting(settings, "node.name").path("value").asString()).isEqualTo("alpha");
+        assertThat(setting(settings, "node.network_id").path("value").asString()).isEqualTo("home-net");
+        assertThat(setting(settings, "tun.address").path("value").asString()).isEqualTo("10.42.0.1");
         assertThat(setting(settings, "tun.prefix_len").path("value").asInt()).isEqualTo(20);
     }
 
@@ -89,7 +89,7 @@ final class ConfigCommandTest {
         assertThat(asJson.json().required("valid").asBoolean()).isFalse();
         assertThat(asJson.json().path("problems")).hasSize(2);
         assertThat(asJson.json().path("problems").get(0).path("line").asInt()).isEqualTo(2);
-        assertThat(asJson.json().path("problems").get(0).path("key").asText()).isEqualTo("node.listen_prt");
+        assertThat(asJson.json().path("problems").get(0).path("key").asString()).isEqualTo("node.listen_prt");
     }
 
     @Test
@@ -160,11 +160,11 @@ final class ConfigCommandTest {
 
         JsonNode document = shell.run("config", "show", "--json").done().json();
 
-        assertThat(document.path("config_path").asText()).isEqualTo(file().toString());
+        assertThat(document.path("config_path").asString()).isEqualTo(file().toString());
         assertThat(setting(document.path("settings"), "node.listen_port").toString()).isEqualTo(
                 "{\"key\":\"node.listen_port\",\"value\":7,\"source\":\"file\",\"file\":\"" + file()
                         + "\",\"line\":2}");
-        assertThat(setting(document.path("settings"), "tun.mtu").path("source").asText()).isEqualTo("default");
+        assertThat(setting(document.path("settings"), "tun.mtu").path("source").asString()).isEqualTo("default");
         assertThat(setting(document.path("settings"), "tun.addresses").path("value")).hasSize(2);
         assertThat(shell.run("config", "show").done().out()).contains("node.listen_port", file() + ":2", "default");
     }
@@ -172,7 +172,7 @@ final class ConfigCommandTest {
     private static JsonNode setting(JsonNode settings, String key) {
         List<JsonNode> found = new ArrayList<>();
         settings.forEach(setting -> {
-            if (setting.path("key").asText().equals(key)) {
+            if (setting.path("key").asString().equals(key)) {
                 found.add(setting);
             }
         });

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.function.Consumer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 import io.meshd.config.files.Home;
 import io.meshd.control.ControlException;
 import io.meshd.control.ControlException.Code;
@@ -75,7 +75,7 @@ final class DaemonCommandTest {
                 2026-11-21T01:02:03.456Z INFO  node: beta is alive
                 2026-11-21T01:02:03.456Z ERROR daemon: the disk failed: full (7 similar suppressed)
                 """);
-        assertThat(shell.run("log", "--json").done().json().at("/lines/0/peer").textValue()).isEqualTo("beta");
+        assertThat(shell.run("log", "--json").done().json().at("/lines/0/peer").stringValue()).isEqualTo("beta");
         assertThat(shell.run("log", "-n", "5", "--level", "debug").done().err()).isEmpty();
         assertThat(node.asked()).contains("log 100 INFO", "log 5 DEBUG");
         assertThat(shell.run("log", "-n", "1001").failed(2)).contains("from 0 to 1000");
@@ -369,8 +369,8 @@ final class DaemonCommandTest {
             assertThat(node.asked()).contains("plan /next.toml /next 10.42.1.7 10.42.0.1");
             assertThat(office.node.asked()).containsExactly("plan null null 10.42.1.7 10.42.0.1");
             JsonNode document = shell.run("plan", "--json").done().json();
-            assertThat(document.at("/changes/0/key").textValue()).isEqualTo("log.level");
-            assertThat(document.at("/networks/office/changes/0/key").textValue()).isEqualTo("tun.mtu");
+            assertThat(document.at("/changes/0/key").stringValue()).isEqualTo("log.level");
+            assertThat(document.at("/networks/office/changes/0/key").stringValue()).isEqualTo("tun.mtu");
             assertThat(shell.run("plan", "--network", "office", "--trust", "/next").done().out())
                     .isEqualTo("tun.mtu  1420  ->  1300\n");
             assertThat(office.node.asked()).contains("plan null /next 10.42.1.7 10.42.0.1");

@@ -2,7 +2,6 @@ package io.meshd.operator.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.control.AdministratorRequest;
 import io.meshd.control.AdministratorsReport.Administrator;
 import io.meshd.control.DecideRequest;
@@ -25,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /** Tests `untrust`, `admin` and `decisions` on the host alpha, with a daemon that returns fixed values. */
 final class DecisionCommandsTest {
@@ -91,7 +91,7 @@ final class DecisionCommandsTest {
                 .doesNotContain("never");
         assertThat(outcome.err()).contains(" trust beta`", " trust gamma`");
         assertThat(shell.run("trust", "list", "--json").done().json().path("trust"))
-                .extracting(peer -> peer.path("blocked").asText() + " " + peer.path("expires").asText())
+                .extracting(peer -> peer.path("blocked").asString() + " " + peer.path("expires").asString())
                 .containsExactly("true null", "false 2026-11-21T12:01:00Z");
     }
 
@@ -104,7 +104,7 @@ final class DecisionCommandsTest {
         assertThat(outcome.err()).contains("gamma is removed from the mesh", "the decision has reached delta",
                 "not confirmed yet by phone", "attic cannot confirm it");
         assertThat(outcome.json().get("everywhere").asBoolean()).isTrue();
-        assertThat(outcome.json().at("/delivery/unconfirmed/0").asText()).isEqualTo("phone");
+        assertThat(outcome.json().at("/delivery/unconfirmed/0").asString()).isEqualTo("phone");
     }
 
     @Test
@@ -219,7 +219,7 @@ final class DecisionCommandsTest {
 
     @Test
     void confirmTakesNamesOrAll() throws IOException {
-        assertThat(shell.run("admin", "confirm", "gamma", "--json").done().json().at("/confirmed/0").asText())
+        assertThat(shell.run("admin", "confirm", "gamma", "--json").done().json().at("/confirmed/0").asString())
                 .isEqualTo("gamma");
         assertThat(shell.run("admin", "confirm", "--all").done().out()).isEqualTo("no host is on hold\n");
         assertThat(shell.run("admin", "confirm").failed(2)).contains("either names or --all");
@@ -231,7 +231,7 @@ final class DecisionCommandsTest {
         JsonNode renamed = shell.run("rename", "gamma", "attic", "--json").done().json();
 
         assertThat(renamed.get("everywhere").asBoolean()).isTrue();
-        assertThat(renamed.at("/delivery/confirmed/0").asText()).isEqualTo("delta");
+        assertThat(renamed.at("/delivery/confirmed/0").asString()).isEqualTo("delta");
         assertThat(file("attic")).exists();
     }
 

@@ -2,8 +2,6 @@ package io.meshd.operator.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.config.files.Home;
 import io.meshd.operator.ReleasedHome;
 import java.io.IOException;
@@ -13,6 +11,8 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Checks that commands print the same about the files of the first released version as that version did. */
 final class ReleasedHomeTest {
@@ -35,13 +35,13 @@ final class ReleasedHomeTest {
     void whatTheOperatorConfiguredHoldsWithTheSameValues() throws IOException {
         Map<String, JsonNode> now = new HashMap<>();
         shell.run("config", "show", "--json").done().json().get("settings")
-                .forEach(setting -> now.put(setting.get("key").asText(), setting));
+                .forEach(setting -> now.put(setting.get("key").asString(), setting));
         int configured = 0;
         for (JsonNode setting : new ObjectMapper().readTree(ReleasedHome.printed("config-show.json", home))
                 .get("settings")) {
-            String key = setting.get("key").asText();
+            String key = setting.get("key").asString();
             JsonNode same = Objects.requireNonNull(now.get(key), key);
-            if (setting.get("source").asText().equals("file")) {
+            if (setting.get("source").asString().equals("file")) {
                 configured++;
                 ReleasedHome.requireAllOf(setting.toString(), same.toString());
             }

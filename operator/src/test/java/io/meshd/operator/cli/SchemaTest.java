@@ -3,8 +3,6 @@ package io.meshd.operator.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.networknt.schema.InputFormat;
 import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaRegistry;
@@ -18,6 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Tests the schemas themselves. {@link Shell} checks the output of every command that a test runs with {@code --json},
@@ -52,7 +52,8 @@ final class SchemaTest {
         for (Path file : files()) {
             JsonNode schema = new ObjectMapper().readTree(file.toFile());
             assertThat(schema.findParents("properties")).as(file.toString())
-                    .allSatisfy(object -> assertThat(object.path("additionalProperties").asText()).isEqualTo("false"));
+                    .allSatisfy(
+                            object -> assertThat(object.path("additionalProperties").asString()).isEqualTo("false"));
         }
     }
 

@@ -2,9 +2,6 @@ package io.meshd.operator.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.config.Config;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.files.CrashingDisk;
@@ -24,6 +21,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Runs command lines in this JVM as a shell would, with their own home and working directory. */
 public final class Shell {
@@ -65,7 +65,7 @@ public final class Shell {
      * @param err    standard error
      */
     public record Outcome(int status, String out, String err) {
-        public JsonNode json() throws JsonProcessingException {
+        public JsonNode json() throws JacksonException {
             return new ObjectMapper().readTree(out);
         }
 

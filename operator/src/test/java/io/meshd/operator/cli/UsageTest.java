@@ -68,7 +68,7 @@ final class UsageTest {
         assertThat(shell.run("--version").done().out()).isEqualTo(version);
         assertThat(shell.run("status", "--version").done().out()).isEqualTo(version);
         assertThat(shell.run("--version", "status").done().out()).isEqualTo(version);
-        assertThat(shell.run("version", "--json").done().json().path("version").asText())
+        assertThat(shell.run("version", "--json").done().json().path("version").asString())
                 .isEqualTo(version.strip().substring("meshd ".length()));
         assertThat(shell.run("version", "--format", "json").done().json().has("java")).isTrue();
         assertThat(shell.run("version", "--format=text").done().out()).isEqualTo(version);
@@ -154,16 +154,16 @@ final class UsageTest {
         shell.run("keygen", "--home", other).done();
 
         String path = other + "/identity";
-        assertThat(shell.run("--home", other, "identity", "show", "--json").done().json().path("path").asText())
+        assertThat(shell.run("--home", other, "identity", "show", "--json").done().json().path("path").asString())
                 .isEqualTo(path);
-        assertThat(shell.run("--home=" + other, "identity", "show", "--json").done().json().path("path").asText())
+        assertThat(shell.run("--home=" + other, "identity", "show", "--json").done().json().path("path").asString())
                 .isEqualTo(path);
-        assertThat(shell.run("identity", "show", "--json", "--home", "other").done().json().path("path").asText())
+        assertThat(shell.run("identity", "show", "--json", "--home", "other").done().json().path("path").asString())
                 .isEqualTo(path);
-        assertThat(shell.run("--json", "identity", "show", "--home", other).done().json().path("path").asText())
+        assertThat(shell.run("--json", "identity", "show", "--home", other).done().json().path("path").asString())
                 .isEqualTo(path);
         shell.with("MESHD_HOME", "other");
-        assertThat(shell.run("identity", "show", "--json").done().json().path("path").asText()).isEqualTo(path);
+        assertThat(shell.run("identity", "show", "--json").done().json().path("path").asString()).isEqualTo(path);
     }
 
     @Test
@@ -192,7 +192,7 @@ final class UsageTest {
     void takesOptionsBetweenTheWordsOfACommand() throws Exception {
         assertThat(shell.run("trust", "--json", "list").done().json().has("trust")).isTrue();
         String other = directory.resolve("other").toString();
-        assertThat(shell.run("identity", "--home", other, "init", "--json").done().json().path("path").asText())
+        assertThat(shell.run("identity", "--home", other, "init", "--json").done().json().path("path").asString())
                 .startsWith(other);
         // Here "list" is the value of an option.
         assertThat(shell.run("trust", "--name", "list", "nonsense").failed(2)).startsWith("expected \"ssh-ed25519");

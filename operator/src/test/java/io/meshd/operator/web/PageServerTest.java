@@ -108,7 +108,7 @@ final class PageServerTest {
     private String session() throws IOException {
         return Json.parse(send("POST /api/session", keys.next(), "").body.getBytes(StandardCharsets.UTF_8))
                 .get("secret")
-                .asText();
+                .asString();
     }
 
     @Test

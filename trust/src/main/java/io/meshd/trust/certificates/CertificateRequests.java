@@ -79,7 +79,7 @@ public final class CertificateRequests {
             requests.add(new Request(issuer, new Frame.CertificateAsked(name, store.key(name, present.root),
                     present.root == null ? 0 : present.root.id(), now.getEpochSecond())));
         }
-        return requests;
+        return List.copyOf(requests);
     }
 
     /** A certificate from the future is replaced too: both clocks were wrong when it was made. */

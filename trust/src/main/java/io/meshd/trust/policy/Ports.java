@@ -158,7 +158,7 @@ public final class Ports {
                 first = end;
             }
         }
-        return ranges;
+        return List.copyOf(ranges);
     }
 
     int first() {

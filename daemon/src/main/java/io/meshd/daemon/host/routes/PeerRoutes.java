@@ -14,6 +14,7 @@ import io.meshd.protocol.status.RouteProblem;
 import io.meshd.protocol.status.WarningCode;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -152,7 +153,7 @@ final class PeerRoutes {
                 parts.removeIf(prefix -> routers.stream().noneMatch(prefix::contains));
             }
             warnings.set(PeerRoutes.class, null);
-            return parts;
+            return Collections.unmodifiableSet(parts);
         } catch (IOException e) {
             warnings.set(PeerRoutes.class, WarningCode.ROUTE,
                     "cannot read the routers of this host from the kernel: " + e.getMessage());

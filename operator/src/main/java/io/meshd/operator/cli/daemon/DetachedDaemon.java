@@ -195,7 +195,7 @@ public final class DetachedDaemon {
     private static String awaitNetwork(Home network) throws ControlException, IOException {
         return new ControlClient(network.first().socket())
                 .report(new ControlRequest.StartNetwork(Objects.requireNonNull(network.network()))).path("ready")
-                .asText();
+                .asString();
     }
 
     /** The command that starts this program again. */

@@ -1,6 +1,5 @@
 package io.meshd.operator.cli.daemon;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.control.ControlException;
 import io.meshd.control.PlanRequest;
 import io.meshd.control.ReloadReport;
@@ -19,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Shows what a reload would change, before it does. */
 public final class PlanCommand implements Command {

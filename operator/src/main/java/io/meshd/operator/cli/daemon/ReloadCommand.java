@@ -1,7 +1,5 @@
 package io.meshd.operator.cli.daemon;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.PidFile;
@@ -28,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Makes the daemon read and apply its configuration and trust again. */
 public final class ReloadCommand implements Command {

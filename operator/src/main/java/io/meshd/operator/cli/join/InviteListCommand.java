@@ -1,6 +1,5 @@
 package io.meshd.operator.cli.join;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
 import io.meshd.control.InvitationsReport;
@@ -15,6 +14,7 @@ import io.meshd.operator.cli.trust.MeshDecisions;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import tools.jackson.databind.JsonNode;
 
 /** Lists the invitations, their states and who used them. */
 public final class InviteListCommand implements Command {

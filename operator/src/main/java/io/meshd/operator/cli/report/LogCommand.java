@@ -1,6 +1,5 @@
 package io.meshd.operator.cli.report;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.Config;
 import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
@@ -18,6 +17,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.function.Predicate;
 import org.apache.commons.cli.Option;
+import tools.jackson.databind.JsonNode;
 
 /** Shows the last lines of the daemon's log, and follows it on request. */
 public final class LogCommand implements Command {

@@ -1,6 +1,5 @@
 package io.meshd.operator.cli.report;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
 import io.meshd.control.DhtReport;
@@ -16,6 +15,7 @@ import io.meshd.operator.cli.common.Paint;
 import io.meshd.operator.cli.common.TextTable;
 import java.io.IOException;
 import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
 
 /** Shows how the daemon sees the network now, and how other hosts can reach this one. */
 public final class NetcheckCommand implements Command {

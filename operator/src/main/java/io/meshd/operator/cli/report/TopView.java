@@ -203,7 +203,7 @@ final class TopView {
             String cells = columns.stream().map(column -> cell(column, peer, shown)).collect(Collectors.joining(GAP));
             lines.add((peer.name().equals(state.selected()) ? "> " : "  ") + cells);
         }
-        return lines;
+        return List.copyOf(lines);
     }
 
     private String cell(Column column, PeersReport.Peer peer, List<PeersReport.Peer> shown) {

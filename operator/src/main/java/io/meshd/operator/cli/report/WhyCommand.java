@@ -1,6 +1,5 @@
 package io.meshd.operator.cli.report;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.control.ControlClient;
 import io.meshd.control.ControlException;
 import io.meshd.control.ControlRequest;
@@ -25,6 +24,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Explains how a peer is reached: the reason, the possible paths and the last decisions. */
 public final class WhyCommand implements Command {

@@ -140,7 +140,7 @@ final class DeviceOutput {
         for (String list : invocation.values(ALLOWED)) {
             allowed.addAll(invocation.parsed(ALLOWED, list, Prefix::parseList));
         }
-        return allowed;
+        return List.copyOf(allowed);
     }
 
     /** Chooses the endpoint: that of the option, of the configuration, the device's last DNS name, or what others see. */

@@ -66,7 +66,7 @@ public final class GivenKeys {
             List<String> lines = word.equals("-") || isKeyLike(word) ? List.of() : lines(invocation.path(word));
             texts.addAll(lines.size() > 1 ? lines : List.of(word));
         }
-        return texts;
+        return List.copyOf(texts);
     }
 
     /** Returns the lines of a file if each is a key; none if one is not, or if the file can be read only once. */

@@ -2,7 +2,6 @@ package io.meshd.operator.cli.join;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.files.Access;
 import io.meshd.config.files.AtomicFile;
 import io.meshd.identity.OpenSshKey;
@@ -19,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 final class IdentityCommandTest {
     private final Path directory;
@@ -70,16 +70,16 @@ final class IdentityCommandTest {
         JsonNode shown = shell.run("identity", "show", "--format", "json").done().json();
 
         List<String> fields = new ArrayList<>();
-        shown.fieldNames().forEachRemaining(fields::add);
+        shown.propertyNames().forEach(fields::add);
         assertThat(fields).containsExactly("peer_id", "public_key", "fingerprint", "wireguard_public_key", "addresses",
                 "path");
-        PublicKey key = Objects.requireNonNull(PublicKey.ofPeerId(shown.path("peer_id").asText()));
-        assertThat(shown.path("public_key").asText()).isEqualTo(key.base64());
-        assertThat(shown.path("fingerprint").asText()).isEqualTo(key.fingerprint());
-        assertThat(shown.path("wireguard_public_key").asText()).isEqualTo(key.tunnelKey().base64());
+        PublicKey key = Objects.requireNonNull(PublicKey.ofPeerId(shown.path("peer_id").asString()));
+        assertThat(shown.path("public_key").asString()).isEqualTo(key.base64());
+        assertThat(shown.path("fingerprint").asString()).isEqualTo(key.fingerprint());
+        assertThat(shown.path("wireguard_public_key").asString()).isEqualTo(key.tunnelKey().base64());
         assertThat(shown.path("addresses").toString()).isEqualTo("[\""
                 + OverlayAddresses.DEFAULT.v4Of(key) + "\",\"" + OverlayAddresses.DEFAULT.v6Of(key) + "\"]");
-        assertThat(shown.path("path").asText()).isEqualTo(file().toString());
+        assertThat(shown.path("path").asString()).isEqualTo(file().toString());
         assertThat(shell.run("identity", "show").done().out()).contains(key.peerId(), key.fingerprint());
         assertThat(shell.run("identity", "fingerprint").done().out()).isEqualTo(key.fingerprint() + "\n");
     }

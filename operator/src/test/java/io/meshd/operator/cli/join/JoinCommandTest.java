@@ -2,7 +2,6 @@ package io.meshd.operator.cli.join;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.IdentityStore;
 import io.meshd.config.files.Home;
@@ -46,6 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /** Tests what `join` writes, and what it refuses before and after it has contacted the inviter. */
 final class JoinCommandTest {
@@ -179,8 +179,8 @@ final class JoinCommandTest {
 
         // The same command again must succeed and change nothing.
         JsonNode again = shell.run("join", token(), "--json").done().json();
-        assertThat(again.get("peer_id").asText()).isEqualTo(made.publicKey().peerId());
-        assertThat(again.get("inviter").asText()).isEqualTo("alpha");
+        assertThat(again.get("peer_id").asString()).isEqualTo(made.publicKey().peerId());
+        assertThat(again.get("inviter").asString()).isEqualTo("alpha");
         assertThat(inviter.isChosen).isFalse();
         assertThat(leftovers()).isEmpty();
     }
@@ -445,7 +445,7 @@ final class JoinCommandTest {
         Files.delete(shell.home().operatorTrust());
         JsonNode joined = shell.run("join", token, "--json").done().json();
 
-        assertThat(joined.get("peer_id").asText()).isEqualTo(made.publicKey().peerId());
+        assertThat(joined.get("peer_id").asString()).isEqualTo(made.publicKey().peerId());
         assertThat(trust("alpha")).contains("seed=");
     }
 

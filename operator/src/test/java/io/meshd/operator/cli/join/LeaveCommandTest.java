@@ -2,7 +2,6 @@ package io.meshd.operator.cli.join;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.Invitations;
 import io.meshd.config.Invited;
 import io.meshd.config.files.Home;
@@ -19,6 +18,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 final class LeaveCommandTest {
     private static final String KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHOeMsRvpmK81b513BMMeHZgReqC0rQQ48Q//HyUdMU1";
@@ -64,8 +64,8 @@ final class LeaveCommandTest {
         JsonNode left = leave(shell, "--yes", "--json").done().json();
 
         assertThat(left.get("left").asBoolean()).isTrue();
-        assertThat(left.get("members")).map(JsonNode::asText).containsExactly("beta");
-        assertThat(left.get("settings")).map(JsonNode::asText).containsExactlyInAnyOrder("node.network_id",
+        assertThat(left.get("members")).map(JsonNode::asString).containsExactly("beta");
+        assertThat(left.get("settings")).map(JsonNode::asString).containsExactlyInAnyOrder("node.network_id",
                 "tun.address", "tun.prefix_len");
         assertThat(home.operatorTrust().resolve("beta.pub")).doesNotExist();
         assertThat(home.operatorTrust().resolve("phone.pub")).exists();
@@ -77,7 +77,7 @@ final class LeaveCommandTest {
 
     @Test
     void theNextMeshGetsNoOfferAndTheInternetStaysOpen() throws IOException {
-        String peer = shell.run("identity", "show", "--json").done().json().get("peer_id").asText();
+        String peer = shell.run("identity", "show", "--json").done().json().get("peer_id").asString();
         Files.writeString(home.config(), """
                 [gateway]
                 forward = ["192.168.50.0/24"]

@@ -2,7 +2,6 @@ package io.meshd.operator.cli.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.control.ControlException;
 import io.meshd.operator.cli.FakeDaemon;
 import io.meshd.operator.cli.Shell;
@@ -14,6 +13,7 @@ import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Tests the command {@code doctor}. The checks themselves have their own tests. */
 final class DoctorCommandTest {
@@ -59,10 +59,10 @@ final class DoctorCommandTest {
         assertThat(checks.get(0).toString())
                 .startsWith("{\"number\":1,\"id\":\"config\",\"name\":\"config\",\"result\":\"pass\",\"message\":\"");
         assertThat(checks.get(0).path("remedy").isNull()).isTrue();
-        Set<String> ids = new HashSet<>(checks.findValuesAsText("id"));
+        Set<String> ids = new HashSet<>(checks.findValuesAsString("id"));
         assertThat(ids).hasSizeGreaterThanOrEqualTo(30).contains("udp-port", "local-networks", "daemon");
         checks.forEach(check -> assertThat(check.path("remedy").isNull())
-                .isEqualTo(check.path("result").asText().equals("pass")));
+                .isEqualTo(check.path("result").asString().equals("pass")));
         assertThat(document.path("failed").asInt()).isPositive();
         assertThat(document.path("passed").asInt() + document.path("warned").asInt() + document.path("failed").asInt())
                 .isEqualTo(checks.size());
@@ -103,7 +103,7 @@ final class DoctorCommandTest {
         write("authorized_keys/beta.pub", "nonsense");
         JsonNode document = shell.run("doctor", "--json").json();
         long passed = document.path("checks").valueStream()
-                .filter(check -> check.path("checked").asBoolean() && check.path("result").asText().equals("pass"))
+                .filter(check -> check.path("checked").asBoolean() && check.path("result").asString().equals("pass"))
                 .count();
         String piped = shell.run("doctor").out();
         assertThat(shell.run("doctor", "--all").out()).isEqualTo(piped);

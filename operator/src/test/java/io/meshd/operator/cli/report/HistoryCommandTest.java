@@ -2,7 +2,6 @@ package io.meshd.operator.cli.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.control.HistoryReport.LineState;
 import io.meshd.control.HistoryReport.PeerState;
 import io.meshd.control.history.RecordedHost;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 final class HistoryCommandTest {
     @TempDir
@@ -76,7 +76,7 @@ final class HistoryCommandTest {
 
         assertThat(report.get("points")).hasSize(8);
         assertThat(report.at("/points/7/peer/relay_seconds").asInt()).isEqualTo(60);
-        assertThat(report.at("/outages/0/cause").asText()).isEqualTo("line");
+        assertThat(report.at("/outages/0/cause").asString()).isEqualTo("line");
         assertThat(report.get("gaps")).isEmpty();
     }
 

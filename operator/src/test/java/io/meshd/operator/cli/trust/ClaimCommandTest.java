@@ -45,8 +45,8 @@ final class ClaimCommandTest {
     void createIdentity() throws Exception {
         shell.run("keygen").done();
         var addresses = shell.run("identity", "show", "--json").json().path("addresses");
-        v4 = addresses.get(0).asText() + "/32";
-        v6 = addresses.get(1).asText() + "/128";
+        v4 = addresses.get(0).asString() + "/32";
+        v6 = addresses.get(1).asString() + "/128";
     }
 
     private List<String> configured() throws Exception {

@@ -2,7 +2,6 @@ package io.meshd.operator.cli.trust;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.google.zxing.BinaryBitmap;
 import com.google.zxing.DecodeHintType;
 import com.google.zxing.RGBLuminanceSource;
@@ -37,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
 
 /** Tests configurations and QR codes of stock WireGuard devices, without a daemon. */
 final class DeviceCommandTest {
@@ -81,8 +81,8 @@ final class DeviceCommandTest {
         String config = shell.run((command + " --dns").split(" ", -1)).done().out();
 
         JsonNode own = shell.run("identity", "show", "--json").done().json();
-        assertThat(value(config, "PublicKey")).isEqualTo(own.get("wireguard_public_key").asText());
-        assertThat(value(config, "DNS")).startsWith(own.get("addresses").get(0).asText() + ",");
+        assertThat(value(config, "PublicKey")).isEqualTo(own.get("wireguard_public_key").asString());
+        assertThat(value(config, "DNS")).startsWith(own.get("addresses").get(0).asString() + ",");
     }
 
     @ParameterizedTest
@@ -149,7 +149,7 @@ final class DeviceCommandTest {
         assertThat(value(config, "MTU")).isEqualTo("1420");
         assertThat(value(config, "AllowedIPs")).isEqualTo("10.42.1.0/24, 10.99.0.0/16, fd99:6d67::/64");
         assertThat(value(config, "PublicKey")).isEqualTo(
-                shell.run("identity", "show", "--json").json().path("wireguard_public_key").asText());
+                shell.run("identity", "show", "--json").json().path("wireguard_public_key").asString());
         TunnelPrivateKey key = TunnelPrivateKey.of(Base64.getDecoder().decode(value(config, "PrivateKey")));
         Path file = directory.resolve("home/authorized_keys/phone.pub");
         assertThat(Files.readString(file)).contains("wireguard-x25519 " + key.publicKey().base64());
@@ -343,7 +343,7 @@ final class DeviceCommandTest {
                 "--prefix", "192.168.7.0/24", "--node-endpoint", "vpn.example:1").done();
 
         assertThat(inside.err()).doesNotContain("meshd trust");
-        String id = shell.run("identity", "show", "--json").json().path("peer_id").asText();
+        String id = shell.run("identity", "show", "--json").json().path("peer_id").asString();
         assertThat(outside.err())
                 .contains("other hosts can reach router when they grant its addresses to this host; "
                         + "run there: meshd trust " + id + " --name alpha --prefix 10.42.1.0/24 --prefix fd99:6d67:")
@@ -464,11 +464,11 @@ final class DeviceCommandTest {
                 .json();
         var again = shell.run("peer", "config", "phone", "--json", "--endpoint", "a.b:1").done().json();
 
-        assertThat(added.path("config").asText()).contains("PrivateKey = ");
+        assertThat(added.path("config").asString()).contains("PrivateKey = ");
         assertThat(added.path("peer_id").isNull()).isTrue();
-        assertThat(Prefix.parse(added.path("prefixes").get(0).asText()).orThrow()).hasToString("10.42.1.2/32");
-        assertThat(again.path("config").asText()).contains("Endpoint = a.b:1");
-        assertThat(again.path("name").asText()).isEqualTo("phone");
+        assertThat(Prefix.parse(added.path("prefixes").get(0).asString()).orThrow()).hasToString("10.42.1.2/32");
+        assertThat(again.path("config").asString()).contains("Endpoint = a.b:1");
+        assertThat(again.path("name").asString()).isEqualTo("phone");
     }
 
     @Test

@@ -62,7 +62,7 @@ final class ExitCommandTest {
         assertThat(daemon.node.asked()).containsOnlyOnce("reload");
         assertThat(shell.run("exit").done().out()).containsPattern("gate +0.0.0.0/0, ::/0 +12.5 ms +not in use");
 
-        assertThat(shell.run("exit", "off", "--json").done().json().path("exits").get(0).path("name").asText())
+        assertThat(shell.run("exit", "off", "--json").done().json().path("exits").get(0).path("name").asString())
                 .isEqualTo("gate");
         assertThat(isChosen()).isFalse();
         assertThat(shell.run("exit", "off").done().out()).contains("own connection");

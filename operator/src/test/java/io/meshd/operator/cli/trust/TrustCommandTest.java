@@ -2,7 +2,6 @@ package io.meshd.operator.cli.trust;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.config.ConfigLoader;
 import io.meshd.config.KnownPeers;
 import io.meshd.config.Overrides;
@@ -34,6 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 final class TrustCommandTest {
     private final Path directory;
@@ -78,7 +78,7 @@ final class TrustCommandTest {
         shell.run("trust", "ssh-ed25519", line(gamma, "").split(" ", -1)[1], "gamma").done();
         assertThat(shell.run("trust", key(3).base64(), "--name", "delta").done().out())
                 .contains("read as an Ed25519 key");
-        assertThat(shell.run("trust", key(4).peerId(), "--json").done().json().path("taken_as").asText())
+        assertThat(shell.run("trust", key(4).peerId(), "--json").done().json().path("taken_as").asString())
                 .isEqualTo("peer_id");
         Files.writeString(directory.resolve("eps.pub"), "# a comment\n" + line(key(5), "User@Host") + "\n");
         shell.run("trust", "eps.pub").done();
@@ -96,14 +96,14 @@ final class TrustCommandTest {
 
         assertThat(list).hasSize(1);
         JsonNode entry = list.get(0);
-        assertThat(entry.path("name").asText()).isEqualTo("beta");
-        assertThat(entry.path("peer_id").asText()).isEqualTo(beta.peerId());
-        assertThat(entry.path("fingerprint").asText()).isEqualTo(beta.fingerprint());
-        assertThat(entry.path("prefixes").get(0).asText()).isEqualTo("10.42.1.0/24");
+        assertThat(entry.path("name").asString()).isEqualTo("beta");
+        assertThat(entry.path("peer_id").asString()).isEqualTo(beta.peerId());
+        assertThat(entry.path("fingerprint").asString()).isEqualTo(beta.fingerprint());
+        assertThat(entry.path("prefixes").get(0).asString()).isEqualTo("10.42.1.0/24");
         assertThat(entry.path("relay_capable").asBoolean()).isTrue();
         assertThat(entry.path("expires").isNull()).isTrue();
         assertThat(entry.path("seed").isNull()).isTrue();
-        assertThat(entry.path("source").asText()).isEqualTo(file("beta").toString());
+        assertThat(entry.path("source").asString()).isEqualTo(file("beta").toString());
         assertThat(shell.run("trust", "list").done().out()).contains(beta.peerId(), "10.42.1.0/24");
     }
 
@@ -119,13 +119,13 @@ final class TrustCommandTest {
         JsonNode list = shell.run("trust", "list", "--json").done().json().path("trust");
         List<String> lines = shell.run("trust", "list").done().out().lines().toList();
 
-        assertThat(list.get(0).path("as").get(0).asText()).isEqualTo("192.168.1.0/24=10.50.1.0/24");
+        assertThat(list.get(0).path("as").get(0).asString()).isEqualTo("192.168.1.0/24=10.50.1.0/24");
         assertThat(list.get(0).path("metric").asInt()).isEqualTo(5);
-        assertThat(list.get(0).path("accept").asText()).isEqualTo("tcp/22,icmp");
+        assertThat(list.get(0).path("accept").asString()).isEqualTo("tcp/22,icmp");
         assertThat(list.get(0).path("psk_file").isNull()).isTrue();
         assertThat(list.get(1).required("as")).isEmpty();
         assertThat(list.get(1).path("accept").isNull()).isTrue();
-        assertThat(list.get(2).path("psk_file").asText()).isEqualTo("gamma.psk");
+        assertThat(list.get(2).path("psk_file").asString()).isEqualTo("gamma.psk");
         assertThat(lines.get(0)).endsWith("  OPTIONS");
         assertThat(lines.get(1)).startsWith("beta ")
                 .endsWith("  introducer as=192.168.1.0/24=10.50.1.0/24 metric=5 accept=tcp/22,icmp");
@@ -745,12 +745,8 @@ final class TrustCommandTest {
 
     private List<String> names() {
         List<String> names = new ArrayList<>();
-        try {
-            shell.run("trust", "list", "--json").done().json().path("trust")
-                    .forEach(entry -> names.add(entry.path("name").asText()));
-        } catch (IOException e) {
-            throw new AssertionError(e);
-        }
+        shell.run("trust", "list", "--json").done().json().path("trust")
+                .forEach(entry -> names.add(entry.path("name").asString()));
         return names;
     }
 
