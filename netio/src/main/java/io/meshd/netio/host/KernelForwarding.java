@@ -53,10 +53,14 @@ public final class KernelForwarding {
             return devices.isEmpty() && devices6.isEmpty() && !v6;
         }
 
-        /** Returns a change that includes this one and another, for the time between them. */
-        public Changed with(Changed other) {
-            return new Changed(other.wasOn, both(devices, other.devices), both(devices6, other.devices6),
-                    v6 || other.v6, other.wasDefaultOn);
+        /**
+         * Returns a change that includes this one and the next, for the time between them. It leaves out the settings
+         * that another program has taken over meanwhile.
+         */
+        public Changed with(Changed next) {
+            return new Changed(next.wasOn, wasOn == next.wasOn ? both(devices, next.devices) : next.devices,
+                    both(devices6, next.devices6), next.v6 || (v6 && wasDefaultOn == next.wasDefaultOn),
+                    next.wasDefaultOn);
         }
 
         private static Set<String> both(Set<String> some, Set<String> others) {

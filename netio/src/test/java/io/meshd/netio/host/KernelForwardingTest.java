@@ -68,6 +68,18 @@ final class KernelForwardingTest {
     }
 
     @Test
+    void anInterruptedChangeDoesNotTakeBackWhatOthersHaveTurnedOn() throws IOException {
+        follow(WANTED, true);
+        kernel.write("ipv4/ip_forward", 1);
+        kernel.write("ipv6/conf/all/forwarding", 1);
+        Map<String, Integer> ofOthers = Map.copyOf(kernel.values);
+
+        forwarding.turnOff(changed.with(forwarding.next(changed, WANTED, WANTED)), Changed.NOTHING);
+
+        assertThat(kernel.values).isEqualTo(ofOthers);
+    }
+
+    @Test
     void onlyTheNamedInterfacesForwardAndAllIsRestored() throws IOException {
         Map<String, Integer> before = Map.copyOf(kernel.values);
 
