@@ -91,7 +91,7 @@ final class DecisionCommandsTest {
                 .doesNotContain("never");
         assertThat(outcome.err()).contains(" trust beta`", " trust gamma`");
         assertThat(shell.run("trust", "list", "--json").done().json().path("trust"))
-                .extracting(peer -> peer.path("blocked").asString() + " " + peer.path("expires").asString())
+                .extracting(peer -> peer.path("blocked").asString() + " " + peer.path("expires").asString("null"))
                 .containsExactly("true null", "false 2026-11-21T12:01:00Z");
     }
 
